@@ -48,7 +48,7 @@ export async function startBroker(
   return { target: await startApache(files, env?.(files)), files };
 }
 
-/** Stops them; answers what ours counted, if it says so. */
+/** Stops them; returns what ours counted, if it says so. */
 export async function stopBrokers(brokers: readonly Broker[]): Promise<Counters | null> {
   let counters: Counters | null = null;
   for (const { target } of brokers) {

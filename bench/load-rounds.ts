@@ -19,7 +19,7 @@ import type { Target } from './target.ts';
 const fetchedPartitionBytes = 1024 * 1024;
 /** With more partitions than this, the brokers would keep more than fits into the machine's memory. */
 const maxWithUsedPages = 100;
-/** The topic is filled with so many full answers, spread over its partitions. */
+/** The topic is filled with so many full responses, spread over its partitions. */
 const filledResponses = 288;
 
 export async function loadRounds(
@@ -129,7 +129,7 @@ function figures(round: Round, load: Load, batch: Batch): Figures {
     ...requests,
     'broker CPU s/GB': round.brokerCpuSeconds / (allBytes / 1e9),
     'client CPU s/GB': round.clientCpuSeconds / (allBytes / 1e9),
-    // Without answers there is nothing to wait for.
+    // Without responses there is nothing to wait for.
     ...(load.acks === 0 && !load.isFetch ? {} : { 'p50 us': p50, 'p99 us': p99 }),
   };
   return load.isFetch ? common : { ...common, 'records/s': (round.requests * batch.records) / round.seconds };

@@ -16,7 +16,7 @@ export class Logbook {
     this.tables = tables;
   }
 
-  /** A measurement that fails is told and passed over; the answer is false then. One that gives null has no result. */
+  /** A measurement that fails is reported and skipped, and the result is false. One that gives null has no result. */
   async take(workload: string, options: Options, measure: () => Promise<Measured | null>): Promise<boolean> {
     const machineDoubts = watchMachine();
     let measured: Measured | null;

@@ -1,4 +1,4 @@
-/** The micro-benchmarks as a workload: each round is a process of its own, since code is compiled anew in each. */
+/** The micro-benchmarks as a workload: each round is a process of its own, since code is compiled again in each. */
 import { join } from 'node:path';
 import { runProgram } from './load/run-program.ts';
 import type { Options } from './options.ts';

@@ -136,9 +136,9 @@ ${Object.entries(axes)
   --ballast-gb N      of memory used once and kept from going back to a virtual machine's host (12; 0 for none)
   --log-root DIR      where both brokers keep their logs (memory: for root a file system of its own with large pages,
                       else /dev/shm if there is one)
-  --disk DIR          the same for a directory on a disk; the results have "disk" behind their names
+  --disk DIR          the same for a directory on a disk; the results have "disk" after their names
   --property k=v      for both brokers' server.properties; may be repeated
-  --shards N          Millrace keeps N shards in use; the results have "shards=N" behind their names
+  --shards N          Millrace keeps N shards in use; the results have "shards=N" after their names
   --results FILE      where the lines of JSON are added (results/<host>.jsonl)
 `;
 
@@ -230,7 +230,7 @@ export function readOptions(args: readonly string[], host: string): Options | nu
   });
 }
 
-/** From the words behind `--property`. */
+/** From the words after `--property`. */
 export function readProperties(pairs: readonly string[]): Record<string, string> {
   return Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s).slice(0, 2)));
 }

@@ -68,7 +68,7 @@ export class Progress {
     this.screen.write(`\r\x1b[2K${line.length < columns ? line : `${line.slice(0, columns - 2)}…`}`);
   }
 
-  /** By the plan at first; by the plan and the pace so far once there is one. */
+  /** By the plan at first; by the plan and the rate so far once there is one. */
   private left(): string {
     const leftSeconds = this.allSeconds - this.doneSeconds;
     if (leftSeconds <= 0) return '';

@@ -47,7 +47,7 @@ export async function measuredRounds<T extends Measurable>(
 /**
  * The first rounds, and then, where `warmSeconds` is not 0, more of them until each broker has worked for so long and
  * its last rounds agree: a Java virtual machine compiles for a minute or more what has become hot. A broker that is
- * warm rests while the other goes on. The brokers must be fresh, because their first round is kept as first contact.
+ * warm is idle while the other goes on. The brokers must be fresh, because their first round is kept as first contact.
  */
 export async function warmUp<T extends Measurable>(
   all: readonly T[],

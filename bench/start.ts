@@ -1,4 +1,4 @@
-/** Time from exec to the first answer, cold and warm, and memory idle and after load. */
+/** Time from exec to the first response, cold and warm, and memory idle and after load. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ const asked = (options: Options, round: number) =>
     round,
   );
 
-/** After the first answer there is still something to do. */
+/** After the first response there is still something to do. */
 const idleMs = 2000;
 
 /**
@@ -54,7 +54,7 @@ export async function runStart(options: Options, progress: Progress): Promise<Me
 /** Starts, stops cleanly, and leaves the files. */
 async function timed(start: () => Promise<Target>): Promise<number> {
   const target = await start();
-  // A moment of quiet, so that what comes after the first answer is written too.
+  // A moment of quiet, so that what comes after the first response is written too.
   await new Promise((resolve) => setTimeout(resolve, 1000));
   await target.stop(true);
   return target.startMs ?? Number.NaN;

@@ -10,9 +10,9 @@ export interface Target {
   readonly name: TargetName;
   readonly port: number;
   readonly pid: number;
-  /** Milliseconds from the start of the process to its first answer to ApiVersions; null for the sink. */
+  /** Milliseconds from the start of the process to its first response to ApiVersions; null for the sink. */
   readonly startMs: number | null;
-  /** Ends it with SIGTERM and answers what it wrote. Its directory is removed unless it is to be kept. */
+  /** Ends it with SIGTERM and returns what it wrote. Its directory is removed unless it is to be kept. */
   stop(keepFiles?: boolean): Promise<string>;
 }
 
@@ -28,11 +28,11 @@ export interface Launch {
   readonly port: number;
   /** Where its files are. */
   readonly directory: string;
-  /** Called with the process id before the first answer. */
+  /** Called with the process id before the first response. */
   readonly spawned?: ((pid: number) => void) | undefined;
 }
 
-/** Starts a broker and waits for its first answer. */
+/** Starts a broker and waits for its first response. */
 export async function launch(options: Launch): Promise<Target> {
   const startedAt = performance.now();
   const child = spawn(options.command, options.args, {
@@ -76,7 +76,7 @@ export function collect(child: ChildProcess): () => string {
   return () => text;
 }
 
-/** Asks ApiVersions (version 0: every broker knows it) every few milliseconds until there is an answer. */
+/** Asks ApiVersions (version 0: every broker knows it) every few milliseconds until there is a response. */
 async function untilResponse(child: ChildProcess, port: number, output: () => string): Promise<void> {
   const giveUpAt = performance.now() + startTimeoutMs;
   while (performance.now() < giveUpAt) {
@@ -87,7 +87,7 @@ async function untilResponse(child: ChildProcess, port: number, output: () => st
     await new Promise((resolve) => setTimeout(resolve, 2));
   }
   child.kill('SIGKILL');
-  throw new Error(`no answer on port ${port} within ${startTimeoutMs} ms:\n${output().slice(-4000)}`);
+  throw new Error(`no response on port ${port} within ${startTimeoutMs} ms:\n${output().slice(-4000)}`);
 }
 
 async function respondsTo(port: number): Promise<boolean> {

@@ -23,7 +23,7 @@ export async function createRules(client: Client, rules: readonly RuleContent[])
   for (const each of results) refuseError(each.errorCode, 'CreateAcls', each.errorMessage);
 }
 
-/** Deletes exactly these rules. Throws KafkaError. */
+/** Deletes exactly these ACLs. Throws KafkaError. */
 export async function deleteRules(client: Client, rules: readonly RuleContent[]): Promise<void> {
   const filters = rules.map(({ resourceType, resourceName, patternType, principal, host, ...codes }) => ({
     resourceTypeFilter: resourceType,

@@ -85,7 +85,7 @@ export class Admin {
     return allOrError(listOffsets(this.cluster, requests, isolation, true));
   }
 
-  /** As `offsets`; a partition without an answer has its error instead. */
+  /** As `offsets`; a partition without a response has its error instead. */
   tryOffsets(
     requests: readonly OffsetRequest[],
     isolation: IsolationLevel = 'read_uncommitted',

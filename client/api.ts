@@ -15,7 +15,7 @@ export interface ApiCodecs {
 
 const loaded = new Map<number, ApiCodecs>();
 
-/** Codecs that were loaded before are answered at once, so that requests keep the order of their calls. */
+/** Codecs that were loaded before are returned at once, so that requests keep the order of their calls. */
 export function codecsOf(key: number): ApiCodecs | Promise<ApiCodecs> {
   return loaded.get(key) ?? load(key);
 }

@@ -7,7 +7,7 @@ export interface PartitionResult extends TopicPartition {
   readonly errorCode: number;
 }
 
-/** What a broker says of a partition, or why there is no such answer. */
+/** What a broker says of a partition, or why there is no such response. */
 export type Outcome<Response> = Response | KafkaError | NoResponse;
 
 type Ask<Item, Response> = (
@@ -29,7 +29,7 @@ export function isError(outcome: unknown): outcome is KafkaError | NoResponse {
   return outcome instanceof KafkaError || outcome instanceof NoResponse;
 }
 
-/** Answers all, or throws the first error. */
+/** Returns all, or throws the first error. */
 export async function allOrError<Response>(outcomes: Promise<readonly Outcome<Response>[]>): Promise<Response[]> {
   return (await outcomes).map((outcome) => {
     if (isError(outcome)) throw outcome;
@@ -38,8 +38,8 @@ export async function allOrError<Response>(outcomes: Promise<readonly Outcome<Re
 }
 
 /**
- * Asks each leader once for all of its partitions, and again for those whose leader has moved. Answers in the order of
- * `items`.
+ * Asks each leader once for all of its partitions, and again for those whose leader has moved. Returns results in the
+ * order of `items`.
  *
  * @param endsWithError whether the first error that does not pass is thrown; otherwise the others are seen to first.
  */

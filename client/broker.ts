@@ -76,7 +76,9 @@ export class KnownBroker {
   }
 }
 
-/** A broker that does not know the version asked in answers in version 0, and names the versions that it does know. */
+/**
+ * A broker that does not know the request's version responds with version 0, and names the versions that it does know.
+ */
 async function askVersions(connection: ClientConnection, forwardedAddress?: Uint8Array): Promise<ApiVersionsResponse> {
   const newest = apiRow(keys.ApiVersions)!.stableMaxVersion;
   const first = await askVersionsIn(connection, newest, forwardedAddress);
@@ -103,6 +105,6 @@ async function askVersionsIn(
   try {
     return decodeApiVersionsResponse(new Reader(body), isRejection ? 0 : version);
   } catch (cause) {
-    throw new NoResponse('malformed', `${connection.peer} does not answer as a Kafka broker does`, { cause });
+    throw new NoResponse('malformed', `${connection.peer} does not respond as a Kafka broker does`, { cause });
   }
 }

@@ -9,7 +9,7 @@ import { type ReaderSettings, RecordReader } from './reader.ts';
 import type { ConnectSettings } from './settings.ts';
 import { ShareConsumer, type ShareConsumerSettings } from './share/consumer.ts';
 
-/** The node that a request goes to. Without any of these it is one that answers. */
+/** The node that a request goes to. Without any of these it is one that responds. */
 export interface Target {
   /** Node id. */
   readonly node?: number;
@@ -48,7 +48,7 @@ const misdirected: Readonly<Record<keyof Target, ReadonlySet<number>>> = {
   controller: new Set([errorCode.NOT_CONTROLLER, errorCode.NOT_LEADER_OR_FOLLOWER]),
 };
 
-/** Connects to one of the nodes that are named. Throws NoResponse where none answers. */
+/** Connects to one of the nodes that are named. Throws NoResponse where none responds. */
 export function connect(settings: ConnectSettings): Promise<Client> {
   return Client.connect(settings);
 }
@@ -76,9 +76,9 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Sends a request in the newest version that both sides know, and answers what it is answered: the error codes within
-   * are for the caller to look at. Only those that say that another node is meant, or that this one is not ready, lead to
-   * another attempt. Throws NoResponse where no node answers, KafkaError where it is not known whom to ask.
+   * Sends a request in the newest version that both sides know, and returns the response: the error codes within are
+   * for the caller to look at. Only those that say that another node is meant, or that this one is not ready, lead to
+   * another attempt. Throws NoResponse where no node responds, KafkaError where it is not known whom to ask.
    */
   async call<Key extends ApiKey>(
     apiKey: Key,
@@ -148,7 +148,7 @@ function isMisdirected(target: Target, response: object): boolean {
   return kinds.some((kind) => target[kind] !== undefined && refusedWith(response, misdirected[kind]));
 }
 
-/** Whether an answer has one of the error codes anywhere within. */
+/** Whether a response has one of the error codes anywhere within. */
 function refusedWith(response: unknown, codes: ReadonlySet<number>): boolean {
   if (codes.size === 0 || typeof response !== 'object' || response === null || response instanceof Uint8Array)
     return false;

@@ -37,7 +37,7 @@ export interface KnownTopic {
 
 export type CoordinatorKind = 'group' | 'transaction';
 const coordinatorKeyType = { group: 0, transaction: 1 } as const;
-/** DescribeCluster (KIP-919): which nodes the answer is about. */
+/** DescribeCluster (KIP-919): which nodes the response is about. */
 const controllerEndpoints = 2;
 
 interface CachedTopic {
@@ -46,7 +46,7 @@ interface CachedTopic {
   readAtMs: number;
 }
 
-/** A request of Metadata that is about to be sent, and the error codes by topic that it is answered. */
+/** A request of Metadata that is about to be sent, and the error codes by topic of its response. */
 interface LookUp {
   readonly names: Set<string>;
   readonly errors: Promise<ReadonlyMap<string, number>>;
@@ -107,7 +107,7 @@ export class KnownCluster implements AsyncDisposable {
     return this.close();
   }
 
-  /** A node that answers: another one each time of those that are known, or else one of the bootstrap list. */
+  /** A node that responds: another one each time of those that are known, or else one of the bootstrap list. */
   async anyNode(): Promise<KnownBroker> {
     const known = [...this.nodes.values()];
     const start = this.turn++ % Math.max(1, known.length);

@@ -17,11 +17,11 @@ export interface ConnectionOptions {
   readonly clientId: string;
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
-  /** A larger answer ends the connection. */
+  /** A larger response ends the connection. */
   readonly maxResponseBytes: number;
   /** Absent: the connection is not encrypted. */
   readonly tls?: (() => Promise<TlsClient>) | undefined;
-  /** Absent: the broker asks for no log-in with SASL. */
+  /** Absent: the broker asks for no authentication with SASL. */
   readonly authenticate?: SaslClients | undefined;
   /** See `ConnectSettings`. */
   readonly forwardedAddress?: Uint8Array;
@@ -42,8 +42,8 @@ interface Waiting {
 }
 
 /**
- * One connection to a broker. Requests may be sent before earlier ones are answered; answers come in the order of the
- * requests. A request that is not answered in time ends the connection, and with it those behind it.
+ * One connection to a broker. Requests may be sent before earlier ones get responses; responses come in the order of
+ * the requests. A request that gets no response in time ends the connection, and with it those behind it.
  */
 export class ClientConnection implements AsyncDisposable {
   /** `host:port` of the broker. */
@@ -70,7 +70,7 @@ export class ClientConnection implements AsyncDisposable {
       if (this.end !== null || this.frames.take(bytes)) return;
       this.fail(
         'malformed',
-        `sent an answer of more than ${options.maxResponseBytes} bytes, or something that is none`,
+        `sent a response of more than ${options.maxResponseBytes} bytes, or something that is none`,
       );
     });
     socket.setTimeout(idleMs, () => {
@@ -139,7 +139,7 @@ export class ClientConnection implements AsyncDisposable {
     );
   }
 
-  /** Sends a request and decodes its answer. Error codes are for the caller to look at. Throws NoResponse. */
+  /** Sends a request and decodes its response. Error codes are for the caller to look at. Throws NoResponse. */
   async call<Key extends ApiKey>(
     apiKey: Key,
     version: number,
@@ -152,12 +152,12 @@ export class ClientConnection implements AsyncDisposable {
     try {
       return codecs.response.decode(new Reader(body), version) as ResponseOf<Key>;
     } catch (cause) {
-      const what = `${this.peer}: the answer to ${apiName(apiKey)}, version ${version}, cannot be read`;
+      const what = `${this.peer}: the response to ${apiName(apiKey)}, version ${version}, cannot be read`;
       throw new NoResponse('malformed', `${what}: ${(cause as Error).message}`, { cause });
     }
   }
 
-  /** Sends an encoded body and answers the body of the answer. Throws NoResponse. */
+  /** Sends an encoded body and returns the body of the response. Throws NoResponse. */
   exchange(
     apiKey: number,
     version: number,
@@ -172,12 +172,12 @@ export class ClientConnection implements AsyncDisposable {
     if (this.end !== null) return Promise.reject(this.end);
     return new Promise((resolve, reject) => {
       const correlationId = this.write(apiKey, version, body);
-      const late = (): void => this.fail('timeout', `did not answer ${apiName(apiKey)} in ${timeoutMs} ms`);
+      const late = (): void => this.fail('timeout', `did not respond to ${apiName(apiKey)} in ${timeoutMs} ms`);
       this.waiting.push({ correlationId, apiKey, version, timer: setTimeout(late, timeoutMs), resolve, reject });
     });
   }
 
-  /** Sends a request that brokers do not answer: Produce with acks=0. Throws NoResponse. */
+  /** Sends a request that brokers do not respond to: Produce with acks=0. Throws NoResponse. */
   async post<Key extends ApiKey>(apiKey: Key, version: number, request: RequestOf<Key>): Promise<void> {
     const known = codecsOf(apiKey);
     const codecs = known instanceof Promise ? await known : known;
@@ -186,7 +186,7 @@ export class ClientConnection implements AsyncDisposable {
     this.write(apiKey, version, encoded(codecs, request, version));
   }
 
-  /** Requests that are not answered are rejected. */
+  /** Requests that get no response are rejected. */
   async close(): Promise<void> {
     this.fail('closed', 'the connection was closed by this client');
     await this.closed;
@@ -213,7 +213,7 @@ export class ClientConnection implements AsyncDisposable {
     const correlationId = reader.int32();
     if (first?.correlationId !== correlationId) {
       const expected = first === undefined ? 'nothing was asked' : `${first.correlationId} is next`;
-      this.fail('malformed', `sent an answer to request ${correlationId}, but ${expected}`);
+      this.fail('malformed', `sent a response to request ${correlationId}, but ${expected}`);
       return;
     }
     this.waiting.shift();
@@ -222,7 +222,7 @@ export class ClientConnection implements AsyncDisposable {
       if (apiRow(first.apiKey)?.responseHeaderVersion(first.version) === 1) reader.skipTags();
       first.resolve(frame.subarray(reader.position));
     } catch (cause) {
-      const what = `${this.peer}: the answer to ${apiName(first.apiKey)} has a broken header`;
+      const what = `${this.peer}: the response to ${apiName(first.apiKey)} has a broken header`;
       first.reject(new NoResponse('malformed', what, { cause }));
     }
   }

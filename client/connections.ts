@@ -4,7 +4,7 @@ import type { ConnectionOptions } from './connection.ts';
 import { NoResponse } from './errors.ts';
 
 /**
- * One connection to each broker, made when first needed and again after it was lost. Answers on a connection come in
+ * One connection to each broker, made when first needed and again after it was lost. Responses on a connection come in
  * order, so requests that wait at the broker (Fetch, JoinGroup) need connections of their own.
  */
 export class ClientConnections implements AsyncDisposable {

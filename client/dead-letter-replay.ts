@@ -47,7 +47,7 @@ interface Pending {
 
 type Routed = PlacedRecord | { readonly list: 'gone' | 'skipped'; readonly reason: string };
 
-/** The same for all replays, so that one that begins stops one that is under way: no letter is sent by both. */
+/** The same for all replays, so that one that begins stops one that is in progress: no letter is sent by both. */
 const transactionalId = 'millrace-dlq-replay';
 /** So many letters and bytes are collected before they are written, or one larger record. */
 const lettersAtOnce = 500;

@@ -21,7 +21,7 @@ const encoder = new TextEncoder();
 /** Brokers, the schema registry and Millrace's commands keep their state in these. */
 export const isInternalName = (topic: string): boolean => /^(__|_millrace_|_schemas$)/.test(topic);
 
-/** For one command or request: it remembers what brokers said. A refusal is a reason for people; null is none. */
+/** For one command or request: it remembers what brokers said. A rejection is a reason for people; null is none. */
 export class ReplayTargets {
   private readonly client: Client;
   private readonly deadLetterTopic: string;

@@ -30,8 +30,8 @@ export function placeOf({ type, name }: ConfigResource): Target {
 }
 
 /**
- * Answers in the order of the resources. Configs of a broker are asked for alone. Throws KafkaError for a resource that
- * does not exist.
+ * Returns results in the order of the resources. Configs of a broker are asked for alone. Throws KafkaError for a
+ * resource that does not exist.
  */
 export async function describeConfigs(
   client: Client,

@@ -29,14 +29,15 @@ export interface DescribedTopic {
   readonly partitions: readonly DescribedPartition[];
 }
 
-/** Names in one request: all of them are sent again with each page of its answer. */
+/** Names in one request: all of them are sent again with each page of its response. */
 const namesPerRequest = 1000;
 const defaultPageSize = 2000;
 
 /**
- * Describes topics, as they come: by name within each thousand. Topics that do not exist are left out. Throws KafkaError.
+ * Describes topics, as they come: by name within each thousand. Topics that do not exist are left out. Throws
+ * KafkaError.
  *
- * @param pageSize partitions that one answer holds.
+ * @param pageSize partitions that one response holds.
  */
 export async function* describeTopics(
   client: Client,
@@ -121,7 +122,7 @@ function ofMetadata({ name, topicId, isInternal, partitions }: MetadataResponseT
   return { name: name ?? '', id: topicId, isInternal, partitions: all };
 }
 
-/** What both answers tell of a partition. */
+/** What both responses tell of a partition. */
 function partitionOf(told: MetadataResponseTopic['partitions'][number]): DescribedPartition {
   const { partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: inSyncReplicas } = told;
   return { partition, leader, replicas, inSyncReplicas, eligibleLeaders: null, lastEligibleLeaders: null };

@@ -1,7 +1,7 @@
 import { ReasonedError } from '../engine/base/reasoned-error.ts';
 import { errorMessage, errorName, isRetriable } from '../engine/protocol/errors.ts';
 
-/** A broker answered with an error code. */
+/** A broker responded with an error code. */
 export class KafkaError extends Error {
   override readonly name = 'KafkaError';
   /** A number of `errorCode` in engine/protocol/errors.ts. */
@@ -27,11 +27,11 @@ export class KafkaError extends Error {
  * `unreachable`: there was no connection, so the request was not sent. `insecure`: it was not sent either, because the
  * broker's certificate is not trusted, or both sides found no common encryption. The next three come after the request
  * was sent, and the broker may have carried it out: `disconnected`, `timeout`, and `malformed` for bytes that are no
- * answer to it. `closed`: the caller closed the client.
+ * response to it. `closed`: the caller closed the client.
  */
 export type NoResponseReason = 'unreachable' | 'insecure' | 'disconnected' | 'timeout' | 'malformed' | 'closed';
 
-/** No usable answer came. */
+/** No usable response came. */
 export class NoResponse extends ReasonedError<NoResponseReason> {
   /** Users of `millrace/queue` can match on this released name. */
   override readonly name = 'NoAnswer';

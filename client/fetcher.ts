@@ -14,10 +14,10 @@ export interface FetchSettings {
   readonly isolation: IsolationLevel;
   /** Where to go on when the log does not reach back, or not so far, any more; null: reading fails. */
   readonly outOfRange: Place | null;
-  /** A broker answers when it has so many bytes, or after this time. */
+  /** A broker responds when it has so many bytes, or after this time. */
   readonly minBytes: number;
   readonly fetchWaitMs: number;
-  /** Of one answer, and of one partition in it. A single batch may be larger. */
+  /** Of one response, and of one partition in it. A single batch may be larger. */
   readonly maxBytes: number;
   readonly partitionMaxBytes: number;
 }
@@ -261,7 +261,7 @@ function* responsesTo(sources: readonly Source[], { responses }: FetchResponse):
       const name = topic === '' ? (names.get(topicId) ?? '') : topic;
       const source = byName.get(partitionName({ topic: name, partition: data.partitionIndex }));
       if (source === undefined)
-        throw new KafkaError(errorCode.UNKNOWN_SERVER_ERROR, 'Fetch', 'an answer to another question');
+        throw new KafkaError(errorCode.UNKNOWN_SERVER_ERROR, 'Fetch', 'a response to another request');
       yield [source, data];
     }
   }

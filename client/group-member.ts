@@ -65,7 +65,7 @@ export class GroupMember implements AsyncDisposable {
     this.usedAtMs = performance.now();
   }
 
-  /** Joins the group and answers the partitions that the member has now. Throws KafkaError, NoResponse. */
+  /** Joins the group and returns the partitions that the member has now. Throws KafkaError, NoResponse. */
   async join(topics: readonly string[]): Promise<TopicPartition[]> {
     this.stopBeats();
     const attempts = this.cluster.attempts(Number.POSITIVE_INFINITY);
@@ -160,7 +160,7 @@ export class GroupMember implements AsyncDisposable {
     return this.connections.to(await this.cluster.addressOf(node));
   }
 
-  /** Finds the coordinator anew while it moves. */
+  /** Finds the coordinator again while it moves. */
   private async ask<T>(request: (coordinator: KnownBroker) => Promise<T>): Promise<T> {
     const attempts = this.cluster.attempts();
     for (;;) {
@@ -251,7 +251,7 @@ export class GroupMember implements AsyncDisposable {
     this.beat = beat;
   }
 
-  /** Whether the assignment still holds. A coordinator that does not answer is asked again with the next beat. */
+  /** Whether the assignment still holds. A coordinator that does not respond is asked again with the next beat. */
   private async heartbeat(): Promise<boolean> {
     const { rebalanceTimeoutMs, group } = this.settings;
     try {

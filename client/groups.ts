@@ -59,7 +59,7 @@ export async function describeGroup(client: Client, group: string): Promise<Grou
   } catch (error) {
     if (!(error instanceof KafkaError) || !isClassic.has(error.code)) throw error;
     return describeClassicGroup(client, group, coordinator).catch((second: unknown) => {
-      // For a share or streams group the first refusal says more: that it is no consumer group.
+      // For a share or streams group the first rejection says more: that it is no consumer group.
       const isSame = second instanceof KafkaError && second.code === error.code && error.text.includes(' is not a ');
       throw isSame ? error : second;
     });

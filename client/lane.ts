@@ -33,7 +33,7 @@ export interface Batch {
   readonly attempts: Attempts;
   /** Encoded, for the identity and sequence that it has for good. */
   bytes: Uint8Array | null;
-  /** One attempt was not answered, or answered in doubt: the records may be in the log. */
+  /** One attempt got no response, or an ambiguous one: the records may be in the log. */
   isUncertain: boolean;
 }
 

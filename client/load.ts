@@ -112,7 +112,7 @@ function combine<Item extends Counts>(
   };
 }
 
-/** A shard that began to count anew, after a restart or a pause, has only its own time. */
+/** A shard that began to count again, after a restart or a pause, has only its own time. */
 function shardRates(earlier: ShardLoad | null | undefined, now: ShardLoad) {
   const before = earlier?.sinceMs === now.sinceMs ? earlier : undefined;
   const seconds = (now.atMs - (before?.atMs ?? now.sinceMs)) / 1000;

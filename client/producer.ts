@@ -15,7 +15,7 @@ import { type Batch, type Delivery, Lane, type PendingRecord, type ProducerIdent
 import { partitionOfKey } from './partitioner.ts';
 
 export interface ProducerSettings {
-  /** Answered by all in-sync replicas, by the leader, or not at all. */
+  /** Acknowledged by all in-sync replicas, by the leader, or not at all. */
   readonly acks?: 'all' | 1 | 0;
   readonly compression?: keyof typeof compressionCodec;
   readonly compressionLevel?: number;
@@ -25,10 +25,10 @@ export interface ProducerSettings {
   readonly batchBytes?: number;
   /**
    * A batch holds so many bytes before compression, or one record that is larger: more than `batchBytes` where records
-   * come faster than they are answered. By default as many.
+   * come faster than they get responses. By default as many.
    */
   readonly maxBatchBytes?: number;
-  /** Whether brokers drop a batch that comes twice after a lost answer. Only with acks=all. */
+  /** Whether brokers drop a batch that comes twice after a lost response. Only with acks=all. */
   readonly isIdempotent?: boolean;
   /** How long a record may be on its way with all attempts. */
   readonly deliveryTimeoutMs?: number;

@@ -51,7 +51,7 @@ export async function describeMembers(
   ];
 }
 
-/** A voter that does not answer, and still counts when the others need a majority. */
+/** A voter that does not respond, and still counts when the others need a majority. */
 export interface LostVoter {
   readonly id: number;
   readonly directoryId: string | null;

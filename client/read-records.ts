@@ -39,10 +39,10 @@ export interface ReadRecord extends TopicPartition {
   readonly headers: readonly NamedHeader[];
 }
 
-/** What one partition of a Fetch answer holds. */
+/** What one partition of a Fetch response holds. */
 export interface DecodedRecords {
   readonly records: readonly ReadRecord[];
-  /** Where to go on. It may lie behind the last record: markers of transactions take offsets too. */
+  /** Where to go on. It may lie after the last record: markers of transactions take offsets too. */
   readonly nextOffset: number;
 }
 
@@ -52,7 +52,7 @@ const noCompression = 0;
 
 /**
  * Decodes the batches of one partition from `fromOffset` on. Records of aborted transactions are left out; `aborted` is
- * null under read_uncommitted. A last batch that did not fit the answer is passed over. Keys and values are views of
+ * null under read_uncommitted. A last batch that did not fit the response is passed over. Keys and values are views of
  * `bytes`, or of what a batch inflated to. Throws KafkaError (CORRUPT_MESSAGE).
  */
 export function readRecords(
@@ -110,7 +110,7 @@ function takeRecords(
   into: ReadRecord[],
 ): void {
   while (cursor.next()) {
-    // A batch is answered whole, also where it begins before what was asked for.
+    // A batch is returned whole, also where it begins before what was asked for.
     if (cursor.offset < fromOffset) continue;
     into.push({
       topic: from.topic,

@@ -31,7 +31,7 @@ export async function fetchStored(
   const about = `partition ${partitionName(from)} at offset ${offset}`;
   refuseError(response.errorCode, about);
   const data = response.responses[0]?.partitions[0];
-  // A broker that throttles a client answers without partitions.
+  // A broker that throttles a client responds without partitions.
   if (data === undefined) return { records: [], nextOffset: offset };
   if (data.errorCode === errorCode.OFFSET_OUT_OF_RANGE) return null;
   refuseError(data.errorCode, about);

@@ -28,7 +28,7 @@ export interface ReaderSettings extends Partial<FetchSettings>, Partial<GroupSet
 }
 
 export interface PollOptions {
-  /** Answers nothing when nothing has come in so long. */
+  /** Returns nothing when nothing has come in so long. */
   readonly maxWaitMs?: number;
   readonly maxRecords?: number;
 }

@@ -37,7 +37,7 @@ export interface RefusedReassignment extends TopicPartition {
 }
 
 /**
- * Begins to move partitions, or ends what moves them where `replicas` is null. Answers those that were refused. Throws
+ * Begins to move partitions, or ends what moves them where `replicas` is null. Returns those that were refused. Throws
  * KafkaError.
  */
 export async function alterReassignments(

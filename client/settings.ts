@@ -5,7 +5,7 @@ import type { SaslClients } from '../engine/security/sasl/sasl-clients.ts';
 export interface ConnectSettings {
   /** `host:port,host:port`: brokers that are asked for the others. Not together with `bootstrapControllers`. */
   readonly bootstrap?: string;
-  /** The same for controllers, which answer only the calls of their own listener. */
+  /** The same for controllers, which serve only the APIs of their own listener. */
   readonly bootstrapControllers?: string;
   readonly clientId?: string;
   readonly connectTimeoutMs?: number;
@@ -18,11 +18,11 @@ export interface ConnectSettings {
   readonly retryBackoffMaxMs?: number;
   /** How long a topic's leaders are taken for known while nothing contradicts. */
   readonly metadataMaxAgeMs?: number;
-  /** A larger answer ends its connection. */
+  /** A larger response ends its connection. */
   readonly maxResponseBytes?: number;
   /** Connections use TLS, with these certificates. They are read when the first connection is made. */
   readonly tls?: (() => Promise<TlsMaterial>) | undefined;
-  /** Connections log in with SASL: engine/security/sasl/sasl-clients.ts makes this from a configuration. */
+  /** Connections authenticate with SASL: engine/security/sasl/sasl-clients.ts makes this from a configuration. */
   readonly authenticate?: SaslClients | undefined;
   /** The signed address of the caller that a node's gateway connects for: engine/security/forwarded-address.ts. */
   readonly forwardedAddress?: Uint8Array;
@@ -32,7 +32,7 @@ export type ClientSettings = Required<
   Omit<ConnectSettings, 'bootstrap' | 'bootstrapControllers' | 'tls' | 'authenticate'>
 >;
 
-/** Those of Apache Kafka's clients, but for the size of answers, which they do not limit. */
+/** Those of Apache Kafka's clients, but for the size of responses, which they do not limit. */
 export const defaultSettings: ClientSettings = {
   clientId: 'millrace',
   connectTimeoutMs: 10_000,

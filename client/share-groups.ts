@@ -83,7 +83,7 @@ export async function setShareGroupOffsets(
   }
 }
 
-/** Makes a group without members forget topics. Answers the refusals by topic; throws KafkaError for one of all. */
+/** Makes a group without members forget topics. Returns the rejections by topic; throws KafkaError for one of all. */
 export async function deleteShareGroupOffsets(
   client: Client,
   group: string,

@@ -11,6 +11,6 @@ export async function readTierStatus(client: Client, node: number, timeoutMs?: n
   const about = `tiered storage of broker ${node}`;
   refuseError(response.errorCode, about);
   const status = response.tierStatus ?? null;
-  if (status === 'silent') throw new KafkaError(errorCode.REQUEST_TIMED_OUT, about, 'its thread does not answer');
+  if (status === 'silent') throw new KafkaError(errorCode.REQUEST_TIMED_OUT, about, 'its thread does not respond');
   return status;
 }

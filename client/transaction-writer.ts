@@ -80,7 +80,7 @@ export class TransactionWriter {
     if (error !== null) throw error.error;
   }
 
-  /** As `commit`, but after a refusal the writer goes on without `begin`, which would stop a later writer. */
+  /** As `commit`, but after a rejection the writer goes on without `begin`, which would stop a later writer. */
   async tryCommit(records: readonly PlacedRecord[]): Promise<TopicRejection | null> {
     if (records.length === 0) return null;
     const batches = [...Map.groupBy(records, partitionName).values()];

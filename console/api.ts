@@ -20,7 +20,7 @@ function reauthenticate({ headers }: Response): void {
   location.assign(`/log-in?${new URLSearchParams({ next: location.pathname + location.hash })}`);
 }
 
-/** A proxy in front may answer with a page. */
+/** A proxy in front may respond with a page. */
 function errorOf({ status, statusText, headers }: Response, text: string): Rejection {
   const isJson = headers.get('content-type')?.includes('json') ?? false;
   const { error_code: code, message } = isJson ? JSON.parse(text) : {};

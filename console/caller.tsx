@@ -5,7 +5,7 @@ import { useAction } from './data.ts';
 import { Problem } from './parts.tsx';
 
 export interface Caller {
-  /** Null if callers do not log in. */
+  /** Null if callers do not authenticate. */
   readonly name: string | null;
   /** Whether the server takes changes from this caller. Its brokers may still refuse them. */
   readonly mayChange: boolean;
@@ -37,7 +37,7 @@ export function ReadOnly({
   );
 }
 
-/** Who is logged in. */
+/** Who is authenticated. */
 export function User() {
   const { name, mayChange, logsOut } = useContext(CallerContext);
   const [problem, run, isBusy] = useAction();

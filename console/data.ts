@@ -7,7 +7,7 @@ interface Data<Value> {
 }
 
 /**
- * Requests data when the page is shown, and again after each pause of `everyMs`. The last answer stays until the next
+ * Requests data when the page is shown, and again after each pause of `everyMs`. The last response stays until the next
  * one arrives.
  */
 export function useData<Value>(load: () => Promise<Value>, keys: readonly unknown[], everyMs = 0): Data<Value> {

@@ -13,7 +13,7 @@ export interface Rule {
 
 export interface RuleSet {
   readonly rules: readonly Rule[];
-  /** Whether resources without rules are open to everybody; null if that is not known. */
+  /** Whether resources without ACLs are open to everybody; null if that is not known. */
   readonly isOpenWithoutRule: boolean | null;
 }
 
@@ -26,7 +26,7 @@ export function resourceText({ resource_type: type, resource_name: name, pattern
   return name === '*' ? `all ${wordsOf(type)}s` : `${wordsOf(type)} ${name}`;
 }
 
-/** Describes what a new rule takes away from others; empty if it takes nothing away. */
+/** Describes what a new ACL takes away from others; empty if it takes nothing away. */
 export function warningToAdd(rule: Rule, { rules, isOpenWithoutRule }: RuleSet): string {
   const isForAll = rule.principal === 'User:*' && rule.host === '*';
   const resource = resourceText(rule);
@@ -43,7 +43,7 @@ export function warningToAdd(rule: Rule, { rules, isOpenWithoutRule }: RuleSet):
   );
 }
 
-/** Describes what is open to everybody without a rule; empty if nothing is. */
+/** Describes what is open to everybody without an ACL; empty if nothing is. */
 export function warningToDelete(rule: Rule, { rules, isOpenWithoutRule }: RuleSet): string {
   if (isOpenWithoutRule === false || rules.some((each) => each !== rule && covers(each, rule))) return '';
   const condition = isOpenWithoutRule ? '' : 'if the brokers have allow.everyone.if.no.acl.found=true, ';
@@ -54,7 +54,7 @@ function sentences(...texts: readonly string[]): string {
   return texts.map((text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`).join(' ');
 }
 
-/** Whether a rule's pattern includes all resources of another one's. */
+/** Whether an ACL's pattern includes all resources of another one's. */
 function covers(rule: Rule, other: Rule): boolean {
   if (rule.resource_type !== other.resource_type) return false;
   const isForAll = ({ resource_name: name, pattern_type: pattern }: Rule): boolean =>

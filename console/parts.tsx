@@ -34,7 +34,7 @@ export function LeftOut({
   return <p class="soft">{`${reason}: ${names.slice(0, maxNamed).join(', ')}${more}.`}</p>;
 }
 
-/** Becomes visible only if the answer takes a while. */
+/** Becomes visible only if the response takes a while. */
 export function Loading() {
   return (
     <p class="loading" role="status">

@@ -1,4 +1,4 @@
-/** The server's answer to a request that it does not carry out. */
+/** The server's response to a request that it does not carry out. */
 export class Rejection extends Error {
   readonly code: number;
 

@@ -7,6 +7,6 @@ export default defineConfig({
   logLevel: 'warn',
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   build: { target: 'es2024', reportCompressedSize: false },
-  // For `npx vite console`: a broker on this machine answers all other requests.
+  // For `npx vite console`: a broker on this machine responds to all other requests.
   server: { proxy: { '^/(console|topics|subjects|schemas|config|v3)/?': 'http://127.0.0.1:8081' } },
 });

@@ -31,7 +31,7 @@ export interface QueueRecord {
   release(): void;
   /** The record is never delivered again, and becomes a dead letter if the group has a topic for them. */
   reject(): void;
-  /** The time of the lock begins anew. */
+  /** The time of the lock restarts. */
   renew(): void;
 }
 

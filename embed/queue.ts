@@ -21,7 +21,7 @@ const ofQueue: Record<keyof QueueOptions, true> = {
   onLost: true,
 };
 
-/** Connects; the first read joins the group. Rejects if no broker answers. */
+/** Connects; the first read joins the group. Rejects if no broker responds. */
 export async function openQueue(options: QueueOptions): Promise<Queue> {
   checkNames(options, ofQueue, 'openQueue');
   const { brokers, group, topics, maxRecords = 1, properties = {}, onLost } = options;

@@ -62,7 +62,7 @@ function running(nodes: readonly ClusterNode[]): ClusterNode[] {
   return nodes.filter(({ isRunning }) => isRunning);
 }
 
-/** Each node answers from its own copy of the metadata, so each is asked for all the others and the topics. */
+/** Each node responds from its own copy of the metadata, so each is asked for all the others and the topics. */
 export async function everyNodeKnows(nodes: readonly ClusterNode[], topics: readonly string[]): Promise<void> {
   const expected = running(nodes);
   // A node that serves knows itself, and what it created.

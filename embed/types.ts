@@ -5,7 +5,7 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent';
 export interface TopicOptions {
   /** Default 1. */
   readonly partitions?: number;
-  /** Copies of each partition. Default: three, or as many as there are nodes. */
+  /** Replicas of each partition. Default: three, or as many as there are nodes. */
   readonly replicas?: number;
   /** Topic configs, for example `{ 'cleanup.policy': 'compact' }`. */
   readonly configs?: Readonly<Record<string, string | number | boolean>>;

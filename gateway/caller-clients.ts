@@ -52,7 +52,7 @@ export class CallerClients implements AsyncDisposable {
     this.sweep.unref();
   }
 
-  /** The client for the caller of the current request. Throws HttpError if the caller cannot log in. */
+  /** The client for the caller of the current request. Throws HttpError if the caller cannot authenticate. */
   async client(): Promise<Client> {
     return (await this.session().connection).client;
   }
@@ -76,7 +76,7 @@ export class CallerClients implements AsyncDisposable {
     return this.settings.forward === undefined ? null : currentCaller().address;
   }
 
-  /** Throws HttpError if callers have to log in, and the current one cannot. */
+  /** Throws HttpError if callers have to authenticate, and the current one cannot. */
   async admit(): Promise<void> {
     if (!this.mustAuthenticate) return;
     const session = this.session();
@@ -127,7 +127,7 @@ export class CallerClients implements AsyncDisposable {
     return inUse(session);
   }
 
-  /** Requests at the same time share a check. If no broker answers, the session goes on. */
+  /** Requests at the same time share a check. If no broker responds, the session goes on. */
   private async checkAgain(session: Session): Promise<void> {
     session.check ??= connectCaller(this.settings, currentCaller())
       .then(
@@ -155,7 +155,7 @@ export class CallerClients implements AsyncDisposable {
   }
 
   /**
-   * Closes the oldest unused session if there are too many. Only callers that are logged in count, so others push
+   * Closes the oldest unused session if there are too many. Only callers that are authenticated count, so others push
    * nobody out.
    */
   private closeOldest(): void {

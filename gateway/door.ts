@@ -91,7 +91,9 @@ export class GatewayDoor implements Door {
     await this.admit(route);
   }
 
-  /** A browser answers `Basic` by asking for a name and a password. If there is a provider, the console goes there. */
+  /**
+   * A browser responds to `Basic` by asking for a name and a password. If there is a provider, the console goes there.
+   */
   challenge({ headers }: Request): string {
     const isPage = headers.has('sec-fetch-site');
     return `${this.sessions !== null && isPage ? 'Bearer' : 'Basic'} realm="Kafka"`;

@@ -2,9 +2,9 @@ import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { decodeJwt, errors } from 'jose';
 
-/** A caller as the brokers know it, after they have accepted its log-in. */
+/** A caller as the brokers know it, after they have accepted its credentials. */
 export interface Identity {
-  /** Null if callers do not log in. */
+  /** Null if callers do not authenticate. */
   readonly name: string | null;
   /** Only tokens name groups. */
   readonly groups: readonly string[];
@@ -33,7 +33,9 @@ export function nameAndPassword(content: string): { readonly name: string; reado
   return { name, password };
 }
 
-/** The identity in the header of a caller that is logged in. Brokers have checked the token, so its claims are true. */
+/**
+ * The identity in the header of a caller that is authenticated. Brokers have checked the token, so its claims are true.
+ */
 export function identityIn(header: string, claims: TokenClaims): Identity {
   const credentials = credentialsIn(header);
   if (credentials === null) return anonymous;

@@ -35,7 +35,7 @@ const targets = {
 } as const;
 
 const zigVersion = '0.17.0';
-/** Processors are the oldest of their kind; records.c finds out at run time what else they can do. */
+/** The targets are the oldest CPUs of each architecture; records.c detects further instructions at run time. */
 const flags = ['-O3', '-fomit-frame-pointer', '-Wall', '-Wextra', '-Werror', '-shared', '-fPIC', '-fvisibility=hidden'];
 
 const products = join(import.meta.dirname, 'prebuilt');

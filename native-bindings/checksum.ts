@@ -22,7 +22,7 @@ function overNative(native: NativeRecords['crc32c']): Checksum {
 
 export const plainChecksum: Checksum = { crc32, crc32c: crc32cPlain };
 
-/** records.c: 68 GB/s, or 33 on processors without AVX-512; a call takes 0.05 us. */
+/** records.c: 68 GB/s, or 33 on CPUs without AVX-512; a call takes 0.05 us. */
 export const builtChecksum = nativeRecords === null ? null : overNative(nativeRecords.crc32c);
 
 /** The fastest one available. */

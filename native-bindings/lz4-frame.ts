@@ -26,20 +26,20 @@ export interface Lz4Block {
   readonly start: number;
   readonly end: number;
   readonly isCompressed: boolean;
-  /** The most bytes that a block may inflate to. */
+  /** The maximum size that a block may inflate to. */
   readonly maxBytes: number;
 }
 
 export interface Lz4Frame {
   readonly blocks: readonly Lz4Block[];
-  /** The most bytes that all blocks together may inflate to. */
+  /** The maximum size that all blocks together may inflate to. */
   readonly maxBytes: number;
   /** xxHash32 of the inflated data; null if the frame has none. */
   readonly contentSum: number | null;
 }
 
 function uint32(bytes: Uint8Array, at: number): number {
-  if (at + 4 > bytes.length) throw corrupt('a frame cut short');
+  if (at + 4 > bytes.length) throw corrupt('a truncated frame');
   return (bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24)) >>> 0;
 }
 
@@ -55,14 +55,14 @@ export function withLz4HeaderSum(bytes: Uint8Array): Uint8Array {
 /** Reads the frame's header and the lengths of its blocks, and verifies the checksums of compressed data. */
 export function walkLz4Frame(bytes: Uint8Array): Lz4Frame {
   if (uint32(bytes, 0) !== frameMagic) throw corrupt('no frame');
-  if (bytes.length < 7) throw corrupt('a frame cut short');
+  if (bytes.length < 7) throw corrupt('a truncated frame');
   const flags = bytes[4];
   const sizeCode = (bytes[5] >>> 4) & 7;
   if (flags >>> 6 !== 1 || (flags & 0x03) !== 0) throw corrupt('frame version or dictionary');
   if ((flags & 0x20) === 0) throw corrupt('blocks that depend on each other');
   if ((bytes[5] & 0x8f) !== 0 || sizeCode < 4) throw corrupt('block size');
   const descriptorEnd = 6 + ((flags & 0x08) === 0 ? 0 : 8);
-  if (descriptorEnd >= bytes.length) throw corrupt('a frame cut short');
+  if (descriptorEnd >= bytes.length) throw corrupt('a truncated frame');
   if (((xxhash32(bytes, 4, descriptorEnd) >>> 8) & 0xff) !== bytes[descriptorEnd])
     throw corrupt('frame header checksum');
   const blockBytes = 1 << (8 + 2 * sizeCode);

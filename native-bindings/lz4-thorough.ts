@@ -1,5 +1,5 @@
 /**
- * Compresses LZ4 blocks with more time and fewer bytes (like LZ4 HC). Among the earlier places with the same four
+ * Compresses LZ4 blocks with more time and fewer bytes (like LZ4 HC). Among the earlier positions with the same four
  * bytes, the one with the longest match is used. A match is dropped if a longer one begins at the next byte.
  */
 import { lastLiterals, matchLimit, maxOffset, minMatch, writeSequence } from './lz4-block.ts';
@@ -9,7 +9,7 @@ const hashShift = 32 - hashBits;
 /** More attempts take more time, but hardly make the block smaller: the chains of a 64 KB block are rarely longer. */
 const maxAttempts = 1024;
 
-/** How many earlier places level 1 to 17 tries for a match. */
+/** How many earlier positions level 1 to 17 tries for a match. */
 export function lz4AttemptsOf(level: number): number {
   return Math.min(maxAttempts, 2 ** (level - 1));
 }

@@ -26,7 +26,7 @@ function loaderOf(program: number): string {
 
 /** Reading the program takes 0.1 ms at each start of a thread; asking `process.report` takes 6. */
 function isForMusl(): boolean {
-  // There is no folder for other processors, whose programs are laid out differently.
+  // There is no folder for other CPU architectures, whose programs are laid out differently.
   if (process.arch !== 'x64' && process.arch !== 'arm64') return false;
   let program: number;
   try {

@@ -17,7 +17,7 @@ const headBytes = 24;
 const notRead = 0xffffffff;
 const decoder = new TextDecoder();
 
-/** Unpacks what `readDirectory` answers. All contents are views of its memory. */
+/** Unpacks what `readDirectory` returns. All contents are views of its memory. */
 export function readEntries(packed: ArrayBuffer): ReadEntry[] {
   const entries: ReadEntry[] = [];
   const view = new DataView(packed);

@@ -45,7 +45,7 @@ export const wakerSlot = -1;
 /** How many pairs `events` can hold. */
 export const eventsAtOnce = 256;
 
-/** The most pieces in one write. */
+/** The maximum number of buffers in one write. */
 export const piecesAtOnce = 256;
 
 /** null if there is none for this system: see build.ts. */

@@ -68,7 +68,7 @@ export function zstdFrames(bytes: Uint8Array): Uint8Array[] {
       continue;
     }
     const head = readHead(bytes, at);
-    if (head === null) throw new CompressionError('corrupt', 'zstd: no frame, or one cut short');
+    if (head === null) throw new CompressionError('corrupt', 'zstd: no frame, or a truncated one');
     if (head.windowBytes !== null && head.windowBytes > maxWindowBytes)
       throw new CompressionError('corrupt', `zstd: a window of ${head.windowBytes} bytes`);
     const end = afterBlocks(bytes, head.blocksAt) + (head.hasSum ? 4 : 0);

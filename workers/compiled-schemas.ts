@@ -24,7 +24,9 @@ export class CompiledSchemas {
   private readonly kept = new Map<string, Kept>();
   private keptTextBytes = 0;
 
-  /** `unknown`: the subject has no such schema any more. `unanswered`: the thread that reads schemas does not answer. */
+  /**
+   * `unknown`: the subject has no such schema any more. `unanswered`: the thread that reads schemas does not respond.
+   */
   async find(ids: SchemaIds, subject: string, schema: SchemaName): Promise<CompiledSchema | 'unknown' | 'unanswered'> {
     const key = `${subject} ${describeSchema(schema)}`;
     const { change, known } = { change: ids.changes, known: this.kept.get(key) };

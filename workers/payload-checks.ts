@@ -107,7 +107,7 @@ class Part {
     return named.size <= payloadLimits.schemasPerBatch;
   }
 
-  /** Gets the schemas. `late` has the refusal for a batch that took too long already. */
+  /** Gets the schemas. `late` has the rejection for a batch that took too long already. */
   async prepare(schemas: CompiledSchemas, ids: SchemaIds, late: () => Rejection | null): Promise<Rejection | null> {
     const { subject, named } = this;
     const { part } = this.reference;

@@ -1,4 +1,6 @@
-/** The thread for tiered storage: it copies segments to the store, deletes them there, and reads them for the shards. */
+/**
+ * The thread for tiered storage: it uploads segments to the store, deletes them there, and reads them for the shards.
+ */
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
 import { MetadataTopicClient } from '../client/metadata-topic-client.ts';
@@ -41,7 +43,7 @@ try {
   tier.start();
   const toMetrics = openMetricsChannel(task.directories, 'remote', () => {});
   setInterval(() => toMetrics.postMessage({ kind: 'tier', report: tier.report() }), reportEveryMs);
-  // Copies that are under way are not waited for: the next leader deletes what they leave.
+  // Uploads in flight are not waited for: the next leader deletes what they leave.
   port.once('message', () => {
     tier.close();
     process.exit(0);

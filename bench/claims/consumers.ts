@@ -14,7 +14,7 @@ import { measuredRounds } from '../rounds.ts';
 
 const partitions = 6;
 const partitionBytes = 1024 * 1024;
-/** Batches of each partition: all together exceed the processor's caches. */
+/** Batches of each partition: all together exceed the CPU's caches. */
 const batches = 2048;
 
 /** A consumer has a connection to each node. */

@@ -48,7 +48,7 @@ export async function growthRound(name: 'ours' | 'peer', options: Options): Prom
   }
 }
 
-/** Waits until the node leads all of these partitions and nothing is being copied. */
+/** Waits until the node leads all of these partitions and nothing is being replicated. */
 async function move(cluster: BenchCluster, topic: string, indexes: readonly number[], to: number): Promise<void> {
   const wanted = indexes.map((partitionIndex) => ({ partitionIndex, replicas: [to] }));
   // A broker that has just started may not be registered yet.
@@ -73,7 +73,7 @@ async function move(cluster: BenchCluster, topic: string, indexes: readonly numb
   });
 }
 
-/** Asks the broker that stays; null if it does not answer. */
+/** Asks the broker that stays; null if it does not respond. */
 async function ask<Response>(
   cluster: BenchCluster,
   key: number,

@@ -28,7 +28,7 @@ const usage = `usage: npm run bench:claims -- [options]      each claim in memor
   --warm S            seconds of each claim's load that warm fresh brokers first (${usualWarmSeconds}). With 0 the claims share
                       cold brokers, and all take less than an hour
   --ballast-gb N      as of \`npm run bench\` (12)
-  --shards N          Millrace keeps N shards in use; the results have "shards=N" behind their names
+  --shards N          Millrace keeps N shards in use; the results have "shards=N" after their names
   --no-ours --no-peer leave one out
   --out PAGE          an HTML page with charts (.cache/bench/claims.html)
   --results FILE      where the lines of JSON are added (results/<host>.jsonl)

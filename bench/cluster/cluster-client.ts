@@ -1,10 +1,10 @@
-/** Asks nodes of a cluster that may be dead, paused or cut off. */
+/** Asks nodes of a cluster that may be dead, paused or unreachable. */
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { DescribeQuorumResponse } from '../../engine/protocol/generated/describe-quorum-response.js';
 import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
 import { WireClient } from '../load/wire-client.ts';
 
-/** There was no answer: nobody knows whether the request was carried out. */
+/** There was no response: nobody knows whether the request was carried out. */
 export class NoResponse extends Error {
   override readonly name = 'NoResponse';
 }
@@ -24,7 +24,10 @@ export class ClusterClient {
   private readonly ports: ReadonlyMap<number, number>;
   private readonly connections = new Map<number, Promise<WireClient>>();
   private readonly leaders = new Map<string, number>();
-  /** By topic's id and partition, the newest that was heard of: a node that was cut off, or paused, tells of an older one. */
+  /**
+   * By topic's id and partition, the newest that was heard of: a node that was unreachable, or paused, tells of an
+   * older one.
+   */
   private readonly leaderEpochs = new Map<string, number>();
   private nextAsked = 0;
 
@@ -53,7 +56,7 @@ export class ClusterClient {
       const responded = this.connection(nodeId).then((client) => client.call(key, version, message));
       return (await Promise.race([responded, late])) as Response;
     } catch (error) {
-      // What comes later on this connection answers requests that were given up.
+      // What comes later on this connection responds to requests that were given up.
       this.drop(nodeId);
       throw error instanceof NoResponse ? error : new NoResponse(`node ${nodeId}: ${(error as Error).message}`);
     } finally {
@@ -120,7 +123,7 @@ export class ClusterClient {
     return response;
   }
 
-  /** Another one each time: who does not answer is not asked again at once. */
+  /** Another one each time: who does not respond is not asked again at once. */
   private async anyone<Response>(key: number, version: number, message: object): Promise<Response> {
     const nodeIds = [...this.ports.keys()];
     const nodeId = nodeIds[this.nextAsked++ % nodeIds.length];

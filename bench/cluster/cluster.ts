@@ -15,7 +15,7 @@ export const clusterNodes = 3;
 /** As the peer is for one node; three of them have to fit. */
 const heap = ['-Xmx1G', '-Xms256M'];
 const entry = join(import.meta.dirname, '../../bin/millrace.js');
-/** Ports of the nodes, and of their metrics behind them. */
+/** Ports of the nodes, and of their metrics after them. */
 const portsWanted = 100 + 2 * clusterNodes;
 
 export class BenchCluster {
@@ -72,7 +72,7 @@ export class BenchCluster {
     return cluster;
   }
 
-  /** Resolves at its first answer. */
+  /** Resolves at its first response. */
   async startNode(nodeId: number): Promise<void> {
     const node = this.nodes.find((each) => each.nodeId === nodeId)!;
     const port = node.isBroker ? node.port : node.controllerPort;

@@ -12,7 +12,7 @@ import type { Figures } from '../report.ts';
 import type { BenchCluster } from './cluster.ts';
 import { createClusterTopic, deleteClusterTopic, ignoreNoResponse, untilInSync } from './topics.ts';
 
-/** Of a single try: whoever does not answer in this time is left for another node. */
+/** Of a single try: whoever does not respond in this time is left for another node. */
 const tryMs = 500;
 const giveUpMs = 120_000;
 /** 5 GB with the options as they are. */
@@ -34,7 +34,7 @@ export async function controllerFailover(cluster: BenchCluster, name: string): P
     const message = { topics, timeoutMs: tryMs, validateOnly: false };
     const response = await client.call<CreateTopicsResponse>(nodeId, 19, 7, message, tryMs).catch(ignoreNoResponse);
     const code = response?.topics[0].errorCode;
-    // Made by a try whose answer did not come in time.
+    // Made by a try whose response did not come in time.
     return code === 0 || code === 36;
   });
   const ms = made - killedAtMs;
@@ -43,7 +43,7 @@ export async function controllerFailover(cluster: BenchCluster, name: string): P
   return { 'controller killed, topic made ms': ms };
 }
 
-/** From SIGKILL of a partition's leader, which is not the active controller, until acks=all is answered again. */
+/** From SIGKILL of a partition's leader, which is not the active controller, until acks=all gets a response again. */
 export async function leaderFailover(cluster: BenchCluster, name: string): Promise<Figures> {
   const { client } = cluster;
   const topic = await createClusterTopic(cluster, name, 3);
@@ -72,7 +72,7 @@ export async function leaderFailover(cluster: BenchCluster, name: string): Promi
 
 /**
  * A follower that was away while much was produced: from the start of its process until it is in sync, and how fast it
- * copied from its first byte on.
+ * replicated from its first byte on.
  */
 export async function catchUp(cluster: BenchCluster, name: string, options: Options): Promise<Figures> {
   const { client, nodes } = cluster;
@@ -116,7 +116,7 @@ function logBytes(directory: string): number {
   return logs.reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
 }
 
-/** Tries until it is true; answers when that was. */
+/** Tries until it is true; returns when that was. */
 async function again(attempt: (turn: number) => Promise<boolean>): Promise<number> {
   const giveUpAtMs = performance.now() + giveUpMs;
   for (let turn = 0; performance.now() < giveUpAtMs; turn++) {

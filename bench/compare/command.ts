@@ -18,7 +18,7 @@ runs measured the peer, what is compared is the ratio to it, round by round.
   --fail           end with status 1 if anything is worse
 `;
 
-/** Answers the exit status. */
+/** Returns the exit status. */
 export function compareCommand(args: readonly string[]): number {
   const { values, positionals } = parseArgs({
     args: [...args],

@@ -19,7 +19,7 @@ export function rankTest(a: readonly number[], b: readonly number[]): number {
   return asFar / all;
 }
 
-/** The smallest answer that samples of these sizes can give: no value of one between two of the other. */
+/** The smallest result that samples of these sizes can give: no value of one between two of the other. */
 export function smallestChance(aCount: number, bCount: number): number {
   const ranks = Array.from({ length: aCount + bCount }, (_, index) => index);
   return rankTest(ranks.slice(0, aCount), ranks.slice(aCount));

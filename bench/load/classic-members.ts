@@ -60,7 +60,10 @@ async function untilStable(groupId: string, clients: readonly WireClient[], beat
   return stableMs;
 }
 
-/** The longest that the heartbeats of a group's only member wait for their answers, one due every so often, until it is over. */
+/**
+ * The longest that the heartbeats of a group's only member wait for their responses, one due every so often, until it
+ * is over.
+ */
 export async function longestBeatMs(
   port: number,
   groupId: string,

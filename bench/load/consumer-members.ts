@@ -33,7 +33,7 @@ export async function balancedAfterMs(
   }
 }
 
-/** The members of a group share a connection: no answer waits for another one. */
+/** The members of a group share a connection: no response waits for another one. */
 async function untilBalanced(client: WireClient, topic: Topic, groupId: string, count: number): Promise<number> {
   const share = topic.partitions / count;
   const members = Array.from({ length: count }, (): Member => {

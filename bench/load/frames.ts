@@ -1,4 +1,4 @@
-/** Requests built before a run, and the answers to them that the sink gives. */
+/** Requests built before a run, and the responses to them that the sink gives. */
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { type Batch, type BatchShape, batchOf } from './batches.ts';
 import type { Topic } from './topic.ts';
@@ -16,9 +16,9 @@ const loadVersions = { produce: 13, fetch: 17 } as const;
 export interface FrameSet {
   /** A frame and the connection that sends it, round and round with the others of that connection. */
   readonly frames: readonly { readonly connection: number; readonly bytes: Buffer }[];
-  /** Answers by the number that stands in a frame's client id. */
+  /** Responses by the number that stands in a frame's client id. */
   readonly responses: readonly Buffer[];
-  /** Where an answer has its first error code. */
+  /** Where a response has its first error code. */
   readonly errorAt: number;
 }
 
@@ -179,7 +179,7 @@ export interface LatencySpec {
   readonly errorAt: number;
 }
 
-/** The last version of Fetch in which every field of an answer lies at a fixed place. */
+/** The last version of Fetch in which every field of a response lies at a fixed place. */
 const fixedFetchVersion = 11;
 
 export async function latencySpec(topic: Topic, recordBytes: number, acks: number): Promise<LatencySpec> {
@@ -264,10 +264,10 @@ function tailResponse(topic: Topic, recordsLength: number): Promise<Buffer> {
   return encodeResponse(fetchKey, fixedFetchVersion, { responses: [{ topic: topic.name, partitions }] });
 }
 
-/** Where two answers differ that are the same but for an error code of 0 and 1: its second byte. */
+/** Where two responses differ that are the same but for an error code of 0 and 1: its second byte. */
 export function whereTheyDiffer(good: Buffer, bad: Buffer): number {
   for (let at = 0; at < good.length; at++) if (good[at] !== bad[at]) return at - 1;
-  throw new Error('the answers do not differ');
+  throw new Error('the responses do not differ');
 }
 
 /** What the load client reads: each different frame once, then which connection sends which. See client.c. */

@@ -36,7 +36,7 @@ export interface ClientResult {
   readonly allBytesReceived: number;
   readonly allSeconds: number;
   readonly clientCpuSeconds: number;
-  /** From the sending of a request to its answer; at a rate, from the moment at which it was due. */
+  /** From the sending of a request to its response; at a rate, from the moment at which it was due. */
   readonly latencyUs: { readonly p50: number; readonly p99: number; readonly p999: number; readonly max: number };
 }
 

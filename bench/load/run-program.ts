@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { endWithUs } from '../children.ts';
 
-/** One of the harness's programs: its answer is the JSON that it prints. */
+/** One of the harness's programs: its result is the JSON that it prints. */
 export async function runProgram(command: string, args: readonly string[]): Promise<unknown> {
   return JSON.parse(await outputOf(command, args));
 }

@@ -52,7 +52,7 @@ async function untilLed(client: WireClient, name: string, partitions: number): P
   throw new Error(`${name} has no leaders`);
 }
 
-/** Leaders are named before they serve: asks each partition until it answers. */
+/** Leaders are named before they serve: asks each partition until it responds. */
 async function untilServed(client: WireClient, name: string, count: number): Promise<void> {
   for (let round = 0; round < 500; round++) {
     if ((await latestOffsets(client, name, count)).every((one) => one.errorCode === 0)) return;
@@ -130,7 +130,7 @@ async function fillOf(
   }
 }
 
-/** Whether the broker names an API in its answer to ApiVersions. */
+/** Whether the broker names an API in its response to ApiVersions. */
 export async function names(port: number, apiKey: number): Promise<boolean> {
   const client = await WireClient.connect(port);
   try {

@@ -35,7 +35,7 @@ export interface TransactionLoad {
   readonly durationMs: number;
 }
 
-/** Latencies are from the first request of a transaction to the answer that ends it. */
+/** Latencies are from the first request of a transaction to the response that ends it. */
 interface TransactionResult {
   readonly transactions: number;
   readonly seconds: number;

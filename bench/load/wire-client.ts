@@ -1,4 +1,7 @@
-/** A client for what the harness asks a broker besides the load: topics, their ids, filling them, the first answer after a start. */
+/**
+ * A client for what the harness asks a broker besides the load: topics, their ids, filling them, the first response
+ * after a start.
+ */
 import { connect, type Socket } from 'node:net';
 import { apiTable } from '../../engine/protocol/api-table.ts';
 import { encodeRequestHeader } from '../../engine/protocol/generated/request-header.js';
@@ -17,7 +20,7 @@ export async function encodeFrame(apiKey: number, version: number, clientId: str
   return withSize(writer.toBytes());
 }
 
-/** A whole answer, its size in front. */
+/** A whole response, its size in front. */
 export async function encodeResponse(apiKey: number, version: number, body: object): Promise<Buffer> {
   const row = apiRow(apiKey);
   const codec = await row.loadResponse();
@@ -67,7 +70,7 @@ export class WireClient {
     });
   }
 
-  /** Sends a request and decodes its answer. */
+  /** Sends a request and decodes its response. */
   async call<T>(apiKey: number, version: number, body: object): Promise<T> {
     const response = await this.send(await encodeFrame(apiKey, version, 'bench', body));
     const reader = new Reader(response);
@@ -76,7 +79,7 @@ export class WireClient {
     return codec.decode(reader, version) as T;
   }
 
-  /** Sends a frame; resolves to the answer without its size. Frames may be sent before earlier ones are answered. */
+  /** Sends a frame; resolves to the response without its size. Frames may be sent before earlier ones get responses. */
   send(frame: Buffer): Promise<Buffer> {
     if (this.error !== null) return Promise.reject(this.error);
     return new Promise((resolve, reject) => {

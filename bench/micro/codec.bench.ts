@@ -8,7 +8,7 @@ import { Writer } from '../../engine/protocol/writer.ts';
 const produceVersion = 13;
 const metadataVersion = 13;
 
-/** A generic codec over an answer of some size, and the view that a Produce request is read by. */
+/** A generic codec over a response of some size, and the view that a Produce request is read by. */
 export function register(bench: Bench): void {
   const writer = new Writer();
   const metadata = {

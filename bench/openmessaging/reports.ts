@@ -14,7 +14,7 @@ export interface Report {
   readonly aggregatedEndToEndLatency999pct: number;
 }
 
-/** `busyCores`: the brokers' processor seconds a second. Throws if records were refused. */
+/** `busyCores`: the brokers' CPU seconds a second. Throws if records were refused. */
 export function figuresOf(report: Report, busyCores: number): Figures {
   const errors = Math.max(...report.publishErrorRate);
   if (errors > 0) throw new Error(`the producers had up to ${errors.toFixed(1)} errors a second`);

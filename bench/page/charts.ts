@@ -54,7 +54,7 @@ const groups: readonly { readonly title: string; readonly rows: readonly Row[] }
     rows: percentiles('connections'),
   },
   {
-    title: 'From exec to the first answer (less is better)',
+    title: 'From exec to the first response (less is better)',
     rows: [
       ['start', 'cold ms', 'cold'],
       ['start', 'warm ms', 'warm'],

@@ -40,7 +40,7 @@ export function renderPage(runs: ReadonlyMap<string, Run>): string {
 <body>
 <h1>Millrace: measurements</h1>
 <p>Bars are medians of the rounds, the lines across them and the brackets quartiles. Millrace, Apache Kafka 4.3.1 and a
-sink that answers without storing anything were measured in turn on one machine.</p>
+sink that responds without storing anything were measured in turn on one machine.</p>
 ${groups.map(section)}
 ${
   others.length === 0

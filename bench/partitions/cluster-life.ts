@@ -198,7 +198,7 @@ class Cluster {
     await this.produceTo((nodeId % nodes) + 1, lost);
   }
 
-  /** Moves whole partitions of the first topics, until the controller has no move under way. */
+  /** Moves whole partitions of the first topics, until the controller has no move in progress. */
   private async move(): Promise<void> {
     const count = Math.min(maxMoved, this.partitions);
     const parts = Array.from({ length: Math.ceil(count / movedAtOnce) }, (_, part) => part * movedAtOnce);

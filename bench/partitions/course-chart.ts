@@ -1,4 +1,4 @@
-/** A run as an SVG chart: memory, files, processors and holds over time, with the names of the steps. */
+/** A run as an SVG chart: memory, files, cores and holds over time, with the names of the steps. */
 import { type Markup, markup } from '../page/markup.ts';
 import type { Scenario } from './watch.ts';
 
@@ -23,7 +23,7 @@ export function timelineChart(title: string, timeline: Scenario): string {
   const panels = [
     line('resident memory, MB', timeline, ({ residentMb }) => residentMb),
     line('open files', timeline, ({ files }) => files),
-    line('processors in use', timeline, ({ processors }) => processors),
+    line('cores in use', timeline, ({ processors }) => processors),
     holdsPanel(timeline),
   ];
   const whole = top + panels.length * (height + gap);
@@ -71,7 +71,7 @@ function holdsPanel({ holds }: Scenario): Panel {
   const threads = [...new Set(holds.map(({ thread }) => thread))].sort();
   const color = (thread: string): string => colors[threads.indexOf(thread) % colors.length]!;
   return {
-    title: 'longest time for which a thread did not return to its event loop, ms of its processor time',
+    title: 'longest time for which a thread did not return to its event loop, ms of CPU time',
     max: Math.max(50, ...holds.map(({ ms }) => ms)),
     drawn: (x, y) => [
       ...holds.map(

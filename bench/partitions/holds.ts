@@ -1,6 +1,6 @@
 /**
  * Loaded into each thread of a node under test: notes how long a thread did not come back to its event loop, in its own
- * processor time, so that other processes on the machine do not count. Each line is a hold: wall clock, thread, ms.
+ * CPU time, so that other processes on the machine do not count. Each line is a hold: wall clock, thread, ms.
  */
 import { appendFileSync } from 'node:fs';
 import { threadId } from 'node:worker_threads';

@@ -97,7 +97,7 @@ class Node {
     );
   }
 
-  /** Answers what the process wrote. */
+  /** Returns what the process wrote. */
   async kill(): Promise<string> {
     this.steps.steady?.drop();
     const target = this.target;

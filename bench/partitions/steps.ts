@@ -1,4 +1,4 @@
-/** The steps of a run, each with its time, processor time, longest hold, and the waiting times of a steady client. */
+/** The steps of a run, each with its time, CPU time, longest hold, and the waiting times of a steady client. */
 import type { SteadyClient } from './steady-client.ts';
 import { Watch } from './watch.ts';
 

@@ -5,12 +5,12 @@ import { cpuSeconds, residentMb } from '../process-stats.ts';
 const lookEveryMs = 250;
 
 export interface Moment {
-  /** Milliseconds since the watch began. */
+  /** Milliseconds since monitoring began. */
   readonly atMs: number;
   /** The sum over all processes. */
   readonly residentMb: number;
   readonly files: number;
-  /** Processors in use since the previous moment. */
+  /** Cores in use since the previous moment. */
   readonly processors: number;
 }
 
@@ -32,7 +32,7 @@ export interface Scenario {
   readonly steps: readonly Step[];
 }
 
-/** Watches the nodes of a run. A node that is restarted writes to the same `holds.ts` file from a new process. */
+/** Monitors the nodes of a run. A node that is restarted writes to the same `holds.ts` file from a new process. */
 export class Watch {
   private readonly moments: Moment[] = [];
   private readonly steps: Step[] = [];
@@ -63,7 +63,7 @@ export class Watch {
     return Math.max(0, ...this.holds().map(({ atMs, ms }) => (atMs >= fromMs ? ms : 0)));
   }
 
-  /** Processor time of all processes until the last sample. */
+  /** CPU time of all processes until the last sample. */
   cpuSeconds(): number {
     this.look();
     return [...this.secondsOf.values()].reduce((sum, seconds) => sum + seconds, 0);

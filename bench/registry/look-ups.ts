@@ -26,7 +26,7 @@ export class HttpClient implements Disposable {
     this.port = port;
   }
 
-  /** Resolves with the time in µs until the whole answer was there. */
+  /** Resolves with the time in µs until the whole response was there. */
   ask(path: string, body?: object): Promise<number> {
     const startedAt = performance.now();
     const { promise, resolve, reject } = Promise.withResolvers<number>();
@@ -43,7 +43,7 @@ export class HttpClient implements Disposable {
     return promise;
   }
 
-  /** Waits until the path is answered. */
+  /** Waits until the path gets a response. */
   served(path: string): Promise<void> {
     return until(() =>
       this.ask(path).then(

@@ -1,4 +1,4 @@
-/** Clients that log in over TLS, and clients that never finish their handshake. */
+/** Clients that authenticate over TLS, and clients that never finish their handshake. */
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClientConnection, type ConnectionOptions } from '../../client/connection.ts';
@@ -30,7 +30,7 @@ async function atRate(perSecond: number, seconds: number, max: number, begin: ()
   return begun;
 }
 
-/** Returns the log-ins a second that were reached. */
+/** Returns the authentications a second that were reached. */
 export async function authenticateOften(
   port: number,
   tls: TlsClient,

@@ -1,4 +1,4 @@
-/** What clients that log in, and others that never finish, cost a node and its producers. */
+/** What clients that authenticate, and others that never finish, cost a node and its producers. */
 import { execFileSync } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

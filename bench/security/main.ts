@@ -1,4 +1,4 @@
-/** `npm run bench:security`: what encryption and log-ins cost. */
+/** `npm run bench:security`: what encryption and authentication cost. */
 import { usualWarmSeconds } from '../options.ts';
 import { runParts } from '../run-parts.ts';
 import { measureLogins } from './log-ins.ts';

@@ -50,14 +50,14 @@ export class LoadMember {
     return this.assigned.promise;
   }
 
-  /** Opens the session. Answers how many records that has used up. */
+  /** Opens the session. Returns how many records that has used up. */
   async open(): Promise<number> {
     const count = await this.fetch({ maxRecords: 1, isStrict: true });
     await this.accept();
     return count;
   }
 
-  /** Accepts what it holds and locks more, with one request. Answers how many records it has now. */
+  /** Accepts what it holds and locks more, with one request. Returns how many records it has now. */
   async fetch({ maxRecords, isStrict }: LockLimit): Promise<number> {
     const limits = { maxWaitMs: fetchWaitMs, minBytes: 1, maxBytes: 1024 * 1024, maxRecords, batchSize: maxRecords };
     const response = await this.broker.call(apiKey.ShareFetch, {

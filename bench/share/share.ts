@@ -135,8 +135,8 @@ async function waitForWork(round: ShareRound): Promise<Figures> {
 }
 
 /**
- * Members lock `--rate` records a second and accept them at once. A time lasts from the fetch until the answer to
- * the acknowledgement; if the one before has held a fetch up, from when it was due.
+ * Members lock `--rate` records a second and accept them at once. A time lasts from the fetch until the response to the
+ * acknowledgement; if the one before has held a fetch up, from when it was due.
  */
 async function lockAndAccept({ members, limit, options, backlog, cpuUs }: ShareRound): Promise<Figures> {
   const total = Math.floor(Math.min(options.seconds * options.rate, backlog) / limit.maxRecords);

@@ -1,4 +1,4 @@
-/** The judgement of a soak: whether each series stays level, and whether the chores were done. */
+/** The judgement of a soak: whether each series stays stable, and whether the tasks were done. */
 import { show, spread } from '../figures.ts';
 import type { Scenario } from './soak.ts';
 import { keptBeats } from './stage.ts';
@@ -38,7 +38,7 @@ export function seriesOf({ samples }: Pick<Scenario, 'samples'>): Series[] {
       return spread(within.map(([, value]) => value));
     });
     const [, factor, amount] = allowances.find(([ending]) => name.endsWith(ending))!;
-    // A size that rises and falls in long waves is level as long as it stays within them.
+    // A size that rises and falls in long waves is stable as long as it stays within them.
     const isLevel = late.median <= Math.max(factor * early.median + amount, early.high);
     return { name, points, early: early.median, late: late.median, isLevel };
   });
@@ -63,7 +63,7 @@ export function complaintsOf(timeline: Scenario): string[] {
 }
 
 export function verdictOf(timeline: Scenario): string {
-  const allWell = isLongEnough(timeline) ? 'everything stays level' : 'the run was too short to judge growth';
+  const allWell = isLongEnough(timeline) ? 'nothing grows' : 'the run was too short to judge growth';
   return complaintsOf(timeline).join('; ') || allWell;
 }
 

@@ -40,7 +40,7 @@ interface Writer {
   readonly transactionalId?: string | null;
 }
 
-/** Answers the offset of the first record. A writer with an id writes only once. */
+/** Returns the offset of the first record. A writer with an id writes only once. */
 export async function write(
   visitor: Visitor,
   { topic, partition, leader }: Place,

@@ -1,4 +1,4 @@
-/** The course of a soak: chores at a steady pace, a restart now and then, and samples of all that could grow. */
+/** The scenario of a soak: tasks at a steady rate, a restart now and then, and samples of all that could grow. */
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { spread } from '../figures.ts';
 import { classicGroup, consumerGroup, shareGroup, streamsGroup } from './group-chores.ts';

@@ -7,7 +7,7 @@ export const lastingNode = 1;
 
 /** The connections of one client. */
 export interface Link {
-  /** Null if there was no answer. */
+  /** Null if there was no response. */
   send<Key extends ApiKey>(
     node: number,
     key: Key,
@@ -18,7 +18,7 @@ export interface Link {
 }
 
 export interface Stage {
-  /** The unit of the load's pace and of all retention times. */
+  /** The unit of the load's rate and of all retention times. */
   readonly beatMs: number;
   /** Its nodes understand regular expressions. */
   readonly hasPatterns: boolean;

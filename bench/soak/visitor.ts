@@ -4,7 +4,7 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorName } from '../../engine/protocol/errors.ts';
 import { type Link, lastingNode, type Stage } from './stage.ts';
 
-/** A request was refused or not answered, as happens while a node restarts. */
+/** A request was rejected or got no response, as happens while a node restarts. */
 export class Setback extends Error {
   override readonly name = 'Setback';
 }
@@ -47,7 +47,7 @@ export class Visitor implements AsyncDisposable {
     request: RequestOf<Key>,
   ): Promise<ResponseOf<Key>> {
     const response = await this.link.send(node, key, version, request);
-    if (response === null) throw new Setback(`node ${node} did not answer`);
+    if (response === null) throw new Setback(`node ${node} did not respond`);
     return response;
   }
 

@@ -124,7 +124,9 @@ async function topicsByDirectory({ target, files }: Broker): Promise<readonly [T
   return found;
 }
 
-/** One request after the other to each topic. Their names are as long, so the answers' error codes are at one place. */
+/**
+ * One request after the other to each topic. Their names are as long, so the responses' error codes are at one place.
+ */
 async function framesOf(topics: readonly Topic[], connections: number, { acks }: Options): Promise<FrameSet> {
   const sets = await Promise.all(topics.map((topic) => produceFrames({ topic, connections, shape, acks })));
   return { frames: sets.flatMap(({ frames }) => frames), responses: [], errorAt: sets[0].errorAt };

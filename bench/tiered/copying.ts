@@ -12,7 +12,7 @@ import { bucketOf, roundCountOf, secondsOf, segmentBytes, shape, startStage } fr
 
 const partitions = 2;
 const connections = 4;
-/** Segments stay on disk until they are copied, so a round ends here at the latest. */
+/** Segments stay on disk until they are uploaded, so a round ends here at the latest. */
 const maxBytes = 3e9;
 
 export async function measureCopying(options: Options, progress: Progress): Promise<Measured> {

@@ -1,4 +1,4 @@
-/** `npm run bench:tiered`: what copying to the tier costs producers, and how fast old records are read from it. */
+/** `npm run bench:tiered`: what uploading to the tier costs producers, and how fast old records are read from it. */
 import { runParts } from '../run-parts.ts';
 import { measureCopying } from './copying.ts';
 import { measureReading } from './reading.ts';

@@ -22,7 +22,7 @@ export async function measureReading(options: Options, progress: Progress): Prom
   const stage = await startStage(options, ends);
   const { node, wire } = stage;
   const batch = await batchOf(shape, 0);
-  // The client's requests are made beforehand, so a segment must end where an answer does.
+  // The client's requests are made beforehand, so a segment must end where a response does.
   const responseBytes = partitionBytes - (partitionBytes % batch.bytes.length);
   const configs = {
     'segment.bytes': String(segmentBytes - (segmentBytes % responseBytes)),

@@ -14,13 +14,13 @@ import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit
 import { linesTo, type Say } from '../kit/say.ts';
 
 const program: OptionProgram = {
-  summary: 'Make, renew, end and show delegation tokens, with which clients can log in for a limited time.',
+  summary: 'Make, renew, end and show delegation tokens, with which clients can authenticate for a limited time.',
   options: [
     requiredBootstrapServer,
     {
       name: 'command-config',
       value: 'file',
-      help: 'Properties file with settings of the client. Required: only a client that has logged in can have tokens.',
+      help: 'Properties file with settings of the client. Required: only a client that has authenticated can have tokens.',
     },
     { name: 'create', help: 'Make a token.' },
     { name: 'renew', help: 'Extend the life of a token.' },

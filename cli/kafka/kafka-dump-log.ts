@@ -37,7 +37,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   return 0;
 };
 
-/** Answers what is wrong with the file. */
+/** Returns what is wrong with the file. */
 async function dump(path: string, plan: DumpPlan, output: TextOutput): Promise<Iterable<string>> {
   const name = basename(path);
   switch (name.slice(name.lastIndexOf('.'))) {
@@ -64,7 +64,7 @@ interface LogOptions extends RecordOptions {
   readonly maxBytes: number | null;
 }
 
-/** A segment or a snapshot, batch by batch. Answers the gaps between its records. */
+/** A segment or a snapshot, batch by batch. Returns the gaps between its records. */
 async function dumpLogFile(path: string, options: LogOptions, output: TextOutput): Promise<OffsetGaps> {
   output.text += `${path.endsWith('.log') ? `Log starting offset: ${startOffset(path)}` : snapshotLine(path)}\n`;
   using file = new FileWindow(path);

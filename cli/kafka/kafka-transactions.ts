@@ -93,7 +93,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   return 0;
 };
 
-/** What is done once a broker answers, and then the text to show. */
+/** What is done once a broker responds, and then the text to show. */
 type Work = (client: Client) => Promise<string | undefined>;
 
 /** Each throws CommandError for arguments that make no sense, before anything is asked. */
@@ -204,7 +204,7 @@ async function hangingText(client: Client, search: Search): Promise<string> {
   return tableText([...headers, 'LastTimestamp', 'Duration(min)'], rows);
 }
 
-/** Columns as wide as their widest cell, each with a tab behind it. */
+/** Columns as wide as their widest cell, each with a tab after it. */
 function tableText(headers: readonly string[], rows: readonly (readonly unknown[])[]): string {
   const cells = [headers, ...rows.map((row) => row.map(String))];
   const widths = headers.map((_, column) => cells.reduce((width, row) => Math.max(width, row[column]!.length), 0));

@@ -19,7 +19,7 @@ interface Range {
 }
 
 /**
- * The APIs of a node in lines, each with the newest version that both sides know, or why there is no answer. Throws
+ * The APIs of a node in lines, each with the newest version that both sides know, or why there is no response. Throws
  * anything that does not come from a node or from the lack of one.
  */
 export async function apiVersionsText(client: Client, node: Node): Promise<string> {

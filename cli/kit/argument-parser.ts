@@ -25,7 +25,7 @@ export interface Subcommand {
   readonly arguments: readonly Argument[];
   /** At most one argument of each group may be given; of a group that is `required`, exactly one. */
   readonly exclusive?: readonly { readonly names: readonly string[]; readonly required?: true }[];
-  /** What stands behind the arguments, such as `FILE`; without it such words are refused. */
+  /** What stands after the arguments, such as `FILE`; without it such words are refused. */
   readonly words?: string;
 }
 
@@ -34,7 +34,7 @@ export interface Program<Name extends string> {
   readonly name: string;
   readonly summary: string;
   readonly commands: Readonly<Record<Name, Subcommand>>;
-  /** Arguments that stand before the subcommand or behind it. */
+  /** Arguments that stand before the subcommand or after it. */
   readonly common?: readonly Argument[];
   /** Of `common`. */
   readonly exclusive?: Subcommand['exclusive'];
@@ -97,7 +97,7 @@ export function parseProgram<Name extends string>(program: Program<Name>, parame
 const asksForVersion = ([word, ...more]: readonly string[]): boolean => word === '--version' && more.length === 0;
 const asksForHelp = (word: string): boolean => word === '-h' || word === '--help';
 
-/** Where the subcommand stands: behind the common arguments with their values. */
+/** Where the subcommand stands: after the common arguments with their values. */
 function commandIndex(common: readonly Argument[], parameters: readonly string[]): number {
   let index = 0;
   while (index < parameters.length && parameters[index]!.startsWith('-')) {

@@ -23,7 +23,7 @@ interface Controller {
   readonly listeners: readonly { readonly name: string; readonly host: string; readonly port: number }[];
 }
 
-/** Adds the controller whose configuration this is. Answers what was done. Throws KafkaError, CommandError. */
+/** Adds the controller whose configuration this is. Returns what was done. Throws KafkaError, CommandError. */
 export async function addController(
   client: Client,
   properties: ReadonlyMap<string, string>,
@@ -101,7 +101,7 @@ export interface Removal {
   readonly unregisters: boolean;
 }
 
-/** Answers what was done, line by line. Throws KafkaError, CommandError. */
+/** Returns what was done, line by line. Throws KafkaError, CommandError. */
 export async function* removeController(client: Client, removal: Removal): AsyncGenerator<string> {
   const { id, directoryId, isDryRun, unregisters } = removal;
   if (id < 0) throw new CommandError(`Invalid negative --controller-id: ${id}`);

@@ -69,7 +69,7 @@ function isProtocol(text: string): text is SecurityProtocol {
   return ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'].includes(text);
 }
 
-/** Reads from the `sasl.` keys how this client logs in. Throws SettingsError. */
+/** Reads from the `sasl.` keys how this client authenticates. Throws SettingsError. */
 function loginOf(properties: ReadonlyMap<string, string>): SaslClients {
   const values = {
     textOrNull: (key: string) => properties.get(key) ?? null,
@@ -93,7 +93,8 @@ export type ConnectOptions = ConnectSettings & {
 
 /**
  * Connects with the settings of a properties file, if one is named. Servers that do not listen yet are waited for,
- * because scripts start a broker and use it in the next line. Throws SettingsError, or CommandError if nothing answers.
+ * because scripts start a broker and use it in the next line. Throws SettingsError, or CommandError if nothing
+ * responds.
  */
 export async function connectTo(
   { bootstrap, bootstrapControllers }: Servers,

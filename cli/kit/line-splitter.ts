@@ -7,8 +7,8 @@ const lineFeed = 10;
 const carriageReturn = 13;
 
 /**
- * Cuts chunks of bytes into lines as Java does: at `\n`, `\r\n` and `\r`. A line is a string with one character for each
- * byte (latin1), so that bytes that are no UTF-8 stay what they are.
+ * Splits chunks of bytes into lines as Java does: at `\n`, `\r\n` and `\r`. A line is a string with one character for
+ * each byte (latin1), so that bytes that are no UTF-8 stay what they are.
  */
 export class LineSplitter {
   private parts: string[] = [];

@@ -21,7 +21,7 @@ export function namePattern(text: string): NamePattern {
   return wholeNames(alternatives, () => `${alternatives} is an invalid regex.`);
 }
 
-/** @param refusal what users read if the expression is invalid. */
+/** @param error what users read if the expression is invalid. */
 function wholeNames(expression: string, errorOf: (reason: string) => string): NamePattern {
   const pattern = orRefuse(() => new JavaPattern(expression), errorOf);
   return {

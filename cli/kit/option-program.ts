@@ -1,4 +1,4 @@
-/** Command lines of the commands whose options `option-parser.ts` reads: `--help`, `--version` and refusals. */
+/** Command lines of the commands whose options `option-parser.ts` reads: `--help`, `--version` and rejections. */
 import { CommandError, TextRequested } from './command-error.ts';
 import { type Option, OptionError, optionsHelp, type ParsedOptions, parseOptions } from './option-parser.ts';
 

@@ -1,4 +1,4 @@
-/** Values of the properties that Apache Kafka's clients take, with the refusals that they print. */
+/** Values of the properties that Apache Kafka's clients take, with the rejections that they print. */
 import { CommandError } from './command-error.ts';
 import { readPropertiesFile } from './properties-file.ts';
 

@@ -2,7 +2,7 @@
 import type { Writable } from 'node:stream';
 import type { Streams } from './command.ts';
 
-/** Writes a line, and the line feed behind it. */
+/** Writes a line, and the line feed after it. */
 export type Say = (line: string) => void;
 
 export interface Output {

@@ -7,7 +7,7 @@ import type { FileWindow } from './file-window.ts';
 
 /** The larger ones are only looked at: Kafka's own limit is a megabyte unless somebody raises it. */
 const largestLoadedBytes = 268_435_456;
-/** Without key and value, a record of magic 0 has so many bytes behind its offset and size. */
+/** Without key and value, a record of magic 0 has so many bytes after its offset and size. */
 const minOldBytes = 14;
 
 /** A batch of a log file, of any magic. */

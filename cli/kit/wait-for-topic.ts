@@ -16,7 +16,7 @@ export interface TopicWait {
 
 /**
  * Waits until a topic is there, as Apache Kafka's consumers do. Brokers that create topics by themselves create it.
- * Answers `late` if it was not there at first, and `never` when the time is over or the signal came. Throws KafkaError.
+ * Returns `late` if it was not there at first, and `never` when the time is over or the signal came. Throws KafkaError.
  */
 export async function waitForTopic(
   client: Client,

@@ -5,8 +5,8 @@ import { type ConnectOptions, connectTo, type Servers } from './connect.ts';
 import { thrownText } from './exception-text.ts';
 
 /**
- * Connects for the time of `use`. A refusal, or no answer, ends the command with the name of the exception that Apache
- * Kafka's commands show. Throws CommandError.
+ * Connects for the time of `use`. A rejection, or no response, ends the command with the name of the exception that
+ * Apache Kafka's commands show. Throws CommandError.
  */
 export async function withClient<T>(
   servers: Servers,

@@ -134,7 +134,10 @@ export class ShareConsumer implements AsyncDisposable {
     while (this.closing === null) yield* await this.read({ maxRecords: 1 });
   }
 
-  /** Waits until brokers have answered all acknowledgements. Throws why the first since the last commit did not count. */
+  /**
+   * Waits until brokers have responded to all acknowledgements. Throws why the first since the last commit did not
+   * count.
+   */
   async commit(): Promise<void> {
     this.commitCount++;
     try {

@@ -1,11 +1,11 @@
-/** The records that one partition of a ShareFetch answer has locked for this member. */
+/** The records that one partition of a ShareFetch response has locked for this member. */
 import type { PartitionData } from '../../engine/protocol/generated/share-fetch-response.js';
 import { partitionName } from '../ask-leaders.ts';
 import type { TopicPartition } from '../cluster.ts';
 import { type NamedHeader, type ReadRecord, readRecords, type TimestampType } from '../read-records.ts';
 import type { AcknowledgeType } from './acknowledgements.ts';
 
-/** What the records of one partition in one answer have in common. */
+/** What the records of one partition in one response have in common. */
 export interface RecordLock {
   /** False once the broker has taken the records back: the time is over, or the session is. */
   isHeld(): boolean;
@@ -56,7 +56,7 @@ export class LockedRecord implements ReadRecord {
     this.acknowledge('reject');
   }
 
-  /** The time of the lock begins anew (KIP-1222). */
+  /** The time of the lock restarts (KIP-1222). */
   renew(): void {
     this.acknowledge('renew');
   }
@@ -71,7 +71,7 @@ export class LockedRecord implements ReadRecord {
 }
 
 /**
- * Batches are answered whole, so they may hold records that are not this member's: those are left out. Locked offsets
+ * Batches are returned whole, so they may hold records that are not this member's: those are left out. Locked offsets
  * without a record are acknowledged as gaps. Throws KafkaError (CORRUPT_MESSAGE), after it has released all offsets.
  */
 export function lockedRecords(

@@ -23,7 +23,7 @@ const placeIsLost: ReadonlySet<number> = new Set([errorCode.UNKNOWN_MEMBER_ID, e
 /** A new group has partitions a moment after its first heartbeat. Until then the pauses begin so short and double. */
 const firstPauseMs = 50;
 
-/** One member of a share group (KIP-932): its heartbeats, and the partitions that their answers give it. */
+/** One member of a share group (KIP-932): its heartbeats, and the partitions that their responses give it. */
 export class ShareMember {
   readonly id = randomBytes(16).toString('base64url');
   private readonly cluster: KnownCluster;
@@ -85,7 +85,7 @@ export class ShareMember {
     }
   }
 
-  /** Answers how long the coordinator wants to wait for the next one. */
+  /** Returns how long the coordinator wants to wait for the next one. */
   private async beat(): Promise<number> {
     const response = await this.heartbeat(this.epoch, this.isInStep ? null : this.topics);
     if (placeIsLost.has(response.errorCode) && this.epoch !== joinEpoch) {

@@ -12,7 +12,7 @@ export interface ShareFetchSettings {
   /** With `batch_optimized` a broker locks whole batches, so it may lock more; `record_limit` is strict (KIP-1206). */
   readonly maxRecords: number;
   readonly acquireMode: 'batch_optimized' | 'record_limit';
-  /** A broker answers when it has so many bytes, or after this time. */
+  /** A broker responds when it has so many bytes, or after this time. */
   readonly minBytes: number;
   readonly fetchWaitMs: number;
   readonly maxBytes: number;
@@ -54,7 +54,7 @@ export function sharedPartitionKey({ topicId, partition }: Omit<SharedPartition,
  * with any request that fails as a whole; the broker then takes back what it had locked, and the next fetch opens another.
  */
 export class ShareSession {
-  /** Set while a request is under way; resolves when its answer has been dealt with. */
+  /** Set while a request is in progress; resolves when its response has been dealt with. */
   request: Promise<void> | null = null;
   isFetching = false;
   private readonly node: number;
@@ -77,7 +77,7 @@ export class ShareSession {
     return this.unsent.size > 0;
   }
 
-  /** Whether any acknowledgement still waits for its answer. */
+  /** Whether any acknowledgement still waits for its response. */
   get isUnsettled(): boolean {
     return this.hasUnsent || this.carriesAcknowledgements;
   }

@@ -1,8 +1,8 @@
 const blockBytes = 32 * 1024;
 
 /**
- * Memory for small, short-lived data. Pieces are cut from blocks, and a block is freed when nothing refers to its
- * pieces any more.
+ * Memory for small, short-lived data. Slices are allocated from blocks, and a block is freed when nothing refers to its
+ * slices any more.
  */
 export class BlockMemory {
   #block = new Uint8Array(0);

@@ -8,7 +8,7 @@ type Brand<T, K extends string> = T & { readonly [kind]?: K };
 
 /** Position of a record in a partition's log. */
 export type Offset = Brand<number, 'Offset'>;
-/** The number of a leader's term, in a partition or a quorum. */
+/** The epoch of a leader, in a partition or a quorum. */
 export type LeaderEpoch = Brand<number, 'LeaderEpoch'>;
 export type ProducerId = Brand<bigint, 'ProducerId'>;
 /** A uuid in Kafka's text form: 22 characters of unpadded base64url over 16 bytes. */

@@ -35,7 +35,7 @@ export const groupLimits = {
   fenceRetryMs: 1000,
   /** Tombstones in one batch: far below max.message.bytes, so that every group can be deleted, whatever its size. */
   tombstoneBytesPerBatch: 128 * kib,
-  /** Groups in one call; a longer request makes several calls in turn, because an answer must fit one message. */
+  /** Groups in one call; a longer request makes several calls in turn, because a response must fit one message. */
   groupsPerCall: 100,
   /** Offsets, and groups, that one search for expired ones checks, and the pause before the next. */
   offsetsPerExpiry: 10_000,
@@ -58,8 +58,8 @@ export const transactionLimits = {
   /** Ids of one partition of the transaction topic. A client with a further one finds no coordinator until some expire. */
   idsPerPartition: 1_000_000,
   /**
-   * A request that comes while the transaction before is still being ended waits so long for it, and is told to try again
-   * only then: clients would wait longer before they do.
+   * How long a request waits for the previous transaction to complete before it is told to retry. Clients would back
+   * off for longer.
    */
   longestWaitMs: 1000,
   /** Requests that wait for one transactional id. */
@@ -72,7 +72,7 @@ export const transactionLimits = {
   /** Ids that one search for expired ones checks, and the pause before the next. */
   idsPerExpiry: 10_000,
   expiryPauseMs: 5,
-  /** How often a leader looks for transactions that no coordinator knows. */
+  /** How often a leader checks for hanging transactions, which no coordinator knows. */
   hangingLookMs: 30_000,
   /** Such a transaction is left alone for this much longer than `transaction.max.timeout.ms`. */
   hangingMarginMs: 60_000,

@@ -2,7 +2,7 @@
 export class Deadline {
   /** Monotonic; Infinity if it is not set. */
   atMs = Number.POSITIVE_INFINITY;
-  /** Place in the heap of `Deadlines`, -1 outside. */
+  /** Position in the heap of `Deadlines`, -1 outside. */
   index = -1;
   readonly fire: () => void;
 
@@ -11,7 +11,7 @@ export class Deadline {
   }
 }
 
-/** The deadlines of a machine: a heap with the earliest on top, in which every deadline knows its place. */
+/** The deadlines of a machine: a heap with the earliest on top, in which every deadline knows its position. */
 export class Deadlines {
   readonly #heap: Deadline[] = [];
 

@@ -3,7 +3,7 @@ import type { FileRange } from './transport.ts';
 /**
  * One log directory as the engine uses it. Paths are relative to the directory's root.
  *
- * Every operation ends in exactly one call of `done`, on this thread: before the call returns if the directory answers
+ * Every operation ends in exactly one call of `done`, on this thread: before the call returns if the directory responds
  * at memory speed, otherwise from a later event. Callers must handle both. Nothing is retried. For a failure of the
  * disk nothing is thrown: `done` gets a DiskError.
  */
@@ -30,9 +30,9 @@ export interface Disk {
    */
   read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void;
   /**
-   * Lends bytes that are in memory (`recent` as above), so that they can be sent from the file. Null: they must be
-   * read, because they are not in memory, the file is not open, too much is lent, or the directory is too slow. Absent
-   * if nothing is ever lent.
+   * Pins bytes that are in memory (`recent` as above), so that sendfile can send them. Null if they must be read
+   * instead, because they are not in memory, the file is not open, too many files are pinned, or the directory is too
+   * slow. Absent if the disk does not support sendfile.
    */
   lend?(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): LentRange | null;
   /** fdatasync. A failure takes the directory offline: it is never retried. */
@@ -86,14 +86,15 @@ export interface DiskFile {
 }
 
 /**
- * A part of a file that is lent. Its descriptor stays open until the range is given back, whatever happens to the file.
+ * A pinned region of a file, for sendfile. Its descriptor stays open until the region is released, whatever happens to
+ * the file.
  */
 export interface LentRange extends FileRange {
   /** May be reduced before the range is sent. */
   lengthBytes: number;
   /**
-   * Calls `run` before the file is cut below the range's end, or at once if it was. Other bytes may stand there later,
-   * and must not be sent.
+   * Calls `run` before the file is truncated below the region's end, or at once if it already was. Other bytes may be
+   * written there later, and must not be sent.
    */
   whenCut(run: () => void): void;
   /** Makes `fd` a descriptor that stays open if this thread dies, so that other threads may use it. False: there is none. */

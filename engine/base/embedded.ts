@@ -8,8 +8,8 @@ export type EmbeddedLogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent';
 
 export type EmbeddedOrder =
   /**
-   * Before `start`, for a node of several: it has the system choose the port of its controller and holds it, so that all
-   * nodes can be told the ports of all controllers. Answered by `held`.
+   * Before `start`, for a node of several: it has the system choose the port of its controller and holds it, so that
+   * all nodes can be told the ports of all controllers. The response is `held`.
    */
   | { readonly kind: 'hold' }
   | {
@@ -21,7 +21,7 @@ export type EmbeddedOrder =
       /** Removed, with all that is in it, when the program is gone; null: data that stays. */
       readonly home: string | null;
     }
-  /** Answered by the end of the process, when all files are closed properly. */
+  /** Acknowledged by the end of the process, when all files are closed properly. */
   | { readonly kind: 'stop' };
 
 export type EmbeddedReport =

@@ -12,8 +12,8 @@ export const fetchEntry = {
   /** The client's limit for this partition. */
   maxBytes: 6,
   /**
-   * The part of the answer for this partition. With the bit `atLeastOneBatch` its first batch is read however large it
-   * is.
+   * The part of the response for this partition. With the bit `atLeastOneBatch` its first batch is read however large
+   * it is.
    */
   budget: 7,
   errorCode: 8,
@@ -47,7 +47,7 @@ export const fetchEntry = {
 export const fetchEntryWords = 32;
 
 /**
- * Added to the `budget` of the first partition with records: its first batch is answered even if it exceeds every
+ * Added to the `budget` of the first partition with records: its first batch is returned even if it exceeds every
  * limit.
  */
 export const atLeastOneBatch = 1 << 30;

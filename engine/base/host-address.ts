@@ -29,12 +29,12 @@ export function plainAddress(address: string): string {
   return `${addressText(bytes)}${zone === undefined ? '' : `%${zone}`}`;
 }
 
-/** IPv6 also stands in brackets, as in URLs. */
+/** An IPv6 address may be in brackets, as in URLs. */
 function withoutBrackets(host: string): string {
   return /^\[.*:.*\]$/.test(host) ? host.slice(1, -1) : host;
 }
 
-/** Whether sixteen bytes stand for an address of IPv4. */
+/** Whether sixteen bytes are an IPv4-mapped address. */
 export function isMappedIpv4(bytes: Uint8Array): boolean {
   return bytes.subarray(0, 12).join() === '0,0,0,0,0,0,0,0,0,0,255,255';
 }

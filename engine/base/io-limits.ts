@@ -7,13 +7,13 @@ export const diskLimits = {
   /**
    * How many operations one Disk may have in libuv's pool. The whole process shares the pool: UV_THREADPOOL_SIZE counts
    * this many for each directory of each thread, so that a stalled directory leaves the others their threads. Syncs and
-   * removals leave one place free. A place is free again only in the thread's next turn, which is milliseconds away
-   * under full load: with fewer places, producers fill segments faster than these are flushed and deleted.
+   * removals leave one slot free. A slot is free again only in the thread's next turn, which is milliseconds away under
+   * full load: with fewer slots, producers fill segments faster than these are flushed and deleted.
    */
   operationsInFlight: 8,
   /**
-   * How many operations of one Disk may wait for a place. This is above any reasonable backlog; one more is answered
-   * with EOTHER.
+   * How many operations of one Disk may wait for a slot. This is above any reasonable backlog; one more fails with
+   * EOTHER.
    */
   operationsQueued: 1 << 20,
   /** Files up to this size are read together with their directory, until this many bytes are collected. */
@@ -25,14 +25,15 @@ export const diskLimits = {
    */
   writeBytes: mib,
   /**
-   * The part of a thread's descriptors that files may hold while ranges of them are lent; beyond it records are read.
+   * The fraction of a thread's descriptors that pinned files may hold; beyond it, records are read instead of sent with
+   * sendfile.
    */
   lentDescriptors: 1 / 4,
   /** How many old bytes that are still in memory a thread reads without a pause: some milliseconds. */
   readInOneGoBytes: 8 * mib,
   /**
    * If a thread uses several directories, it waits no longer than this for a write: one or two time slices of a busy
-   * processor.
+   * CPU.
    */
   briefMs: 5,
   /** Pages allocated before they are needed: see Preallocation. */
@@ -70,7 +71,7 @@ export const transportLimits = {
   queuedPieceBytes: 128,
   /** How often one connection is read before the others have their turn. */
   readsAtOnce: 16,
-  /** The same in bytes. They are written to the log while they are still in the processor's cache. */
+  /** The same in bytes. They are written to the log while they are still in the CPU cache. */
   readBytesAtOnce: mib,
   /** How many connections the kernel may keep before they are accepted. */
   backlog: 1024,

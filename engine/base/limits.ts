@@ -95,7 +95,7 @@ export function assertArenaLimits(arena: ArenaLimits): void {
   assert(arena.slabs * ratio <= arenaSizes.maxSmallestChunks, 'limits: arena larger than a chunk ref can name');
 }
 
-/** Decisions of the authorizer that a thread keeps until the access rules change. */
+/** Decisions of the authorizer that a thread keeps until the ACLs change. */
 export const accessLimits = {
   /** Users at an address that share their decisions. */
   clients: 10_000,
@@ -121,20 +121,20 @@ export const quotaLimits = {
 
 /** When a client counts as one that cannot reach the address that it is told (engine/broker/lost-clients.ts). */
 export const lostClientLimits = {
-  /** So many questions for topics over one connection, within this time. Clients ask about once a second. */
+  /** This many metadata requests for topics over one connection, within this time. Clients ask about once a second. */
   requests: 10,
   withinMs: 20_000,
-  /** Clients that are told apart. Two that share a place are taken for one. */
+  /** How many clients are distinguished. Two that share a hash slot are treated as one. */
   clients: 16_384,
-  /** Questions about more partitions are not looked at. */
+  /** Requests for more partitions than this are ignored. */
   partitions: 1000,
 } as const;
 
 /** Limits for one connection, and for the work of one turn. */
 export const limits = {
-  /** The time that a client has to read the refusal of its log-in, before its connection is closed. */
+  /** How long a client has to read the "authentication failed" response before its connection is closed. */
   failedAuthenticationDelayMs: 1000,
-  /** The landing place that a thread's idle connections share; a connection that fills it gets a chunk of its own. */
+  /** The landing buffer that a thread's idle connections share; a connection that fills it gets a chunk of its own. */
   sharedLandingBytes: 64 * kib,
   /** The first chunk that a connection reads into, and the largest that it can get later. */
   firstChunkBytes: 256 * kib,
@@ -145,20 +145,22 @@ export const limits = {
   largeFrameBytes: 256 * kib,
   /** If less room than this is left in its chunk, a connection uses the next one. */
   smallestLandingBytes: 4 * kib,
-  /** The weight of a request while its bytes are needed, and while it only waits for its answer. */
+  /** The weight of a request while its bytes are needed, and while it only waits for its response. */
   requestWeight: 64,
   waitingRequestWeight: 1,
-  /** Requests of one connection that are started and not answered. Further ones wait where they were received. */
+  /**
+   * The maximum number of requests in flight on one connection. Further ones wait in the receive buffer (backpressure).
+   */
   inFlightPerConnection: 4096,
   /** Bytes queued for a client that does not read them; beyond this its requests are not started. */
   unsentBytesPerConnection: 16 * mib,
-  /** The heap that all unread answers of a thread may take; beyond this most requests wait. */
+  /** The heap that all unread responses of a thread may use; beyond this, most requests wait (backpressure). */
   unreadResponseBytes: 256 * mib,
   /** After a connection fetched so many bytes, this part of them from another shard, it moves there for a while. */
   homeAfterBytes: 16 * mib,
   homeShare: 3 / 4,
   homeForMs: 5000,
-  /** The part of a shard's free memory for fetches that one answer may take. */
+  /** The part of a shard's free memory for fetches that one response may take. */
   responseShareOfMemory: 1 / 8,
   /** The wait before a fetch that found no memory at all is tried again. */
   starvedFetchMs: 100,
@@ -178,23 +180,23 @@ export const limits = {
   waitingConnections: 1024,
   /** How many inbound descriptors of one peer a turn handles. */
   descriptorsPerTurn: 1024,
-  /** Batches that one descriptor lists, 36 bytes each: the list, and the reasons for refusals, must fit a chunk. */
+  /** Batches that one descriptor lists, 36 bytes each: the list, and the error messages, must fit a chunk. */
   batchesPerDescriptor: 16 * kib,
   /** The part of a peer's credits for produces, and for fetches: one can continue while a disk holds up the other. */
   creditsOfOneKind: 3 / 4,
   /** The limit for a batch that is sent between threads, or read for a client, although it is larger than any chunk. */
   oversizeBytes: 128 * mib,
-  /** How often a shard gives a sign of life and the coordinator looks, and after what silence a shard is late. */
+  /** How often a shard beats its pulse and the coordinator checks it, and after how much silence a shard is late. */
   pulseIntervalMs: 250,
   lateShardMs: 1000,
   /**
    * Produces of one peer that may wait for replicas with their credit and their chunks, which may be of the largest
-   * size. Further ones are answered before the wait.
+   * size. Further ones get their response before the wait.
    */
   pendingWaitsPerPeer: 2,
   /** Words of small descriptors queued for a peer that does not drain its ring; beyond this it is told less often. */
   untoldWordsPerPeer: 4 * 1024,
-  /** Partitions in one question to another shard: each takes some 50 bytes, and a message must fit a chunk. */
+  /** Partitions in one request to another shard: each takes some 50 bytes, and a message must fit a chunk. */
   itemsPerRequest: 4096,
   /** Partitions of a Fetch in one list for another shard, 100 bytes each: a list must fit a chunk. */
   partitionsPerFetchList: 8 * kib,
@@ -202,7 +204,7 @@ export const limits = {
   usualBatchBytes: mib,
   /** Memory for partitions in a shard's fetch sessions, half a kilobyte each; beyond it fetches have no session. */
   fetchSessionBytes: 256 * mib,
-  /** Producers of a partition in one answer; the client's request asks again for the others. */
+  /** Producers of a partition in one response; the client's request asks again for the others. */
   producersPerResponse: 8192,
   /** Producers that one DescribeProducers gets a second time, because it names partitions again. */
   producersRepeated: 64 * 1024,
@@ -211,7 +213,7 @@ export const limits = {
   controlPieceBytes: 256 * kib,
   /** InitProducerId requests of a shard that may wait for a block of ids; others are told to try again. */
   waitingForProducerIds: 4096,
-  /** Topics and partitions in one part of an answer: a millisecond or two. Longer answers take several turns. */
+  /** Topics and partitions in one part of a response: a millisecond or two. Longer responses take several turns. */
   describedAtOnce: 2048,
   /** How many windows a rate may have. */
   rateWindows: 1024,
@@ -249,12 +251,13 @@ export const messageLimits = {
   /** Tagged fields of one section, known and unknown, as in Apache Kafka. */
   taggedFields: 10_000,
   /**
-   * Settings that are checked for one answer to DescribeConfigs, as many as 7,000 topics have. To ask for a resource
-   * takes a few bytes; the answer, with synonyms and documentation, takes 50 KB. Further resources get INVALID_REQUEST.
+   * Settings that are checked for one response to DescribeConfigs, as many as 7,000 topics have. To ask for a resource
+   * takes a few bytes; the response, with synonyms and documentation, takes 50 KB. Further resources get
+   * INVALID_REQUEST.
    */
   describedConfigs: 1 << 18,
   /**
-   * The part of an answer for members and offsets of groups that the request names again, which takes only a few bytes
+   * The part of a response for members and offsets of groups that the request names again, which takes only a few bytes
    * each time. Beyond this a group gets INVALID_REQUEST.
    */
   repeatedBytes: 16 * mib,
@@ -270,9 +273,9 @@ export const batchLimits = {
   /** The limit for any inflated batch, a hundred times the default `max.message.bytes`; then MESSAGE_TOO_LARGE. */
   inflatedBytes: 128 * mib,
   /**
-   * Records named by the refusals in one answer, each with a message: as many as a megabyte has with 16 bytes each. A
-   * compressed batch of that size can have twenty million, and a request many batches. Producers fail the other records
-   * of a refused batch as well.
+   * Record errors in one response, each with a message: as many as a megabyte has with 16 bytes each. A compressed
+   * batch of that size can have twenty million, and a request many batches. Producers fail the other records of a
+   * rejected batch as well.
    */
   recordErrors: 1 << 16,
 } as const;
@@ -289,7 +292,7 @@ export function assertLimits(ring: RingLimits, arena: ArenaLimits): void {
   assert(ring.credits < 1 << 16, 'limits: a credit token has 16 bits for its slot');
   assert(limits.earnedChunkBytes <= arena.largestBytes, 'limits: a connection may earn more than the largest chunk');
   assert(limits.controlPieceBytes <= arena.largestBytes, 'limits: a piece of a control message is larger than a chunk');
-  assert(limits.sharedLandingBytes <= arena.largestBytes, 'limits: the landing place is larger than a chunk');
+  assert(limits.sharedLandingBytes <= arena.largestBytes, 'limits: the landing buffer is larger than a chunk');
   const buckets = tableLimits.topicBuckets;
   assert((buckets & (buckets - 1)) === 0, 'limits: topic buckets must be a power of two');
 }
@@ -298,15 +301,15 @@ export function assertLimits(ring: RingLimits, arena: ArenaLimits): void {
 export const logLimits = {
   /** An index file. segment.index.bytes may be any int32, but ten times its default is enough. */
   indexFileBytes: 100 * mib,
-  /** The size of the pieces in which recovery reads segments. */
+  /** The size of the chunks in which recovery reads segments. */
   recoveryChunkBytes: 256 * kib,
-  /** The size of the pieces in which headers are read: a little more than an index interval. */
+  /** The size of the chunks in which headers are read: a little more than an index interval. */
   scanChunkBytes: 32 * kib,
   /** Where the search for producers' earlier batches begins: so many index entries before a snapshot's end. */
   recalledIndexEntries: 32,
-  /** The first read of a look-up in a segment; the batch that it needs is usually in it. */
+  /** The first read of a lookup in a segment; the batch that it needs is usually in it. */
   lookupChunkBytes: 4 * kib,
-  /** The largest batch, stored and inflated, whose records a look-up by timestamp reads; others count as a whole. */
+  /** The largest batch, stored and inflated, whose records a lookup by timestamp reads; others count as a whole. */
   lookupBatchBytes: 64 * mib,
   /** Memory for indexes of sealed segments, for all logs of a thread: some 5 MB for a segment of 1 GB. */
   loadedIndexBytes: 128 * mib,
@@ -344,23 +347,23 @@ export const controllerListenerLimits = {
 
 /** Requests to the active controller (engine/controller-access/channel), for each connection to it. */
 export const controllerChannelLimits = {
-  /** Requests that wait for a controller, or for its answer; further ones are refused. */
+  /** Requests that wait for a controller, or for its response; further ones are rejected. */
   requests: 4096,
   requestBytes: 16 * mib,
-  /** Requests that are sent and not answered. */
+  /** Requests in flight. */
   inFlight: 64,
-  /** The size of one answer. */
+  /** The size of one response. */
   responseBytes: 64 * mib,
   /** The time between two tries to reach the controller: the first, and the longest. */
   retryBackoffMs: 20,
   retryBackoffMaxMs: 500,
-  /** How long a request waits for any answer before it is sent again. */
+  /** How long a request waits for any response before it is sent again. */
   attemptMs: 30_000,
   /** How long to wait for a controller's versions. */
   apiVersionsMs: 5000,
   /** How long a client's request is tried, as in Apache Kafka. */
   forwardingMs: 60_000,
-  /** How long an answer is held back until this broker has applied the change. */
+  /** How long a response is held back until this broker has applied the change. */
   imageWaitMs: 5000,
 } as const;
 
@@ -374,13 +377,13 @@ export const directoryAssignmentLimits = {
 
 /** Connections to other nodes (engine/rpc). */
 export const rpcLimits = {
-  /** Unanswered requests of one connection; further ones fail at once. */
+  /** In-flight requests of one connection; further ones fail at once. */
   pendingRequests: 1000,
   /** The memory for incoming bytes, for each connection. */
   landingBytes: 64 * kib,
-  /** Answers up to this size may share one buffer for each connection, one after the other. */
+  /** Responses up to this size may share one buffer for each connection, one after the other. */
   keptResponseBytes: 4 * 1024 * kib,
-  /** The wait after a failure, doubled with each further one without an answer in between. Kafka's own defaults. */
+  /** The backoff after a failure, doubled with each further one without a response in between. Kafka's own defaults. */
   reconnectBackoffMs: 50,
   reconnectBackoffMaxMs: 1000,
   /** How long making a connection may take; Kafka's socket.connection.setup.timeout.ms. */
@@ -391,7 +394,7 @@ export const rpcLimits = {
 export const httpLimits = {
   /** The size of a request's line and headers. */
   headerBytes: 8 * kib,
-  /** How long the headers may take to arrive; and the whole request until its answer is sent. */
+  /** How long the headers may take to arrive; and the whole request until its response is sent. */
   headersMs: 4_000,
   requestMs: 10_000,
   /** The time between two requests of a connection. */

@@ -31,11 +31,11 @@ export interface LogConfig {
   readonly isTiered: boolean;
   /** remote.log.copy.disable */
   readonly isCopyDisabled: boolean;
-  /** local.retention.ms, or what its -2 stands for; -1 keeps for ever. */
+  /** local.retention.ms, or what its -2 resolves to; -1 keeps for ever. */
   readonly localRetentionMs: number;
-  /** local.retention.bytes, or what its -2 stands for; -1 is without limit. */
+  /** local.retention.bytes, or what its -2 resolves to; -1 is without limit. */
   readonly localRetentionBytes: number;
-  /** remote.copy.lag.ms, or what its -1 stands for; -1: age does not make a segment due. */
+  /** remote.copy.lag.ms, or what its -1 resolves to; -1: age does not make a segment due. */
   readonly copyLagMs: number;
   /** remote.copy.lag.bytes, likewise. */
   readonly copyLagBytes: number;

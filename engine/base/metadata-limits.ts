@@ -11,8 +11,8 @@ export const metadataLogLimits = {
   /** One read of the log or a snapshot; larger batches are read alone. */
   readBytes: mib,
   /**
-   * The same for the log's listeners, and how many records they are told to be committed at a time: they do much for
-   * each. Larger batches are taken alone.
+   * The same for the log's listeners, and how many commits are reported to them at a time, because they do much work
+   * for each record. Larger batches are passed alone.
    */
   replayBytes: 256 * kib,
   recordsPerCommit: 2000,

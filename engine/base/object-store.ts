@@ -7,7 +7,7 @@ import { ReasonedError } from './reasoned-error.ts';
  * - `forbidden`: credentials or permissions do not allow it.
  * - `full`: no space, or a quota is used up.
  * - `throttled`: the store asked for fewer requests, also after retries.
- * - `unreachable`: no answer in time, a cut connection or an error of the server, also after retries.
+ * - `unreachable`: a timeout, a reset connection or a server error, also after retries.
  * - `damaged`: bytes are not what they should be, or a write that was confirmed did not arrive.
  * - `refused`: the request can never succeed: a bad key, no such bucket, a wrong region, an unknown encryption key.
  * - `aborted`: the caller's signal ended it.
@@ -42,7 +42,10 @@ export interface StopSignal {
   removeEventListener(type: 'abort', listener: () => void): void;
 }
 
-/** Bytes in pieces. A piece belongs to its reader: the writer does not change it later. Leaving the loop ends it. */
+/**
+ * A stream of byte chunks. A chunk belongs to its reader: the writer does not change it later. Leaving the loop ends
+ * the stream.
+ */
 export type ByteStream = AsyncIterable<Uint8Array>;
 
 /** A stream is read once, with bounded memory. */

@@ -1,4 +1,4 @@
-/** Limits of the upkeep of partitions: cleaning, moves, deletions. The others are in limits.ts. */
+/** Limits for partition maintenance: compaction, log directory moves and deletions. The others are in limits.ts. */
 
 const mib = 1 << 20;
 
@@ -43,7 +43,10 @@ export const refusedProducerLimits = {
 /** DeleteRecords that wait for followers (engine/replica/waiting-deletions). */
 export const deletionLimits = {
   waitingPerPartition: 1000,
-  /** The time between two checks of what is not reported: whether brokers are alive, and how far copies are. */
+  /**
+   * The time between two checks of what is not reported: whether brokers are alive, and how far future logs have
+   * advanced.
+   */
   lookMs: 200,
 } as const;
 
@@ -51,7 +54,7 @@ export const deletionLimits = {
 export const maintenanceLimits = {
   /** If a shard has more objects than this, a partition is idle after `crowdedIdleMs` at the latest. */
   livePartitions: 4096,
-  /** Longer than producers' delivery.timeout.ms, so that a batch that is sent again finds its first copy. */
+  /** Longer than producers' delivery.timeout.ms, so that a retried batch is recognized as a duplicate. */
   crowdedIdleMs: 130_000,
   idleCheckMs: 5_000,
   /** Partitions closed in one check: each costs a flush. */
@@ -70,19 +73,22 @@ export const sleepLimits = {
   keepAliveMs: 10_000,
   /** Replicas of a shard that are opened at a time although no leader calls them. */
   openedAtOnce: 4096,
-  /** A replica that is still behind after this time no longer keeps the next one waiting. */
+  /** A replica that still lags after this time no longer keeps the next one waiting. */
   turnMs: 10_000,
   /** Replicas of a shard without a log that join the ISR at a time, as follower and as leader; and in one request. */
   joinsAtOnce: 8192,
   joinsPerRequest: 1024,
-  /** If a shard has more open replicas, its leaders rest after `crowdedRestMs`: each fetch looks at all that do not. */
+  /**
+   * If a shard has more open replicas, its leaders sleep after `crowdedRestMs`, because each fetch checks all that are
+   * awake.
+   */
   crowdedReplicas: 500,
   crowdedRestMs: 1000,
   /** How long rows are gathered before their turns begin. */
   gatherMs: 2,
-  /** Calls of one shard in one answer. */
+  /** Wake list entries of one shard in one response. */
   callsPerPage: 1024,
-  /** A shard's list of calls is written anew when it is this much longer than twice the calls that hold. */
+  /** A shard's wake list is compacted when it is this much longer than twice its live entries. */
   outdatedCalls: 4096,
   /** How long a request waits for calls, whatever `replica.fetch.wait.max.ms` says. */
   minListenMs: 100,

@@ -1,6 +1,6 @@
 /**
  * Regular expressions of clients. The time for each grows with the length of the text, but an expression with many
- * repetitions takes long for every letter, so a shard leaves such expressions to another thread.
+ * repetitions takes long for every character, so a shard leaves such expressions to another thread.
  */
 export interface Patterns {
   /** The error in an expression; null if it is valid. */

@@ -5,7 +5,7 @@ export const payloadLimits = {
   /** The longest time for one schema's compilation, and for all records of a batch. Then INVALID_RECORD. */
   compileMs: 5000,
   batchMs: 5000,
-  /** How long the thread that knows the schemas may take to answer. Then producers try again. */
+  /** How long the thread that knows the schemas may take to respond. Then producers try again. */
   responseMs: 5000,
   /** Compiled schemas that a thread keeps, and the size of their texts. They may take 80 times as much memory. */
   keptSchemas: 1000,
@@ -16,9 +16,9 @@ export const payloadLimits = {
   jsonBytes: 8 * mib,
   /** Schemas that the keys or the values of one batch may name. */
   schemasPerBatch: 100,
-  /** Records named by a refusal. */
+  /** Record errors in one rejection. */
   errors: 100,
-  /** Letters of a reason, which may quote names of the schema and the value. */
+  /** Characters of a reason, which may quote names of the schema and the value. */
   reasonLetters: 300,
   /** The thread's memory: more than the limits above allow, because Node may abort when a thread reaches its limit. */
   heapMb: 2048,

@@ -16,7 +16,7 @@ export const produceEntry = {
   baseOffset: 5,
   logAppendTimeMs: 7,
   /**
-   * In the question, where the result has its error code and base offset: `Append.transactionVersion` and
+   * In the request, where the result has its error code and base offset: `Append.transactionVersion` and
    * `Append.verifiedAtMs` of a transactional batch (`putTime`).
    */
   transactionVersion: 4,
@@ -44,7 +44,7 @@ export interface ProduceDetail {
 }
 
 /**
- * The details of a request's refused batches, by entry. Together they name at most as many records as one of them may.
+ * The details of a request's rejected batches, by entry. Together they name at most as many records as one of them may.
  */
 export class ProduceDetails extends Map<number, ProduceDetail> {
   #room: number = batchLimits.recordErrors;

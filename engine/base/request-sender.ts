@@ -1,8 +1,8 @@
 /** Sends requests to one other node, each as its body without a header. */
 export interface RequestSender {
   /**
-   * `answered` is called once, never within this call, with the answer's body. Null: there was no answer, and the node
-   * may or may not have carried out the request.
+   * The callback is called once, never within this call, with the response body. Null means that there was no response,
+   * and the node may or may not have carried out the request.
    */
   send(
     apiKey: number,

@@ -1,7 +1,7 @@
 /** What records name a schema by: its id, or the 16 bytes of its GUID. */
 export type SchemaName = number | Uint8Array;
 
-/** Places in the table, a power of two. Pages of it that are never written take no memory. */
+/** Slots in the table, a power of two. Pages of it that are never written take no memory. */
 const slotCount = 1 << 19;
 const maxPairs = slotCount * 0.75;
 /**
@@ -58,7 +58,7 @@ export class SchemaIds {
     return Atomics.load(this.words, word.changes);
   }
 
-  /** The name of the channel where the writing thread answers questions about schemas. */
+  /** The name of the channel where the writing thread serves requests about schemas. */
   get address(): string {
     return `millrace-schemas-${this.words[word.address]}-${this.words[word.address + 1]}`;
   }

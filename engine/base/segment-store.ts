@@ -10,7 +10,7 @@ export interface SegmentName {
   readonly segmentId: string;
 }
 
-/** A segment that was copied. */
+/** A segment that was uploaded. */
 export interface StoredSegment extends SegmentName {
   /** What `copy` returned, or where a borrowed segment's objects are. */
   readonly customMetadata: Uint8Array | null;
@@ -29,7 +29,7 @@ export interface SegmentDescription extends SegmentName {
   readonly brokerId: number;
   readonly eventTimestampMs: number;
   readonly leaderEpochs: readonly SegmentEpoch[];
-  /** The size of the log. A log of another size fails the copy with `damaged`. */
+  /** The size of the log. A log of another size fails the upload with `damaged`. */
   readonly sizeBytes: number;
 }
 
@@ -56,13 +56,13 @@ export interface SegmentObject extends ObjectInfo {
 export interface SegmentStore {
   readonly layout: 'aiven' | 'local';
   readonly objects: ObjectStore;
-  /** Stands before every key of this store in `objects`. */
+  /** The prefix of every key of this store in `objects`. */
   readonly prefix: string;
   /**
    * Resolves with the custom metadata when all objects are durable. After a failure some may be left: call `delete`.
    */
   copy(segment: SegmentDescription, content: SegmentContent, signal?: StopSignal): Promise<Uint8Array | null>;
-  /** Bytes of the log as they were copied, whatever compression and encryption did to them. */
+  /** Bytes of the log as they were uploaded, whatever compression and encryption did to them. */
   fetch(segment: StoredSegment, range: ByteRange, signal?: StopSignal): ByteStream;
   /** Null only for a transaction index that the segment does not have. */
   fetchIndex(segment: StoredSegment, kind: IndexKind, signal?: StopSignal): Promise<Uint8Array | null>;

@@ -2,11 +2,11 @@
 export const handoffLimits = {
   /** Slots that partitions are hashed to, rounded up to a multiple of the home shards. */
   slots: 65_536,
-  /** The most slots in one handoff. */
+  /** The maximum number of slots in one handoff. */
   slotsAtOnce: 256,
   /** A slot whose requests have not finished after this time stays where it is. */
   drainMs: 50,
-  /** How often a request that waits for a handoff, or a handoff that waits for requests, looks again. */
+  /** How often a request that waits for a handoff, or a handoff that waits for requests, checks again. */
   retryMs: 1,
   /** A partition with more producers stays, because copying their state would take too long. */
   producers: 10_000,

@@ -19,7 +19,7 @@ function similarWord(name: string, words: Iterable<string>): string | undefined 
   return best;
 }
 
-/** ` (did you mean …?)`, or nothing: to put behind a word that is not known. */
+/** ` (did you mean …?)`, or nothing: to append to an unknown word. */
 export function didYouMean(name: string, words: Iterable<string>): string {
   const similar = similarWord(name, words);
   return similar === undefined ? '' : ` (did you mean ${similar}?)`;

@@ -2,14 +2,14 @@ import type { Clock } from './clock.ts';
 
 /** How long one slice may hold its thread. */
 const sliceMs = 2;
-/** How many steps are made between two looks at the clock, if they are short. */
+/** How many steps are made between two readings of the clock, if they are short. */
 const maxPerLook = 16;
 
 export interface SlicesOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   /** Runs an action after the events that are waiting now. */
   readonly defer: (run: () => void) => void;
-  /** The most steps of the next slice. For tests, in which time stands still during an event. */
+  /** The maximum number of steps of the next slice. For tests, in which time stands still during an event. */
   readonly maxSteps?: (() => number) | undefined;
 }
 

@@ -1,6 +1,8 @@
 import type { TopicId } from './brands.ts';
 
-/** The number under which a machine's host keeps a caller. The host may have forgotten it by the time of the answer. */
+/**
+ * The number under which a machine's host keeps a caller. The host may have forgotten it by the time of the response.
+ */
 export type Waiter = number;
 
 /** When an event happens: time-outs are measured on the first, records bear the second. */
@@ -49,7 +51,7 @@ export interface TopicMachine<Call, Reply, Rec, Message = never> {
   tailCommitted(now: Moment): void;
   /** The partition was read to its end. */
   loaded(now: Moment): void;
-  /** Answered by an effect, now or later. */
+  /** The response comes as an effect, now or later. */
   call(call: Call, waiter: Waiter, now: Moment): void;
   /** The result of an append: 0 and the offset of its first record, or the code of its failure. */
   appended(id: number, code: number, baseOffset: number, now: Moment): void;

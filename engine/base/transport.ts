@@ -1,4 +1,4 @@
-/** A part of an open file. The lender keeps the descriptor open until the write that names it is done. */
+/** A region of an open file. Its owner keeps the descriptor open until the write that uses it is done. */
 export interface FileRange {
   readonly fd: number;
   readonly positionBytes: number;
@@ -40,7 +40,7 @@ export interface Transport {
    */
   unsentBytes(): number;
   /**
-   * An object that stands for the oldest unsent bytes in memory that have a `done`. It stays the same as long as they
+   * An object that identifies the oldest unsent bytes in memory that have a `done`. It stays the same as long as they
    * are unsent; undefined: there are none.
    */
   heldMemory?(): unknown;

@@ -9,17 +9,17 @@ export interface AdmittedPartition {
 }
 
 /**
- * Partitions that recently became part of a transaction. Further batches for them need no question to the coordinator,
- * which would cost a request to another broker.
+ * Partitions that were recently added to a transaction. Further batches for them need no verification by the
+ * coordinator, which would cost a request to another broker.
  *
- * This is for clients whose epoch rises with each transaction (KIP-890): an epoch then names one transaction, and its
- * marker fences the epoch in the partition, which refuses any later batch. The partition can do that only while it
- * remembers the producer, so an admission is short.
+ * This is only for clients whose epoch is bumped with each transaction (KIP-890): an epoch then identifies one
+ * transaction, and its marker fences the epoch in the partition, which rejects any later batch. The partition can do
+ * that only while it remembers the producer, so admissions expire quickly.
  */
 export class Admissions {
   /** `Append.verifiedAtMs` of the batches, by producer and partition; the oldest first. */
   private readonly known = new Map<string, number>();
-  /** The number of questions to the coordinator that are open for a producer. Later requests must not overtake them. */
+  /** The number of coordinator requests in flight for each producer. Later requests must not overtake them. */
   private readonly asking = new Map<string, number>();
 
   /** When the last of these partitions was admitted; undefined if the coordinator must be asked. */
@@ -41,7 +41,7 @@ export class Admissions {
     this.asking.set(producer, (this.asking.get(producer) ?? 0) + 1);
   }
 
-  /** The coordinator has answered with a code for each partition. */
+  /** The coordinator has responded with an error code for each partition. */
   onResponse(
     participant: Participant,
     partitions: readonly AdmittedPartition[],

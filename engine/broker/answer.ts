@@ -12,24 +12,24 @@ export interface ResponseCodec<T> {
 }
 
 /**
- * Makes a response with lists that may be too long to be made in one go. Called once more if it had to wait for its
- * turn.
+ * Builds a response whose lists may be too long to build in one turn. It is called again if it had to wait for another
+ * long response.
  */
 export type MakeResponse<Res> = (lists: ListsInParts) => Init<Res>;
 
 export type Respond<Res> = (response: Init<Res> | MakeResponse<Res>) => void;
 
-/** What the answers of a thread share. */
+/** Services shared by all responses of a thread. */
 export interface ResponseServices {
   fail(context: Request, error: unknown): void;
-  /** Gets each response; a long one in parts. */
+  /** Called with each response, or with each part of a long one. */
   responds(context: Request, part: object): void;
   readonly longResponses: LongResponses;
-  /** How long the client is held back after this answer, in milliseconds; absent if it is not. */
+  /** The client's throttle time after this response, in milliseconds; absent if the API is not throttled. */
   throttle?(context: Request): number;
 }
 
-/** The answer to one request, beginning with the response as an object. */
+/** Encodes and sends the response to one request. */
 export class ApiResponse<Res> {
   private readonly context: Request;
   private readonly codec: ResponseCodec<Res>;
@@ -49,7 +49,7 @@ export class ApiResponse<Res> {
   start(): boolean {
     if (this.isPutOff) return false;
     this.isStarted = true;
-    // While it waits for other answers, it does not keep the memory of its request.
+    // Release the request's memory while waiting for other long responses.
     this.context.exchange.releaseRequest();
     return true;
   }
@@ -83,7 +83,7 @@ export class ApiResponse<Res> {
       this.respondWhole(response);
       return;
     }
-    // A request that has not started yet waits as the bytes that came, and is handled again from the beginning.
+    // A request that has not started yet waits in its encoded form, and is then handled again from the beginning.
     if (!longResponses.mayBegin(context.peer, this.isStarted ? () => this.respond(make) : this.resume)) {
       this.isPutOff = !this.isStarted;
       return;
@@ -100,7 +100,7 @@ export class ApiResponse<Res> {
 
   private failed(error: unknown): void {
     const { context, services } = this;
-    if (isTooLong(error)) context.exchange.abort(`no answer can be written: ${error.message}`);
+    if (isTooLong(error)) context.exchange.abort(`the response cannot be encoded: ${error.message}`);
     else services.fail(context, error);
   }
 }

@@ -27,7 +27,7 @@ export interface PrivateApi<Services, Req = never, Res = never> {
   /** The key of the API that carries it, whose handler must be `decoded(…)`. */
   readonly carrierKey: number;
   matches(request: Req, version: number): boolean;
-  /** It replaces that of the carrier. */
+  /** Replaces the carrier's authorization. */
   readonly authorize: Authorization;
   readonly handle: Handle<Req, Res, Services>;
 }
@@ -46,19 +46,19 @@ export interface HandlerFactory<Services> {
   readonly isGuarded?: boolean;
 }
 
-/** Says what is missing if requests of an API would be handled without the check in its row; otherwise null. */
+/** Describes what is missing if requests of an API would skip the authorization check in its row; otherwise null. */
 export function lackOfCheck({
   authorize,
   handler,
 }: Partial<Pick<Api<never>, 'authorize'>> & Pick<Api<never>, 'handler'>): string | null {
-  if (authorize === undefined) return "has no check of its permission: write one as `authorise` in the API's row";
+  if (authorize === undefined) return "has no authorization check: write one as `authorize` in the API's row";
   const hasCheck = authorize !== 'atController' && authorize.check !== unchecked;
   const isGuarded = handler.isGuarded === true;
   if (hasCheck && !isGuarded) {
     return 'has a check that its handler does not run: use `decoded(…)`, or check in the handler and write `inHandler(…)`';
   }
   if (authorize === 'atController' && isGuarded) {
-    return 'is not forwarded, so the controller does not check it: write the check as `authorise`';
+    return 'is not forwarded, so the controller does not check it: write the check as `authorize`';
   }
   return null;
 }
@@ -67,13 +67,13 @@ export function lackOfCheck({
 export interface ApiHandler {
   readonly api: ApiRow;
   /**
-   * True: several requests of this API may be under way on one connection. For other requests each is a barrier: it
-   * starts when all earlier ones are answered, and nothing else starts before it is answered.
+   * True if several requests of this API may be in flight on one connection. Any other request is a barrier: it starts
+   * when all earlier ones have completed, and nothing else starts until it has completed.
    */
   readonly overlaps: boolean;
   /** Starts a request. False: it cannot start now; `resume` will be called when that may have changed. */
   start(request: Request, resume: () => void): boolean;
-  /** Answers a request whose version is not served. Without this method the connection is closed. */
+  /** Responds to a request whose version is unsupported. Without this method the connection is closed. */
   respondUnsupported?(request: Request): void;
 }
 
@@ -85,7 +85,7 @@ export interface ListenerContext<Services> {
   readonly guard: Guard;
   /** The private APIs that this API carries. */
   readonly carried: readonly CarriedApi[];
-  /** All APIs that the listener serves, by rising key. */
+  /** All APIs that the listener serves, in ascending order of their keys. */
   readonly apis: readonly ApiRow[];
   handlerOf(key: number): ApiHandler | undefined;
 }
@@ -124,7 +124,7 @@ export function handlersOf<Services>(
 
 /**
  * Handles a decoded request, and calls `respond` exactly once, now or later. Fields of bytes are views: a handler
- * copies those that it keeps before it returns. A request with a long answer may be handled again from its beginning.
+ * copies those that it keeps before it returns. A request with a long response may be handled again from its beginning.
  */
 export type Handle<Req, Res, Services> = (
   request: Req,
@@ -190,10 +190,10 @@ export function withServices<Req, Res, Part, Services>(
   return (request, context, services, respond) => handle(request, context, partOf(services), respond);
 }
 
-/** Gets the body of the response in the request's version. Null: there is no answer, and the connection is closed. */
+/** Gets the body of the response in the request's version. Null: there is no response, and the connection is closed. */
 export type ResponseCallback = (body: Uint8Array | null) => void;
 
-/** For an API that is answered elsewhere, from the bytes of the request. */
+/** For an API whose requests are forwarded as raw bytes and handled elsewhere. */
 export function forwarded<Services>(
   forward: (request: Request, onResponse: ResponseCallback, listener: ListenerContext<Services>) => void,
 ): HandlerFactory<Services> {

@@ -19,10 +19,10 @@ export function callerOf({ clientId, identity, version }: Request): GroupCaller 
   return { clientId: clientId ?? '', clientHost: `/${identity.host}`, version };
 }
 
-/** With code 0 there is a reply. */
+/** The reply is present only if the error code is 0. */
 export type GroupsCallback<A extends GroupCall['api']> = (errorCode: number, reply: GroupReplies[A] | null) => void;
 
-/** Calls the groups of a partition. If `answered` throws, only this request fails. */
+/** Calls the groups of a partition. If `onResponse` throws, only this request fails. */
 export function callPartition<C extends GroupCall>(
   services: BrokerServices,
   request: Request,
@@ -35,7 +35,7 @@ export function callPartition<C extends GroupCall>(
   );
 }
 
-/** Calls the machine of a group. */
+/** Calls the state machine that coordinates a group. */
 export function callGroup<C extends GroupCall>(
   services: BrokerServices,
   request: Request,
@@ -68,7 +68,7 @@ export function callGroupAndWait<C extends GroupCall>(
 
 /**
  * Calls several partitions, each with the requested groups that it stores, a few partitions at a time. Calls `done`
- * when all have answered.
+ * when all have responded.
  */
 export function callByPartition<C extends GroupCall>(
   services: BrokerServices,

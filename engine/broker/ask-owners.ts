@@ -8,7 +8,10 @@ import type { PartitionRequestFor } from './partition-questions.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 
-/** Where to find a partition that this node leads or copies, and the generation of its topic's row at the look-up. */
+/**
+ * Where to find a partition that this node leads or follows, and the generation of its topic's row at the time of the
+ * lookup.
+ */
 export interface PartitionPlace {
   readonly owner: ThreadIndex;
   readonly row: PartitionRow;
@@ -16,9 +19,9 @@ export interface PartitionPlace {
 }
 
 /**
- * The place of a partition, or the error code that a request for it gets. `topicRow` is -1 for an unknown topic.
- * Unless `onlyOfLeader`, a replica that this node copies will do. `currentLeaderEpoch` is the epoch that the request
- * expects; -1: none.
+ * The location of a partition, or the error code for a request to it. `topicRow` is -1 for an unknown topic. Unless
+ * `onlyOfLeader` is set, a follower replica is acceptable. `currentLeaderEpoch` is the epoch that the request expects,
+ * or -1 for none.
  */
 export function placeOf(
   services: BrokerServices,
@@ -37,9 +40,9 @@ export function placeOf(
 }
 
 /**
- * The error code for a partition that this node does not lead. If its replica here is offline, the code names the disk
- * error, even after the controller has moved the leadership. A follower tells first that the request expects another
- * epoch: if the epoch is newer, this node has yet to hear of it.
+ * The error code for a partition that this node does not lead. If its replica here is offline, the code is a storage
+ * error, even after the controller has moved the leadership. A follower reports a leader epoch mismatch first: if the
+ * request's epoch is newer, this node has not learned of it yet.
  */
 export function whyNotLed(services: BrokerServices, row: PartitionRow, currentLeaderEpoch = -1): number {
   if (services.isOffline(row)) return errorCode.KAFKA_STORAGE_ERROR;
@@ -50,24 +53,24 @@ export function whyNotLed(services: BrokerServices, row: PartitionRow, currentLe
   return wrongEpoch === 0 ? errorCode.NOT_LEADER_OR_FOLLOWER : wrongEpoch;
 }
 
-/** An item of a question, the shard that it goes to, and a callback for its answer. */
+/** An item of a request, the shard that it goes to, and a callback for its response. */
 export interface OwnerItem<Item, Response> {
   readonly owner: ThreadIndex;
   readonly item: Item;
-  /** Undefined: the shard died before it could answer. */
+  /** Undefined: the shard died before it could respond. */
   onResponse(response: Response | undefined): void;
 }
 
 export interface OwnerRequest<Item, Response> {
   readonly items: readonly OwnerItem<Item, Response>[];
   ask(items: readonly Item[]): PartitionRequestFor<Response>;
-  /** Called when all items have their answer. */
+  /** Called when every item has its result. */
   done(): void;
-  /** The most items in one message; a longer question takes several messages, one after the other. */
+  /** The maximum number of items in one message; a longer request is sent as several consecutive messages. */
   readonly itemsPerMessage?: number;
 }
 
-/** Asks each owner for its items, all owners at once. If `answered` or `done` throws, only `request` fails. */
+/** Asks each owner for its items, all owners at once. If `onResponse` or `done` throws, only `request` fails. */
 export function askOwners<Item, Response>(
   services: BrokerServices,
   request: Request,
@@ -103,7 +106,7 @@ function askOwner<Item, Response>(
       // The type of `ask` guarantees that the request has these results.
       const responses = given as readonly Response[] | undefined;
       guarded(services, request, () => {
-        assert(responses === undefined || responses.length === some.length, 'a shard answered another number of items');
+        assert(responses === undefined || responses.length === some.length, 'a shard returned the wrong number of results');
         some.forEach((item, index) => {
           item.onResponse(responses?.[index]);
         });
@@ -122,11 +125,11 @@ function guarded(services: BrokerServices, request: Request, run: () => void): v
   }
 }
 
-/** The answer of the shard that has a machine; undefined if the shard died. */
+/** The response of the shard that has a machine; undefined if the shard died. */
 type MachineTold = (response: { readonly errorCode: number; readonly reply: unknown } | undefined) => void;
 
 /**
- * Lets `ask` put a question to the machine of a partition of an internal topic, if this node leads it. If `answered`
+ * Lets `ask` send a request to the machine of a partition of an internal topic, if this node leads it. If `onResponse`
  * throws, only this request fails.
  */
 export function askMachine<Reply, Asked>(
@@ -139,7 +142,7 @@ export function askMachine<Reply, Asked>(
 ): Asked | undefined {
   const told: MachineTold = (response) => {
     try {
-      // It is not known what a dead shard had recorded. The client asks again, and finds the coordinator of that time.
+      // It is unknown what a dead shard had recorded. The client retries, and finds the current coordinator.
       if (response === undefined) onResponse(errorCode.COORDINATOR_NOT_AVAILABLE, null);
       else onResponse(response.errorCode, response.reply as Reply | null);
     } catch (error) {

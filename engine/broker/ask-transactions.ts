@@ -6,7 +6,7 @@ import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 import { transactionTopic } from './transaction-questions.ts';
 
-/** With code 0 there is a reply. */
+/** The reply is present only if the error code is 0. */
 export type TransactionCallback<A extends TransactionCall['api']> = (
   errorCode: number,
   reply: TransactionReplies[A] | null,
@@ -20,7 +20,7 @@ export function partitionOfTransaction(services: BrokerServices, transactionalId
   return count === 0 ? -1 : partitionOfGroup(transactionalId, count);
 }
 
-/** Calls the transactional ids of a partition. If `answered` throws, only this request fails. */
+/** Calls the transactional ids of a partition. If `onResponse` throws, only this request fails. */
 export function callTransactionPartition<C extends TransactionCall>(
   services: BrokerServices,
   request: Request,
@@ -33,7 +33,7 @@ export function callTransactionPartition<C extends TransactionCall>(
   );
 }
 
-/** Calls the machine of a transactional id. An empty one is refused. */
+/** Calls the state machine that coordinates a transactional id. An empty id is rejected. */
 export function callTransaction<C extends TransactionCall & { readonly transactionalId: string }>(
   services: BrokerServices,
   request: Request,
@@ -68,7 +68,7 @@ export function callWithProducerIds(
   });
 }
 
-/** Clients of older versions do not know the newer code. */
+/** Older clients do not know PRODUCER_FENCED. */
 export function fencedFor(version: number, knownSince: number, code: number): number {
   return code === errorCode.PRODUCER_FENCED && version < knownSince ? errorCode.INVALID_PRODUCER_EPOCH : code;
 }

@@ -28,7 +28,7 @@ export interface AuthenticationOptions {
   readonly count: AuthenticationServices['count'];
 }
 
-/** What the handlers of one thread need for log-ins and delegation tokens. */
+/** What the handlers of one thread need for SASL authentication and delegation tokens. */
 export function authentication(options: AuthenticationOptions): {
   logins: AuthenticationServices;
   tokens: TokenServices;

@@ -23,7 +23,7 @@ export interface ClientTelemetryOptions {
   readonly random: Random;
   readonly checksum: Checksum;
   readonly compression: Compression;
-  /** The largest push, inflated. */
+  /** The maximum size of a push after decompression. */
   readonly maxBytes: number;
   /** How much all clients together may push, so that the thread that reads the metrics keeps up. */
   readonly bytesPerSecond: number;
@@ -118,7 +118,10 @@ export class ClientTelemetry {
     return errorCode.NONE;
   }
 
-  /** A copy, because the request's memory is used again. Null: the bytes are damaged, or inflate to too many. */
+  /**
+   * Returns a copy, because the request's memory is reused. Null: the bytes are corrupt, or too large when
+   * decompressed.
+   */
   private inflate({ compressionType, metrics }: PushTelemetryRequest): Uint8Array | null {
     const { compression, maxBytes } = this.options;
     if (compressionType === none) return new Uint8Array(metrics);
@@ -130,7 +133,7 @@ export class ClientTelemetry {
     }
   }
 
-  /** A client begins anew when other metrics are wanted of it. */
+  /** A client's state is reset when its subscription changes. */
   private instanceOf(id: string, { peer, clientId }: Request): TelemetryInstance {
     const wanted = wantedOf(this.options.subscriptions(), {
       client_instance_id: id,

@@ -8,9 +8,9 @@ import type { InternalTopic } from './services.ts';
 import { transactionTopic } from './transaction-questions.ts';
 
 export interface CoordinatorTopic extends InternalTopic {
-  /** The beginning of the configuration keys for the topic. */
+  /** The prefix of the topic's configuration keys. */
   readonly keys: string;
-  /** What has no coordinator without the topic. */
+  /** What cannot be coordinated without the topic, for log lines. */
   readonly subject: string;
 }
 
@@ -46,8 +46,9 @@ export const coordinatorTopics = {
 };
 
 /**
- * Files for small clusters that are older than share groups only lower the replicas of `__consumer_offsets`. Unless it
- * is told otherwise, the state topic asks for no more, and then works with one replica missing.
+ * Configurations of small clusters that predate share groups lower only the replication factor of `__consumer_offsets`.
+ * Unless configured otherwise, the share state topic needs no more replicas than that, and then tolerates the loss of
+ * one.
  */
 function shareTopic({ values, fixed }: EffectiveBrokerConfig): CoordinatorTopic {
   const orAtMost = (key: string, max: number): number =>

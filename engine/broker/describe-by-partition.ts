@@ -34,7 +34,7 @@ export function describeByPartition(
   describeWith(services, context, request, { callOf, bytesOf }, respond);
 }
 
-/** The same for any kind of group. `bytesOf`: roughly what a group takes in the answer. */
+/** The same for any kind of group. `bytesOf`: the approximate size of a group in the response. */
 export function describeWith<Call extends DescribeCall>(
   services: BrokerServices,
   context: Request,

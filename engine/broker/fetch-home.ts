@@ -2,7 +2,7 @@ import { limits } from '../base/limits.ts';
 
 /**
  * Counts which shards own the records that a connection fetches. If most belong to another shard, the connection should
- * move there: otherwise each of its requests wakes two threads, and waits for both.
+ * move to that shard: otherwise each of its requests wakes two threads, and waits for both.
  */
 export class FetchHome {
   private readonly self: number;
@@ -23,8 +23,8 @@ export class FetchHome {
   }
 
   /**
-   * The other shard that owns most of what was fetched since the last answer of this method, or -1. It decides only
-   * after enough was fetched.
+   * The other shard that owns most of the bytes fetched since the last decision, or -1. It decides only after enough
+   * has been fetched.
    */
   elsewhere(nowMs: number): number {
     if (this.total < limits.homeAfterBytes || nowMs < this.staysUntilMs) return -1;

@@ -1,11 +1,11 @@
 import { partitionKey } from '../base/partition-key.ts';
 import type { Random } from '../base/random.ts';
 
-/** A partition that a fetch names, and what its session remembers about the last answer. */
+/** A partition that a fetch names, and what its session remembers about the last response. */
 export class FetchPartition {
   /** The id as text for a version with topic ids, otherwise the name. */
   readonly topic: string;
-  /** The form for answers: the 16 bytes of the id, or the name in UTF-8. */
+  /** The encoding for responses: the 16 bytes of the id, or the name in UTF-8. */
   readonly topicBytes: Uint8Array;
   readonly partition: number;
   maxBytes = 0;
@@ -15,7 +15,7 @@ export class FetchPartition {
   lastFetchedEpoch = -1;
   /** For a follower: where its log begins. */
   logStartOffset = -1;
-  /** The values of the last answer. An incremental answer leaves out a partition in which nothing changed. */
+  /** The values of the last response. An incremental response leaves out a partition in which nothing changed. */
   sentHighWatermark = -2;
   sentLogStartOffset = -2;
 
@@ -91,17 +91,15 @@ export interface MovedSession {
 }
 
 export interface FetchSessionLimits {
-  /** This shard's part of `max.incremental.fetch.session.cache.slots`. */
+  /** This shard's share of `max.incremental.fetch.session.cache.slots`. */
   readonly slots: number;
-  /** The memory that all sessions together may take. Unknown topics are remembered too, and names may be long. */
+  /** The memory limit for all sessions together. Unknown topics are cached too, and names may be long. */
   readonly bytes: number;
   /** A session used within this time is never evicted. */
   readonly evictionMs: number;
 }
 
-/**
- * The sessions of one shard. An id tells which shard made it, so that no two are the same: id mod `shards` is `shard`.
- */
+/** The fetch sessions of one shard. Ids are unique across shards, because id mod `shards` is `shard`. */
 export class FetchSessionCache {
   private readonly limits: FetchSessionLimits;
   private readonly random: Random;
@@ -126,7 +124,7 @@ export class FetchSessionCache {
     return this.sessions.get(id);
   }
 
-  /** The session was used. Every use counts, also one whose answer is empty (KAFKA-9137). */
+  /** The session was used. Every use counts, also one whose response is empty (KAFKA-9137). */
   touch(session: FetchSession, nowMs: number): void {
     session.lastUsedMs = nowMs;
     this.sessions.delete(session.id);
@@ -175,7 +173,7 @@ export class FetchSessionCache {
     return session;
   }
 
-  /** All sessions together take more memory than they may: one that has grown must end. */
+  /** Whether the sessions exceed the memory limit, in which case a session that has grown must be closed. */
   get isOverfull(): boolean {
     return this.usedBytes > this.limits.bytes;
   }
@@ -196,8 +194,8 @@ export class FetchSessionCache {
   }
 
   /**
-   * Evicts the session that was unused the longest, if that was long enough. A follower may also replace a client's
-   * session that was used lately.
+   * Evicts the least recently used session if it is stale. A follower may also evict a consumer's session that is not
+   * stale.
    */
   private evictOne(privileged: boolean, nowMs: number): boolean {
     for (const session of this.sessions.values()) {

@@ -12,7 +12,7 @@ export interface GroupRequest {
   readonly call: GroupCall;
 }
 
-/** `errorCode` not 0: the groups were not asked, for this reason. */
+/** A non-zero `errorCode` is the reason why the call did not reach the groups. */
 export type GroupResponse<A extends GroupApi = GroupApi> =
   | { readonly errorCode: 0; readonly reply: GroupReplies[A] }
   | { readonly errorCode: number; readonly reply: null };

@@ -8,13 +8,13 @@ import type { Request } from './request.ts';
 export interface GuardServices {
   /** Undefined if no topic has this id. */
   topicName(id: TopicId): string | undefined;
-  /** Is told of requests that are refused as a whole. */
+  /** Called for requests that are rejected as a whole. */
   refused?(request: Request): void;
 }
 
 /**
- * Checks the requests of one API before its handler runs. It passes on only the parts that the sender may ask for, and
- * answers the others itself.
+ * Authorizes the requests of one API before its handler runs. It passes on only the authorized parts, and adds errors
+ * for the others to the response.
  */
 export class Guard {
   private readonly check: AnyCheck;

@@ -5,7 +5,7 @@ import type { BrokerServices } from './services.ts';
 
 export type MessagesOf<Name extends keyof typeof apiKey> = ApiMessages[(typeof apiKey)[Name]];
 
-/** The handler of the API with this name, which settles the types of its request and its response. */
+/** The handler of the API with this name, which determines the types of its request and its response. */
 export type HandlerOf<Name extends keyof typeof apiKey, Services = BrokerServices> = Handle<
   MessagesOf<Name>['request'],
   MessagesOf<Name>['response'],

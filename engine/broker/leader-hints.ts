@@ -14,8 +14,8 @@ const words = new Int32Array(rowWords);
 const unknown: KnownLeader = { id: -1, epoch: -1 };
 
 /**
- * The current leaders, for an answer to a client that asked the wrong broker (KIP-951). Each partition names its
- * leader, and the answer lists the leaders' addresses once, for the listener that the client used.
+ * The current leaders, for a response to a client that asked the wrong broker (KIP-951). Each partition names its
+ * leader, and the response lists the leaders' addresses once, for the listener that the client used.
  */
 export class LeaderHints {
   /** Addresses of those leaders named so far that are up. */

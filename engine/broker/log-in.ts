@@ -8,7 +8,7 @@ import type { SaslListener, SaslListeners } from '../security/sasl/sasl-listener
 import type { AuthenticationResult } from './peer-state.ts';
 import type { ExchangePort, Peer, SaslAuthentication } from './request.ts';
 
-/** The services of a listener's thread that log-ins use. */
+/** The services of a listener's thread that SASL authentication uses. */
 export interface AuthenticationServices {
   readonly clock: Clock;
   readonly logger: Logger;
@@ -17,8 +17,8 @@ export interface AuthenticationServices {
 }
 
 /**
- * A SASL log-in on one connection. It begins with SaslHandshake. After that the mechanism gets the client's messages,
- * in SaslAuthenticate requests, or, after version 0 of the handshake, as bare frames.
+ * SASL authentication on one connection. It begins with SaslHandshake. After that the mechanism gets the client's
+ * messages, in SaslAuthenticate requests, or, after version 0 of the handshake, as bare frames.
  */
 export class Authentication implements SaslAuthentication {
   readonly takesFrames: boolean;
@@ -29,7 +29,7 @@ export class Authentication implements SaslAuthentication {
   private readonly mechanism: string;
   private readonly server: SaslServer;
   private readonly listener: SaslListener;
-  /** The mechanism of the session that this log-in renews; undefined for the first log-in. */
+  /** The mechanism of the session that is being re-authenticated; undefined for the first authentication. */
   private readonly renewed: string | undefined;
 
   constructor(
@@ -51,17 +51,17 @@ export class Authentication implements SaslAuthentication {
     return this.state === 'running';
   }
 
-  /** Another request came before the log-in was complete. */
+  /** Another request arrived before authentication was complete. */
   interrupt(requestName: string, exchange: ExchangePort, respond: () => void): void {
-    this.refuse(`${requestName} came during the log-in`, '', exchange, respond);
+    this.refuse(`${requestName} arrived during authentication`, '', exchange, respond);
   }
 
-  /** Takes a message, whose bytes must not change afterwards. A refusal is answered late, to slow down guessing. */
+  /** Takes a message, whose bytes must not change afterwards. Failures are delayed, to slow down password guessing. */
   take(message: Uint8Array, exchange: ExchangePort, onResponse: (response: AuthenticationResult) => void): void {
     const failed = (error: unknown): void => {
       this.state = 'failed';
-      this.services.logger.error({ err: error, mechanism: this.mechanism }, 'a log-in failed unexpectedly');
-      exchange.abort('the log-in failed unexpectedly');
+      this.services.logger.error({ err: error, mechanism: this.mechanism }, 'authentication failed unexpectedly');
+      exchange.abort('authentication failed unexpectedly');
     };
     const took = (step: SaslStep): void => this.goOn(step, exchange, onResponse);
     try {
@@ -73,7 +73,7 @@ export class Authentication implements SaslAuthentication {
     }
   }
 
-  /** Takes a frame that is a message, and answers with a frame. After a refusal the connection is only closed. */
+  /** Takes a message as a bare frame, and responds with a frame. On failure the connection is simply closed. */
   takeFrame(exchange: ExchangePort): void {
     const message = exchange.bytes.slice(exchange.start, exchange.end);
     this.take(message, exchange, (response) => {
@@ -123,7 +123,7 @@ export class Authentication implements SaslAuthentication {
     peer.identity = { ...peer.identity, principal };
     peer.isAuthenticated = true;
     services.count('authentications');
-    const event = renewed === undefined ? 'a client has logged in' : 'a client has renewed its session';
+    const event = renewed === undefined ? 'a client has authenticated' : 'a client has re-authenticated';
     services.logger.debug({ client: peer.identity.host, principal: principalText(principal), mechanism }, event);
     onResponse({
       kind: 'answer',
@@ -150,7 +150,7 @@ export class Authentication implements SaslAuthentication {
   }
 }
 
-/** Answers a failed log-in after the configured delay, then closes the connection. */
+/** Logs that authentication failed, responds after the configured delay, and then closes the connection. */
 export function refuseLate(
   { clock, logger, count }: AuthenticationServices,
   { failureDelayMs }: SaslListener,
@@ -160,12 +160,12 @@ export function refuseLate(
   respond: () => void,
 ): void {
   count('failedAuthentications');
-  logger.warn({ client, listener, reason }, 'a client could not log in');
+  logger.warn({ client, listener, reason }, 'client authentication failed');
   exchange.releaseRequest();
   clock.schedule(failureDelayMs, () => {
     if (exchange.isGone) return;
     respond();
-    // The client closes the connection when it has read the answer. If it does not, it is closed here.
+    // The client closes the connection when it has read the response. If it does not, it is closed here.
     clock.schedule(limits.failedAuthenticationDelayMs, () => {
       if (!exchange.isGone) exchange.abort('authentication failed');
     });

@@ -1,12 +1,12 @@
 import type { Clock } from '../base/clock.ts';
 import type { Peer, Request } from './request.ts';
 
-/** Makes an answer in steps, between which the thread does other work. */
+/** Builds a response in steps, between which the thread does other work. */
 export type ResponseSteps<T> = Iterator<unknown, T, undefined>;
 
 /**
- * Answers of a thread that are too long to be made in one go: they are made in steps, between which other requests have
- * their turn. Only one is made at a time, because each takes megabytes until it is sent.
+ * The responses of a thread that are too long to build in one turn. They are built in steps, and other requests run in
+ * between. Only one is built at a time, because each occupies megabytes until it is sent.
  */
 export class LongResponses {
   private readonly clock: Clock;
@@ -17,7 +17,9 @@ export class LongResponses {
     this.clock = clock;
   }
 
-  /** Whether `make` may be called now. False: another answer is being made, and `begin` is called when that is done. */
+  /**
+   * Whether `make` may be called now. False: another response is being made, and `begin` is called when that is done.
+   */
   mayBegin(peer: Peer, begin: () => void): boolean {
     if (this.isMaking) this.waiting.set(peer, begin);
     return !this.isMaking;
@@ -40,8 +42,8 @@ export class LongResponses {
   }
 
   /**
-   * The same for the data of an answer. If one step is enough it is made at once, otherwise when it is its turn. A
-   * request that waits for its turn begins again from the start, and holds nothing meanwhile.
+   * The same for the data that a response needs. If one step is enough it runs at once; otherwise it is queued. A
+   * queued request holds nothing, and is handled again from the beginning.
    */
   prepare<T>(
     request: Request,
@@ -55,7 +57,7 @@ export class LongResponses {
     if (this.mayBegin(request.peer, again)) this.make(request, steps, done, failed);
   }
 
-  /** A waiting request may turn out not to make a long answer, for example because its connection is gone. */
+  /** A waiting request may turn out not to make a long response, for example because its connection is gone. */
   private beginNext(): void {
     for (const [peer, begin] of this.waiting) {
       if (this.isMaking) return;

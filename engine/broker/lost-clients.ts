@@ -11,7 +11,7 @@ import { apiKey } from '../protocol/generated/api-rows.js';
 import { endpointOf } from './endpoint-of.ts';
 import type { Request } from './request.ts';
 
-/** With these requests a client finds out where to go. Any other one shows that it has come to the right broker. */
+/** The requests by which a client discovers brokers. Any other request shows that it has reached the right broker. */
 const requests: readonly number[] = [
   apiKey.Metadata,
   apiKey.FindCoordinator,
@@ -30,12 +30,16 @@ interface LostClientServices {
 }
 
 /**
- * Finds clients that are told an address which they cannot reach. Such a client goes on asking for the same topics or the
- * same group over its first connection, about once a second, and sends nothing else. Clients of which this broker has
- * seen more, over any connection, are left alone; so are those that ask for all topics, or seldom, as monitoring does.
+ * Detects clients that cannot reach the advertised address. Such a client keeps requesting metadata for the same
+ * topics, or the coordinator of the same group, over its bootstrap connection about once a second, and sends nothing
+ * else. Clients that have sent other requests over any connection are ignored; so are those that ask for all topics, or
+ * only rarely, as monitoring does.
  */
 export class LostClients {
-  /** A byte for each hash of a host and a client id, shared by all threads: 1 if the broker has seen more, or logged it. */
+  /**
+   * A byte for each hash of a host and a client id, shared by all threads: 1 if the broker has seen other requests from
+   * that client, or has logged it.
+   */
   private readonly known: Uint8Array;
 
   constructor(memory: SharedArrayBuffer) {
@@ -46,7 +50,7 @@ export class LostClients {
     return new SharedArrayBuffer(limits.clients);
   }
 
-  /** Called for each request of a connection until one is no question. */
+  /** Called for each request of a connection, until one is not a discovery request. */
   started({ api, peer, clientId, identity }: Request): void {
     if (requests.includes(api.key)) return;
     peer.hasArrived = true;
@@ -58,7 +62,7 @@ export class LostClients {
     if (context.peer.hasArrived === false && leadsAll(rows, services)) this.toldToCome(context, services);
   }
 
-  /** The answer to a question names this broker, and no other. */
+  /** The response to a discovery request names only this broker. */
   toldToCome(context: Request, services: LostClientServices): void {
     const { peer, clientId, identity } = context;
     const { host, listenerName } = identity;
@@ -86,7 +90,7 @@ function placeOf(host: string, clientId: string | null): number {
   return textHash(`${host}\n${clientId ?? ''}`) % limits.clients;
 }
 
-/** Whether a client of these topics has to come to this broker. */
+/** Whether a client of these topics has to connect to this broker. */
 function leadsAll(rows: Iterable<TopicRow>, { nodeId, topics, partitions }: LostClientServices): boolean {
   let seen = 0;
   for (const row of rows) {

@@ -3,15 +3,15 @@ import type { RestoreBatchesRequest } from '../protocol/generated/write-txn-mark
 import type { RestoreBatchesResponse } from '../protocol/generated/write-txn-markers-response.js';
 import type { WakeListCursor, WakeListPage } from '../protocol/wake-list.ts';
 
-/** Rare questions to the shard that owns a partition, as plain data, because they may go to another thread. */
+/** Infrequent requests to the shard that owns a partition, as plain data, because they may go to another thread. */
 export type PartitionRequest =
   | {
       readonly kind: 'listOffsets';
       readonly items: readonly ListOffsetsItem[];
       readonly readCommitted: boolean;
-      /** As in a Fetch: only consumers are held to what is committed, and a `comparer` may ask any replica. */
+      /** As in a Fetch: only consumers are limited to committed records, and a `comparer` may ask any replica. */
       readonly replicaId: number;
-      /** For a look-up in the tier. Absent or 0: the broker's own limit. */
+      /** For a lookup in the tier. Absent or 0: the broker's own limit. */
       readonly timeoutMs?: number;
     }
   | { readonly kind: 'epochEnds'; readonly items: readonly EpochEndItem[] }
@@ -19,7 +19,7 @@ export type PartitionRequest =
   | { readonly kind: 'restore'; readonly items: readonly RestoreItem[] }
   | { readonly kind: 'producers'; readonly items: readonly ProducersItem[] }
   | { readonly kind: 'logSizes'; readonly items: readonly PartitionItem[] }
-  /** A follower without these logs asks to join the ISRs. An answer of false: it has to fetch. */
+  /** A follower without these logs asks to join the ISRs. If the result is false, it has to fetch. */
   | {
       readonly kind: 'joins';
       readonly items: readonly JoinItem[];
@@ -100,7 +100,7 @@ export interface RestoreItem extends PartitionItem {
 }
 
 export interface ProducersItem extends PartitionItem {
-  /** How many producers to skip: an answer has at most `limits.producersPerResponse`. */
+  /** How many producers to skip: a response has at most `limits.producersPerResponse`. */
   readonly skip: number;
 }
 
@@ -139,7 +139,7 @@ export interface AlterLogDirResult {
 
 /** A request for the wake list of one shard. `wait` completes when `read` would return something new. */
 export interface WakeListQuery {
-  readonly kind: 'calls';
+  readonly kind: 'wakeList';
   readonly step: 'wait' | 'read';
   readonly follower: NodeId;
   readonly cursor: WakeListCursor;

@@ -1,7 +1,7 @@
 /** What authentication, client telemetry and the detection of lost clients store in a `Peer`. */
 import type { WantedMetrics } from './client-subscriptions.ts';
 
-/** The answer to the client's last message. */
+/** The response to the client's last message. */
 export type AuthenticationResult =
   | { readonly kind: 'answer'; readonly bytes: Uint8Array; readonly sessionMs: number }
   | { readonly kind: 'refused'; readonly message: string };
@@ -12,8 +12,8 @@ export interface AuthenticatedSession {
   /** Infinity: it lasts as long as the connection. */
   readonly endsAtMs: number;
   /**
-   * From when the client may authenticate again on this connection (KIP-368); Infinity: never. A second must lie between
-   * two renewals, but not between the authentication and the first one: the token may be about to expire.
+   * From when the client may authenticate again on this connection (KIP-368); Infinity: never. Re-authentications must
+   * be a second apart, but the first may follow the authentication at once: the token may be about to expire.
    */
   readonly renewableAtMs: number;
 }
@@ -23,14 +23,14 @@ export interface TelemetryInstance extends WantedMetrics {
   readonly subscriptionId: number;
   askedAtMs: number;
   pushedAtMs: number;
-  /** A client may push at once after it has asked what is wanted. */
+  /** A client may push immediately after it has fetched its subscription. */
   mayPush: boolean;
-  /** A client may ask at once after a push that shows that it is out of date. */
+  /** A client may fetch its subscription immediately after a push with an outdated one. */
   mayAsk: boolean;
   isTerminating: boolean;
 }
 
-/** How often a connection was told to come here. */
+/** How often discovery responses on a connection have named this broker. */
 export interface Asking {
   count: number;
   sinceMs: number;

@@ -65,7 +65,7 @@ export abstract class ProduceCall {
     return index;
   }
 
-  /** The coordinator has answered about the batch: see `Append.verifiedAtMs` and `Append.transactionVersion`. */
+  /** The coordinator has verified the batch: see `Append.verifiedAtMs` and `Append.transactionVersion`. */
   protected verified(index: number, atMs: number, transactionVersion: number): void {
     const at = index * produceEntryWords;
     putTime(this.words, at + produceEntry.verifiedAtMs, atMs);
@@ -101,20 +101,23 @@ export abstract class ProduceCall {
 
 /** Appends batches, whichever thread owns the partition. */
 export interface ProducePort {
-  /** False: a credit or memory is missing and nothing was started; `resume` is called when it is time to try again. */
+  /**
+   * False: nothing was started, for lack of a credit or memory (backpressure); `resume` is called when it is time to
+   * try again.
+   */
   start(call: ProduceCall, resume: () => void): boolean;
 }
 
-/** Records that were read into a part of some thread's arena. `release` gives it back after it was sent. */
+/** Records that were read into a part of some thread's arena. `release` frees it after it has been sent. */
 export interface FetchedRecords {
   readonly lengthBytes: number;
   readonly where: Sendable;
-  /** The records as a part of a file. */
+  /** The records as a file region, for sendfile. */
   readonly lent?: LentRange;
   readonly release: () => void;
 }
 
-/** One partition of a Fetch: the question and the result. */
+/** One partition of a Fetch: the request and the result. */
 export class FetchTarget {
   /** Used only for counting. */
   topicRow = -1;
@@ -157,7 +160,7 @@ export class FetchTarget {
     this.maxBytes = maxBytes;
   }
 
-  /** Gives back the result, so that the partition can be read again. */
+  /** Releases the result, so that the partition can be read again. */
   reset(): void {
     this.records?.release();
     this.records = undefined;
@@ -173,7 +176,7 @@ export interface FetchCall {
   readonly minBytes: number;
   readonly maxBytes: number;
   readonly maxWaitMs: number;
-  /** Whether the answer may contain parts of files. */
+  /** Whether the response may contain file regions (sendfile). */
   readonly takesFiles: boolean;
   /** Called once. After that the caller must release the records of all targets. */
   done(): void;
@@ -182,8 +185,8 @@ export interface FetchCall {
 /** Reads records, whichever thread owns the partitions. */
 export interface FetchPort {
   /**
-   * False: a credit or memory is missing and nothing was started; `resume` is called when it is time to try again.
-   * Otherwise `cancel` ends the wait because the connection is gone; `done` is still called, once.
+   * False: nothing was started, for lack of a credit or memory (backpressure); `resume` is called when it is time to
+   * try again. Otherwise `cancel` ends the wait because the connection is gone; `done` is still called, once.
    */
   start(call: FetchCall, resume: () => void): StartedFetch | false;
 }

@@ -13,7 +13,7 @@ export interface ProducerIdBlock {
 /** Asks the controller for the next block (AllocateProducerIds). */
 export type BlockSource = (onResponse: (block: ProducerIdBlock) => void) => void;
 
-/** With code 0 there is an id. */
+/** The id is valid only if the error code is 0. */
 export type IdTaken = (errorCode: number, producerId: bigint) => void;
 
 /** How long a request for an id waits for the controller; after that its client must ask again. */
@@ -21,8 +21,9 @@ const waitMs = 5_000;
 const prefetchAt = 0.9;
 
 /**
- * The producer ids of one shard. The controller gives out blocks of ids (KIP-730), and none twice; the unused rest of a
- * block is lost when the process ends. The next block is requested when nine tenths of the current one are used.
+ * The producer ids of one shard. The controller gives out blocks of ids (KIP-730), never the same one twice; the unused
+ * rest of a block is lost when the process ends. The next block is requested when nine tenths of the current one are
+ * used.
  */
 export class ProducerIds {
   private readonly source: BlockSource;
@@ -41,7 +42,10 @@ export class ProducerIds {
     this.clock = clock;
   }
 
-  /** Answers at once while there are ids. COORDINATOR_LOAD_IN_PROGRESS: there are none now, ask again. */
+  /**
+   * Calls back at once if an id is available. COORDINATOR_LOAD_IN_PROGRESS: none is available, and the client should
+   * retry.
+   */
   take(taken: IdTaken): void {
     if (this.left === 0) this.useReserve();
     if (this.left > 0) {
@@ -61,7 +65,7 @@ export class ProducerIds {
     this.ask();
   }
 
-  /** Gives out no id of a block that was asked for until now. */
+  /** Discards all blocks requested so far, including one that is still in flight. */
   discard(): void {
     this.left = 0;
     this.reserve = undefined;

@@ -2,7 +2,7 @@ import { messageLimits } from '../base/limits.ts';
 import { errorCode } from '../protocol/errors.ts';
 
 /**
- * Groups that a request names twice are described twice, up to a limit: a small request must not cause a huge answer.
+ * Groups that a request names twice are described twice, up to a limit: a small request must not cause a huge response.
  */
 export function inOrderOf<T extends object>(
   groupIds: readonly string[],

@@ -10,7 +10,7 @@ import type { QuotaClient } from '../security/quota-table.ts';
 import type { FetchHome } from './fetch-home.ts';
 import type { Asking, AuthenticatedSession, AuthenticationResult, TelemetryInstance } from './peer-state.ts';
 
-/** A request frame and the way to answer it: the part of engine/net's Exchange that the broker uses. */
+/** A request frame and the means to respond to it: the part of engine/net's Exchange that the broker uses. */
 export interface ExchangePort {
   readonly bytes: Uint8Array;
   /** The arena's chunk that holds the frame, or -1 for the heap. */
@@ -18,21 +18,21 @@ export interface ExchangePort {
   readonly start: number;
   readonly end: number;
   readonly receivedAtMs: number;
-  /** Requests of this API may start before this one is answered; -1: none. */
+  /** Requests of this API may start before this one has completed; -1: none. */
   overlapsKey: number;
   /** Set by Fetch: the request is from a replica, not from a consumer. */
   isOfReplica: boolean;
   /** Set if the request belongs to a private API: metrics count it under this key. */
   privateApiKey?: number | undefined;
-  /** Whether the answer may contain parts of files. */
+  /** Whether the response may contain file regions (sendfile). */
   readonly takesFiles: boolean;
   /** The request came in another broker's Envelope. */
   readonly isForwarded?: boolean;
-  /** The client is gone, so no answer can be sent. */
+  /** The client is gone, so no response can be sent. */
   readonly isGone: boolean;
   respond(parts: readonly Sendable[], releases?: Releases): void;
   abort(reason: string): void;
-  /** Absent where another part of the node holds the client back. */
+  /** Absent where another part of the node throttles the client. */
   throttle?(forMs: number): void;
   releaseRequest(): void;
 }
@@ -57,11 +57,11 @@ export interface Peer {
   /** Set when the connection is accepted; SASL replaces it. */
   identity: Identity;
   /**
-   * False on a SASL listener until the client has authenticated. Before that it may send only the requests of a log-in,
+   * False on a SASL listener until the client has authenticated. Before that it may send only authentication requests,
    * which are small.
    */
   isAuthenticated: boolean;
-  /** A SASL exchange that is under way or has failed. */
+  /** A SASL exchange that is in flight or has failed. */
   authentication?: SaslAuthentication | undefined;
   /** The result of the last SASL exchange that succeeded. */
   saslSession?: AuthenticatedSession | undefined;
@@ -72,12 +72,12 @@ export interface Peer {
   telemetry?: TelemetryInstance | undefined;
   /** Tracks where the records that it fetches lie; absent if connections stay on their shard. */
   home?: FetchHome | undefined;
-  /** The client has asked for more than the way to its topics: see LostClients. */
+  /** The client has sent a request other than for discovery: see LostClients. */
   hasArrived?: boolean;
   asking?: Asking | undefined;
   /** Cancels what the connection waits for; called when the connection is gone. */
   onClose: (() => void) | undefined;
-  /** Ends the wait of a fetch soon: its connection is to move, or a follower has sent another request behind it. */
+  /** Ends the wait of a fetch soon: its connection is to move, or a follower has sent another request after it. */
   hurry?: (() => void) | undefined;
   /** Ends the share sessions that the connection has opened; called when it is gone. */
   endSessions?: () => void;
@@ -93,7 +93,7 @@ export class Request {
   readonly clientId: string | null;
   /** Position of the first byte of the body in `exchange.bytes`. */
   readonly bodyStart: number;
-  /** Called when the kernel has the last part of an encoded answer, or that has failed. */
+  /** Called when the last part of an encoded response has been written to the socket, or the write has failed. */
   whenSent: ((hasFailed?: boolean) => void) | undefined = undefined;
 
   constructor(
@@ -119,7 +119,7 @@ export class Request {
     return this.peer.identity;
   }
 
-  /** The permissions of the sender. They follow changes of the rules. */
+  /** The permissions of the sender. They follow ACL changes. */
   get access(): Access {
     const { authorizer, identity } = this.peer;
     return authorizer === undefined ? freeAccess : authorizer.accessOf(identity);
@@ -149,7 +149,7 @@ export class Request {
     if (this.replyHeaderBytes === 9) into[8] = 0;
   }
 
-  /** Answers with a body given as segments, some of which may have a release (`ExchangePort.answer`). */
+  /** Responds with a body given as segments, some of which may have a release (`ExchangePort.respond`). */
   respondToBody(segments: readonly Sendable[], releases?: Releases): void {
     const header = new Uint8Array(this.replyHeaderBytes);
     let bodyBytes = 0;
@@ -158,7 +158,7 @@ export class Request {
     this.exchange.respond([header, ...segments], releases && [undefined, ...releases]);
   }
 
-  /** Answers with a body that `encode` writes. */
+  /** Responds with a body that `encode` writes. */
   respondEncoded(encode: (writer: Writer) => void): void {
     const headerBytes = this.replyHeaderBytes;
     const writer = replies.next();
@@ -170,7 +170,7 @@ export class Request {
     this.exchange.respond(segments, whenSent && [...new Array(segments.length - 1), whenSent]);
   }
 
-  /** Answers with segments, the first of which begins with room for the header. */
+  /** Responds with segments, the first of which begins with room for the header. */
   respondToSegments(segments: readonly Uint8Array[]): void {
     const bytes = segments.reduce((sum, segment) => sum + segment.length, 0);
     this.writeReplyHeader(segments[0]!, bytes - this.replyHeaderBytes);

@@ -38,7 +38,7 @@ export type CheckStores = (wanted: EffectiveBrokerConfig, keys: readonly string[
 export interface BrokerServices {
   readonly nodeId: NodeId;
   readonly shard: number;
-  /** The most shards that the node may have. */
+  /** The maximum number of shards of the node. */
   readonly shards: number;
   readonly placement: ShardPlacement;
   readonly trafficSample: TrafficSample;
@@ -60,8 +60,8 @@ export interface BrokerServices {
   /** A topic's own configuration, without inherited values. */
   topicOverrides(row: TopicRow): ReadonlyMap<string, string>;
   /**
-   * Forwards a request to the controller, with `body` instead of its own if given. `answered` gets the response's body
-   * in the request's version.
+   * Forwards a request to the controller, with `body` instead of its own if given. `onResponse` gets the response's
+   * body in the request's version.
    */
   forward(request: Request, onResponse: (body: Uint8Array | null) => void, body?: Uint8Array): void;
   /** Creates topics with the broker's defaults for a client. Calls back with the error code of each that failed. */
@@ -76,13 +76,13 @@ export interface BrokerServices {
     topics: readonly InternalTopic[],
     created: (results: readonly CreatableTopicResult[]) => void,
   ): void;
-  /** Asks the owner of a partition a rare question. Undefined: the owner died before it could answer. */
+  /** Sends an infrequent request to the owner of a partition. Undefined: the owner died before it could respond. */
   askPartition(
     owner: ThreadIndex,
     request: PartitionRequest,
     onResponse: (response: PartitionResponse<PartitionRequest> | undefined) => void,
   ): void;
-  /** Asks a shard for its calls to followers. Undefined: it died before it could answer. */
+  /** Asks a shard for its wake list. Undefined: it died before it could respond. */
   askCalls(
     shard: ThreadIndex,
     request: WakeListQuery,
@@ -91,21 +91,21 @@ export interface BrokerServices {
   /** Creates an internal topic. Calls back with the error code; 0 also if the topic exists already. */
   createInternalTopic(topic: InternalTopic, request: Request, created: (errorCode: number) => void): void;
   /**
-   * Calls the groups of a partition. Undefined: their thread died before it could answer. The call can be cancelled;
-   * then there is no answer.
+   * Calls the groups of a partition. Undefined: their thread died before it could respond. The call can be cancelled;
+   * then there is no response.
    */
   askGroups(
     owner: ThreadIndex,
     request: GroupRequest,
     onResponse: (response: GroupResponse | undefined) => void,
   ): { cancel(): void };
-  /** Calls the transactional ids of a partition. Undefined: their thread died before it could answer. */
+  /** Calls the transactional ids of a partition. Undefined: their thread died before it could respond. */
   askTransactions(
     owner: ThreadIndex,
     request: TransactionRequest,
     onResponse: (response: TransactionResponse | undefined) => void,
   ): void;
-  /** Has markers written into partitions of one shard: one code for each; undefined if the shard died. */
+  /** Writes transaction markers to partitions of one shard: one code for each; undefined if the shard died. */
   writeMarkers(
     owner: ThreadIndex,
     items: readonly MarkerItem[],
@@ -113,7 +113,7 @@ export interface BrokerServices {
   ): void;
   /** The share coordinators, of this node and of others. */
   readonly shareState: ShareStateService;
-  /** Sends a request to another broker, in the newest version that both know. Null: there was no answer. */
+  /** Sends a request to another broker, in the newest version that both know. Null: there was no response. */
   callBroker<Req, Res>(
     node: NodeId,
     codecs: CallCodecs<Req, Res>,
@@ -157,7 +157,7 @@ export interface ServedCounters {
   /** Counts one partition of a Produce or of a Fetch. */
   countProduce(topicRow: TopicRow, generation: number, hasFailed: boolean): void;
   countFetch(topicRow: TopicRow, generation: number, bytes: number, hasFailed: boolean): void;
-  /** Counts an error code in an answer, 0 included. */
+  /** Counts an error code in a response, 0 included. */
   countError(apiKey: number, code: number): void;
   countErrorsIn(apiKey: number, response: object): void;
 }

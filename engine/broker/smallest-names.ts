@@ -1,6 +1,6 @@
 /**
- * Finds the `most` smallest of many names, in order, without sorting them all. Names beyond the largest kept one are
- * skipped; the others are sorted each time their number has reached twice `most`.
+ * Finds the `max` smallest of many names, in order, without sorting them all. Names beyond the largest kept one are
+ * skipped; the others are sorted each time their number has reached twice `max`.
  */
 export class SmallestNames {
   private readonly max: number;

@@ -1,4 +1,6 @@
-/** Creates the internal topics of streams groups, with the permissions of the member whose heartbeat misses them. */
+/**
+ * Creates the internal topics of streams groups, with the permissions of the member whose heartbeat found them missing.
+ */
 import { errorCode, errorMessage } from '../protocol/errors.ts';
 import type { TopicInfo } from '../protocol/generated/streams-group-heartbeat-request.js';
 import { clusterName } from '../security/acl-codes.ts';
@@ -10,7 +12,7 @@ const maxAttempts = 2000;
 const namedFailures = 3;
 
 interface Attempt {
-  /** Null while the controller has not answered. */
+  /** Null while the controller has not responded. */
   failure: string | null;
   /** Monotonic: when the topic is tried again. */
   untilMs: number;
@@ -19,8 +21,8 @@ interface Attempt {
 const attemptsOfShard = new WeakMap<BrokerServices, Map<string, Attempt>>();
 
 /**
- * Begins to create the topics, and does not wait for that. A topic that failed rests for `pauseMs`. Returns what the
- * member should be told about refusals and failures; empty if there are none.
+ * Starts creating the topics without waiting for the result. A topic that failed is not retried for `pauseMs`. Returns
+ * the authorization and creation errors for the member's status; empty if there are none.
  */
 export function createStreamsTopics(
   services: BrokerServices,

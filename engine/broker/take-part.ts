@@ -33,8 +33,8 @@ const codecs = {
 };
 
 /**
- * Asks the coordinator, which may be another broker, whether the producer may write to these partitions. `answered` gets
- * a code for each partition, in their order, and the `Append.verifiedAtMs` of the batches.
+ * Asks the coordinator, which may be another broker, whether the producer may write to these partitions. `onResponse`
+ * gets a code for each partition, in their order, and the `Append.verifiedAtMs` of the batches.
  */
 export function takePart(
   services: BrokerServices,
@@ -49,8 +49,8 @@ export function takePart(
     return;
   }
   ask(services, request, participant, topics, (codes) => {
-    // A partition that was added may have waited for the end of the transaction before. If the new one ends before the
-    // batch comes, the batch has an old epoch, and is refused for that.
+    // Adding a partition may have waited for the previous transaction to end. If the new one ends before the batch
+    // arrives, the batch has an old epoch, and is fenced.
     onResponse(codes, participant.adds ? services.sharedMs() : askedAtMs);
   });
 }
@@ -117,8 +117,7 @@ function codesOf(response: Init<AddPartitionsToTxnResponse>, topics: readonly To
 }
 
 /**
- * What a client is told whose batch or offsets could not be admitted: errors that lead to another attempt where one
- * makes sense.
+ * The error code for a client whose batch or offsets failed verification. It is retriable where a retry makes sense.
  *
  * @param knowsAbortable whether its version of the API has TRANSACTION_ABORTABLE (KIP-1050).
  */
@@ -128,7 +127,7 @@ export function errorOf(code: number, { adds }: Participant, knowsAbortable: boo
       return errorCode.INVALID_PRODUCER_EPOCH;
     case errorCode.TRANSACTION_ABORTABLE:
       return knowsAbortable ? code : errorCode.INVALID_TXN_STATE;
-    // The coordinator does not take this broker for one.
+    // The coordinator does not authorize this broker as a broker.
     case errorCode.CLUSTER_AUTHORIZATION_FAILED:
       return errorCode.INVALID_TXN_STATE;
     case errorCode.CONCURRENT_TRANSACTIONS:
@@ -136,7 +135,8 @@ export function errorOf(code: number, { adds }: Participant, knowsAbortable: boo
     case errorCode.NOT_COORDINATOR:
     case errorCode.COORDINATOR_LOAD_IN_PROGRESS:
     case errorCode.COORDINATOR_NOT_AVAILABLE:
-    // The coordinator has not heard yet of a topic that this broker has. Then it admits no partition of the request.
+    // The coordinator has not learned of a topic that this broker knows, and then adds none of the request's
+    // partitions.
     case errorCode.UNKNOWN_TOPIC_OR_PARTITION:
     case errorCode.OPERATION_NOT_ATTEMPTED:
       return errorCode.NOT_ENOUGH_REPLICAS;

@@ -3,8 +3,8 @@ import type { Quotas } from '../security/quotas.ts';
 import type { Request } from './request.ts';
 
 /**
- * Counts what a request used, and holds its client back if that exceeds its quotas. Returns the wait in milliseconds,
- * for the answer.
+ * Records a request's usage, and throttles its client if that exceeds a quota. Returns the throttle time for the
+ * response, in milliseconds.
  */
 export function throttle(
   quotas: Quotas,
@@ -15,7 +15,7 @@ export function throttle(
   if (!quotas.limitsRequests) return 0;
   const client = request.quotaClient;
   const ofBytes = key === null ? 0 : quotas.use(key, client, amount);
-  // As in Apache Kafka, a client waits at most a second because of the time that its requests took.
+  // As in Apache Kafka, the request quota throttles a client for at most a second.
   const ofTime = Math.min(quotas.wait('request_percentage', client), quotaLimits.longestRequestWaitMs);
   const forMs = Math.max(ofBytes, ofTime);
   if (forMs > 0) request.exchange.throttle?.(forMs);

@@ -21,7 +21,7 @@ export class Reachability {
   readonly unreachableCode: number;
   private readonly logDirs = new Map<NodeId, readonly DirectoryId[]>();
   /**
-   * Lists of nodes by their refs. A ref stands for the same list throughout a turn, and most partitions share a few
+   * Lists of nodes by their refs. A ref identifies the same list throughout a turn, and most partitions share a few
    * lists.
    */
   private readonly lists = new Map<number, readonly NodeId[]>();
@@ -106,7 +106,7 @@ export function describePartition(
   };
 }
 
-/** The partitions of a topic from `first` up to, but without, `end`. */
+/** The partitions of a topic from `first` (inclusive) to `end` (exclusive). */
 export function describePartitions(
   topicRow: TopicRow,
   first: number,

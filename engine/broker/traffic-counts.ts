@@ -10,9 +10,9 @@ export const trafficLimits = {
   /** For each shard. Further partitions are not counted, and further clients are counted as one. */
   partitions: 50_000,
   clients: 1000,
-  /** Longer client ids are cut. */
+  /** Longer client ids are truncated. */
   clientIdLength: 200,
-  /** A client makes room for others when it has been silent for this long. */
+  /** A client's entry can be evicted after it has been idle for this long. */
   silentMs: 60_000,
 } as const;
 

@@ -13,7 +13,7 @@ export interface TransactionRequest {
   readonly call: TransactionCall;
 }
 
-/** `errorCode` not 0: the transactional ids were not asked, for this reason. */
+/** A non-zero `errorCode` is the reason why the call did not reach the transactional ids. */
 export type TransactionResponse<A extends TransactionApi = TransactionApi> =
   | { readonly errorCode: 0; readonly reply: TransactionReplies[A] }
   | { readonly errorCode: number; readonly reply: null };

@@ -4,9 +4,9 @@ import { isCordoned } from '../metadata/config/cordoned.ts';
 import type { BrokerServices, LogDirectoryView } from './services.ts';
 
 /**
- * Says in which directory a partition counts that has no log yet, because no request has named it. That is the one that
- * the controller knows, or else one of those that take new logs. Partitions are spread over these, and a partition
- * stays where it is as long as the directories do. Nothing is made or remembered for it.
+ * Chooses the log directory to report for a partition whose log has not been created, because no request has used it.
+ * That is the directory that the controller knows, or else one of those that accept new logs. Partitions are spread
+ * over these, and the choice is stable while the directories are unchanged. Nothing is created or stored.
  */
 export class UnmadeLogs {
   private readonly services: BrokerServices;

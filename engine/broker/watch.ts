@@ -4,9 +4,9 @@ import type { ReadPosition, Unread } from '../protocol/unread-times.ts';
 import type { ClientTelemetry } from './client-telemetry.ts';
 import type { TrafficCounts } from './traffic-counts.ts';
 
-/** What a shard does for those that watch the node. */
+/** The monitoring services of a shard: load, consumer lag, tiered storage status and client telemetry. */
 export interface WatchServices {
-  /** Absent unless the load was asked for lately, so that requests are not counted in vain. */
+  /** Absent unless the load was requested recently, so that traffic is not counted needlessly. */
   readonly traffic: TrafficCounts | undefined;
   /** Absent unless the node takes the metrics of clients. */
   readonly telemetry: ClientTelemetry | undefined;
@@ -14,6 +14,9 @@ export interface WatchServices {
   load(withGroups: boolean, onResponse: (load: BrokerLoad) => void): void;
   /** Null: tiered storage is off. */
   tierStatus(onResponse: (response: TierStatusResponse | null) => void): void;
-  /** For each position what follows it, or an error code. This node must lead the partitions. */
+  /**
+   * For each position, the end offset and the timestamp of the first unread record, or an error code. This node must
+   * lead the partitions.
+   */
   unreadHere(positions: readonly ReadPosition[], onResponse: (unread: readonly (Unread | number)[]) => void): void;
 }

@@ -95,7 +95,7 @@ export abstract class BucketSegments implements SegmentStore {
     return this.locate(segment).isBorrowed;
   }
 
-  /** A crash during the copy leaves an unfinished upload, and a segment without its last object. */
+  /** A crash during the upload leaves an unfinished upload, and a segment without its last object. */
   private async removeUploads(stem: string, lastKey: string, signal: StopSignal | undefined): Promise<void> {
     try {
       if ((await this.objects.head(lastKey, signal)) !== null) return;

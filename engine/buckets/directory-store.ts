@@ -191,7 +191,7 @@ export class DirectoryStore implements ObjectStore {
     });
   }
 
-  /** The names of the files that begin with `prefix` and sort behind `after`, in order. Links are left out. */
+  /** The names of the files that begin with `prefix` and sort after `after`, in order. Links are left out. */
   private async *walk(
     prefix: string,
     after: string,

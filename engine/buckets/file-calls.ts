@@ -67,7 +67,7 @@ export class FileCalls {
 
   private async inTime<T>(work: Promise<T>, signal: StopSignal | undefined, what: string): Promise<T> {
     const { promise: late, reject } = Promise.withResolvers<never>();
-    const fail = () => reject(new StoreError('unreachable', `${what} failed: no answer for ${this.limitMs} ms`));
+    const fail = () => reject(new StoreError('unreachable', `${what} failed: no response for ${this.limitMs} ms`));
     const timer = setTimeout(fail, this.limitMs);
     try {
       return await untilStopped(Promise.race([work, late]), signal, what);

@@ -21,7 +21,7 @@ const localManager = 'org.apache.kafka.server.log.remote.storage.LocalTieredStor
 const backendPackage = 'io.aiven.kafka.tieredstorage.storage.';
 const s3Backend = `${backendPackage}s3.S3Storage`;
 const directoryBackend = `${backendPackage}filesystem.FileSystemStorage`;
-/** OAEP with SHA3-512 needs 130 bytes beside the 32 of a data key. */
+/** OAEP with SHA3-512 needs 130 bytes in addition to the 32 of a data key. */
 const minKeyBits = 1296;
 
 /** A broker needs a directory that it can write. A command takes one as it is, and creates nothing. */
@@ -124,7 +124,7 @@ function readKeyRing(settings: BucketSettings): KeyRing {
     const pair = settings.under(`key.pairs.${id}.`);
     const publicKey = readKey(pair, 'public.key.file', createPublicKey);
     const privateKey = readKey(pair, 'private.key.file', createPrivateKey);
-    // Segments would be written that nobody can read.
+    // Otherwise segments would be written that cannot be decrypted.
     if (!createPublicKey(privateKey).equals(publicKey)) {
       throw pair.error('private.key.file', `does not belong to ${pair.nameOf('public.key.file')}`);
     }

@@ -1,4 +1,4 @@
-// Streams of bytes, cut and counted.
+// Streams of bytes, split and counted.
 import { type Body, type ByteRange, type ByteStream, StoreError } from '../base/object-store.ts';
 
 function piecesOf(body: Body): ByteStream | Iterable<Uint8Array> {
@@ -13,7 +13,10 @@ export function joined(pieces: readonly Uint8Array[]): Uint8Array {
   return pieces.length === 1 ? pieces[0] : Buffer.concat(pieces);
 }
 
-/** Cuts a body into groups of pieces without copying. Group `i` has `sizeAt(i)` bytes (above 0), the last may have fewer. */
+/**
+ * Splits a body into groups of pieces without copying. Group `i` has `sizeAt(i)` bytes (above 0), the last may have
+ * fewer.
+ */
 export async function* cut(body: Body, sizeAt: (index: number) => number): AsyncGenerator<Uint8Array[], void> {
   let group: Uint8Array[] = [];
   let index = 0;

@@ -17,7 +17,7 @@ export interface ConnectionMoverOptions {
   readonly left: (connection: ServedConnection) => void;
 }
 
-/** A move that the coordinator has asked for. */
+/** A move that the coordinator has requested. */
 interface PendingMove {
   to: number;
   untilMs: number;
@@ -29,7 +29,7 @@ const notMuted = Number.NEGATIVE_INFINITY;
 
 /**
  * Moves the connections of one shard to others, and continues those that come from there. A connection moves when all
- * its started requests are answered and the responses are sent, so no request is reordered or run twice.
+ * its started requests have completed and their responses are sent, so no request is reordered or run twice.
  */
 export class ConnectionMover {
   private readonly options: ConnectionMoverOptions;
@@ -85,8 +85,8 @@ export class ConnectionMover {
   }
 
   /**
-   * The drain is limited, because a request may take minutes (JoinGroup), and a client may write all its requests before
-   * it reads a response. Between drains the connection still moves as soon as nothing is under way.
+   * The drain is limited, because a request may take minutes (JoinGroup), and a client may write all its requests
+   * before it reads a response. Between drains the connection still moves as soon as nothing is in flight.
    */
   private drain(connection: ServedConnection, move: PendingMove): void {
     const { clock } = this.options;
@@ -104,7 +104,7 @@ export class ConnectionMover {
   }
 
   /**
-   * Nothing is under way on the connection. Without a command it moves to the shard that owns most of what it fetches,
+   * Nothing is in flight on the connection. Without a command it moves to the shard that owns most of what it fetches,
    * unless that shard has more connections already.
    */
   quiet(connection: ServedConnection): void {

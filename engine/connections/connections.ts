@@ -40,9 +40,9 @@ export interface ConnectionsOptions {
   /** Absent if connections stay on the shard that accepted them. */
   readonly moves?: ConnectionMoves | undefined;
   /**
-   * This shard's part of `queued.max.requests`. As in Apache Kafka, each connection may always have one request under
-   * way; only the requests that it starts beside that one count here. So no client waits for another client's long
-   * request.
+   * Backpressure on requests: this shard's share of `queued.max.requests`. As in Apache Kafka, each connection may
+   * always have one request in flight; only the requests that it starts in addition to that one count here. So no
+   * client waits for another client's long request.
    */
   readonly requestsAtOnce: number;
   readonly idleMs: () => number;
@@ -71,9 +71,12 @@ export class Connections implements RequestHandler {
   private readonly open = new Set<ServedConnection>();
   /** Connections for which there is no room yet. */
   private readonly waiting: WaitingConnections<ServedConnection>;
-  /** Connections that have answers to send. */
+  /** Connections that have responses to send. */
   private readonly ready = new Fifo<Connection>();
-  /** Connections that have requests under way and may not start another, because there are too many. Oldest first. */
+  /**
+   * Backpressure: connections that have requests in flight and may not start another, because there are too many.
+   * Oldest first.
+   */
   private readonly held = new Set<Connection>();
   /** The sum of their weights, and its bound. */
   private underWay = 0;
@@ -329,9 +332,9 @@ export class Connections implements RequestHandler {
   }
 
   /**
-   * A step of every turn: sends the answers that are ready. Requests that can start because of that may be answered at
-   * once, but their answers wait for the next step. Otherwise a client that sends thousands of requests in one go would
-   * have the thread to itself.
+   * A step of every turn: sends the responses that are ready. Requests that can start because of that may complete at
+   * once, but their responses wait for the next step. Otherwise a client that sends thousands of requests in one go
+   * would have the thread to itself.
    */
   flush(): void {
     this.nowTickMs = this.options.clock.monotonicMs();
@@ -362,7 +365,7 @@ export class Connections implements RequestHandler {
     for (const connection of overdue) connection.refuse('it held memory that others waited for');
   }
 
-  /** Closes connections on which nothing moved for `connections.max.idle.ms`. */
+  /** Closes connections that have been idle for `connections.max.idle.ms`. */
   private closeIdle(): void {
     const idleMs = this.options.idleMs();
     if (idleMs < 0) return;

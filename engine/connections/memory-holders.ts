@@ -7,9 +7,9 @@ interface Hold {
 }
 
 /**
- * Connections whose clients keep memory from others: they do not read an answer, or do not finish a request. That does
+ * Connections whose clients keep memory from others: they do not read a response, or do not finish a request. That does
  * not matter while there is enough memory. While memory is short, each connection has a limited time to release what it
- * holds, however many bytes move meanwhile: otherwise a client could hold memory for ever by sending a byte now and
+ * holds, however many bytes move meanwhile: otherwise a client could hold memory forever by sending a byte now and
  * then.
  */
 export class MemoryHolders {

@@ -30,7 +30,7 @@ export class ServedConnection extends Connection implements DispatchedConnection
     return peer.isAuthenticated && peer.authentication === undefined && super.mayMove;
   }
 
-  /** Takes the client's name from its certificate, unless the client has to log in. */
+  /** Takes the client's name from its certificate, unless the client has to authenticate with SASL. */
   secured(subject: string | null): void {
     this.isSecured = true;
     const { principalRules, protocol } = this.terms;

@@ -4,8 +4,8 @@ import { apiKey } from '../protocol/generated/api-rows.js';
 import { MemoryHolders } from './memory-holders.ts';
 
 /**
- * Requests whose answers may be far larger than they are: they describe everything that exists, or say much about each
- * thing named.
+ * Requests whose responses may be far larger than they are: they describe everything that exists, or say much about
+ * each thing named.
  */
 const describing: ReadonlySet<number> = new Set([
   apiKey.Metadata,
@@ -23,10 +23,10 @@ const describing: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * The heap that a thread's answers take until clients read them. An answer may take hundreds of megabytes, and a
- * request of a few bytes can ask for it. While unread answers take too much, no client gets another one before it has
- * read the last, requests that describe things wait, and a client that holds more than its share for a while is
- * disconnected. Requests for records and groups continue.
+ * Backpressure on clients that do not read their responses. A response may take hundreds of megabytes of heap, and a
+ * request of a few bytes can ask for it. While unread responses take too much, no client gets another one before it has
+ * read the last, describe requests wait, and a client that holds more than its share for a while is disconnected.
+ * Requests for records and groups continue.
  */
 export class UnreadResponses {
   private bytes = 0;
@@ -50,7 +50,9 @@ export class UnreadResponses {
     if (byBytes < 0 && this.waiting.size > 0 && !this.areTooMany) this.requestTurn();
   }
 
-  /** Whether a request has to wait. Its connection continues when its client has read its answers, or in `release`. */
+  /**
+   * Whether a request has to wait. Its connection continues when its client has read its responses, or in `release`.
+   */
   holdBack(connection: Connection, key: number): boolean {
     if (!this.areTooMany) return false;
     if (connection.unreadBytes > 0) return true;

@@ -3,7 +3,7 @@ import type { Random } from '../base/random.ts';
 import type { Connection } from '../net/connection.ts';
 import type { ConnectionCounts } from '../net/connection-counts.ts';
 
-/** The time between two looks for room; a wait may be up to twice as long. */
+/** The time between two checks for room; a wait may be up to twice as long. */
 const lookMs = 25;
 
 export interface WaitingConnectionsOptions<Waiting> {
@@ -17,8 +17,8 @@ export interface WaitingConnectionsOptions<Waiting> {
 
 /**
  * Connections that came when there was no room (`max.connections`): they wait for it, as in Apache Kafka. The kernel
- * keeps what their clients send. Any thread may make room, and none tells the others, so each looks now and then. The
- * time between looks is random, so that no thread always looks just after another.
+ * keeps what their clients send. Any thread may make room, and none notifies the others, so each polls. The interval is
+ * random, so that no thread always polls just after another.
  */
 export class WaitingConnections<Waiting extends Connection> {
   private readonly options: WaitingConnectionsOptions<Waiting>;

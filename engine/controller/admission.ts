@@ -24,10 +24,10 @@ const strictSince: Readonly<Record<number, number | undefined>> = {
   [apiKey.CreatePartitions]: 3,
 };
 
-/** Applies the access rules and quotas of the committed image to requests to the controller. */
+/** Applies the ACLs and quotas of the committed image to requests to the controller. */
 export class Admission {
   private readonly options: AdmissionOptions;
-  /** The rules of the image count only from this offset on, because a new leader may still have older ones. */
+  /** The ACLs of the image apply only from this offset on, because a new leader may still have older ones. */
   private neededOffset = -1;
 
   constructor(options: AdmissionOptions) {

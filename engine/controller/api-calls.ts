@@ -13,14 +13,14 @@ import { checkCreateToken } from '../security/checks/tokens.ts';
 import { checkCreatePartitions, checkCreateTopics, checkDeleteTopics } from '../security/checks/topics.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 
-/** One API of the controller: how it decides, and how it answers when there is nothing to decide. */
+/** One API of the controller: how it decides, and how it responds when there is nothing to decide. */
 export interface ApiCall {
   readonly apiKey: number;
   readonly check: AnyCheck;
   readonly request: MessageCodec;
   readonly response: MessageCodec;
   decide(context: DecisionContext, request: never): Decision<object>;
-  /** The answer that refuses the request as a whole. */
+  /** The response that rejects the request as a whole. */
   refuse(request: never, code: number, message: string | null, version: number): object;
   /** How long the client waits, in milliseconds; Infinity if it does not say. */
   timeoutMs(request: never): number;
@@ -281,7 +281,7 @@ export async function loadCall(key: number): Promise<ApiCall | null> {
   return complete;
 }
 
-/** For answers with one error code for the whole request. Fields that a version lacks are not written. */
+/** For responses with one error code for the whole request. Fields that a version lacks are not written. */
 function refuseWhole(_request: object, errorCode: number, errorMessage: string | null): object {
   return { throttleTimeMs: 0, errorCode, errorMessage };
 }

@@ -1,4 +1,4 @@
-/** A refusal of one item of a request: an error code and its message, or null for none. */
+/** The error for one item of a request: an error code and its message, or null for none. */
 export interface ApiError {
   readonly errorCode: number;
   readonly errorMessage: string | null;
@@ -10,7 +10,7 @@ export function apiError(errorCode: number, errorMessage: string | null): ApiErr
   return { errorCode, errorMessage };
 }
 
-/** Whether a value is a refusal. */
+/** Whether a value is an error. */
 export function isError(value: object): value is ApiError {
   return 'errorCode' in value;
 }

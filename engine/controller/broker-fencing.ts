@@ -21,7 +21,10 @@ export interface BrokerFencingOptions {
   readonly notWritten: (error: unknown) => void;
 }
 
-/** Fences brokers one at a time: if two were, each could keep being elected in the other's place. */
+/**
+ * Broker fencing. It handles one broker at a time: if two were fenced at once, each could keep being elected in the
+ * other's place.
+ */
 export class BrokerFencing {
   readonly #options: BrokerFencingOptions;
   #leaving: BrokerState[] = [];

@@ -15,7 +15,7 @@ export interface BrokerContact {
    * session's end.
    */
   readonly is: 'here' | 'leaving' | 'gone';
-  /** The brokers whose hosts do not answer this one; absent if there are none. */
+  /** The brokers whose hosts this broker cannot reach; absent if there are none. */
   readonly silentHosts?: readonly SilentHost[];
 }
 

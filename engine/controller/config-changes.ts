@@ -27,10 +27,10 @@ const minInsyncReplicas = 'min.insync.replicas';
 const cordonedLogDirs = 'cordoned.log.dirs';
 
 /**
- * The records that apply `changes` to a resource's configs, or the reason for a refusal. `creating`: the topic does not
- * exist yet, so it has no configs to start from, and its name is already checked. A request with several errors gets
- * the same one as from Apache Kafka: first an operation that the key does not allow, then the resource's name, then the
- * values, and last a missing topic.
+ * The records that apply `changes` to a resource's configs, or the reason for rejecting them. `creating`: the topic
+ * does not exist yet, so it has no configs to start from, and its name is already checked. A request with several
+ * errors gets the same one as from Apache Kafka: first an operation that the key does not allow, then the resource's
+ * name, then the values, and last a missing topic.
  */
 export function changeConfigs(
   context: DecisionContext,

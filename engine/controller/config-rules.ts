@@ -1,6 +1,6 @@
 import type { ApiError } from './api-error.ts';
 
-/** What the controller needs from the definitions of configs. Refusals have Kafka's codes and messages. */
+/** What the controller needs from the definitions of configs. Errors have Kafka's codes and messages. */
 export interface ConfigRules {
   /** The new value of a key after one operation of IncrementalAlterConfigs (KIP-339); null removes the key. */
   apply(

@@ -116,7 +116,7 @@ export class ControllerRequests {
     }
   }
 
-  /** Null if no answer can be written: text that is not valid UTF-8 grew when it was decoded. */
+  /** Null if no response can be written: text that is not valid UTF-8 grew when it was decoded. */
   private encode(call: ApiCall, response: object, version: number, from: RequestContext): Uint8Array | null {
     const { clientLog, observer } = this.options;
     if (from.isOwnBroker !== true) observer?.onResponse(call.apiKey, response);
@@ -124,7 +124,7 @@ export class ControllerRequests {
     try {
       encodeResponse(call.response, writer, response, version);
     } catch (error) {
-      const message = 'an answer of the controller cannot be written';
+      const message = 'a response of the controller cannot be encoded';
       if (isTooLong(error)) clientLog.warn({ ...from, version, error: error.message }, message);
       else clientLog.error({ ...from, version, error }, message);
       return null;

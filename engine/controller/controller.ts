@@ -50,14 +50,14 @@ export interface ControllerOptions extends Omit<AdmissionOptions, 'image'>, Brok
   readonly sessionTimeoutMs: number;
   /** metadata.max.idle.interval.ms: a NoOp record is written after this time without records; 0 for never. */
   readonly maxIdleIntervalMs: number;
-  /** Is told about the work, to count and time it. */
+  /** Notified of the controller's work, to count and time it. */
   readonly observer?: ControllerObserver;
   /** The committed image changed. Its publisher calls `published` with the offset when every shard has applied it. */
   committed(changes: ImageChanges): void;
 }
 
 /**
- * The controller decides admin requests, writes the records, and answers when they are committed. Requests from this
+ * The controller decides admin requests, writes the records, and responds when they are committed. Requests from this
  * process's own broker and its clients also wait until every shard has applied the records. Other brokers wait for
  * their own shards, not for those of this node, which may be stuck. The controller follows the log and keeps the image
  * even while it does not lead.
@@ -128,7 +128,7 @@ export class Controller {
     return this.#epoch !== -1;
   }
 
-  /** The number of requests without an answer so far. */
+  /** The number of requests without a response so far. */
   get pendingRequests(): number {
     return this.#awaitingCommit.size + this.#awaitingShards.size + this.#requests.loadingCount;
   }
@@ -148,7 +148,7 @@ export class Controller {
     this.#lost.connectionLost(connection);
   }
 
-  /** Other hosts than before do not answer this node. */
+  /** The set of hosts that this node cannot reach has changed. */
   hostsChanged(): void {
     this.#lost.hostsChanged();
   }
@@ -271,7 +271,7 @@ export class Controller {
       const throttleTimeMs = mutations?.waitMs ?? 0;
       response = throttleTimeMs === 0 ? decision.response : { ...decision.response, throttleTimeMs };
     } catch (error) {
-      // Some batches of the decision may be written already: for the client that is like a lost answer.
+      // Some batches of the decision may be written already: for the client that is like a lost response.
       const rejection = appendError(error);
       if (rejection === null) {
         this.#options.clientLog.error({ ...from, version, error }, 'a decision of the controller could not be written');
@@ -279,7 +279,7 @@ export class Controller {
       } else refuse(errorCodes[rejection]);
       return;
     }
-    // Refusals wait too, because they may depend on records that are not committed yet.
+    // Error responses wait too, because they may depend on records that are not committed yet.
     const waiting = from.connection === undefined ? this.#awaitingShards : this.#awaitingCommit;
     const { log } = this.#options;
     const endOffset = log.endOffset();

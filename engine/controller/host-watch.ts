@@ -8,7 +8,7 @@ import { maxWatchedHosts, type SilentHost, silentHostsFeature } from '../protoco
 import { type HostState, WatchedHost } from './watched-host.ts';
 
 export interface HostWatchOptions {
-  /** This node, which need not be watched. */
+  /** This node, which need not be monitored. */
   readonly nodeId: NodeId;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -21,14 +21,14 @@ export interface HostWatchOptions {
   changed(ids: readonly NodeId[]): void;
 }
 
-/** What the parts of a node ask its watch. */
+/** The part of the host monitor that other parts of a node use. */
 export type SilentHosts = Pick<HostWatch, 'silenceMs' | 'silent'>;
 
-/** Watches the hosts of all other unfenced brokers, on every node. */
+/** Monitors the hosts of all other unfenced brokers, on every node. */
 export class HostWatch {
   private readonly options: HostWatchOptions;
   private readonly watched = new Map<NodeId, { readonly epoch: Offset; readonly host: WatchedHost }>();
-  /** The hosts that the log has named as watched. */
+  /** The hosts that have been logged as monitored. */
   private readonly seen = new Set<NodeId>();
   private told: readonly NodeId[] = [];
   private isClosed = false;
@@ -83,10 +83,10 @@ export class HostWatch {
 
   private hostChanged({ id: brokerId, epoch }: BrokerState, state: HostState, before: HostState): void {
     const { logger } = this.options;
-    if (state === 'silent') logger.warn({ brokerId, epoch }, 'the host of a broker does not answer');
+    if (state === 'silent') logger.warn({ brokerId, epoch }, 'the host of a broker is unreachable');
     else if (state === 'answering' && (before === 'silent' || !this.seen.has(brokerId))) {
       this.seen.add(brokerId);
-      logger.info({ brokerId, epoch }, 'the host of a broker answers, and is watched');
+      logger.info({ brokerId, epoch }, 'the host of a broker is reachable, and is being monitored');
     }
     this.tell();
   }

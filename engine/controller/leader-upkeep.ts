@@ -2,9 +2,9 @@ import type { NodeId, TopicId } from '../base/brands.ts';
 import { noLeader, type PartitionState } from '../metadata/image/partition-state.ts';
 import { allowsUncleanElection, electionOf, type PartitionChanger } from './partition-changer.ts';
 
-/** The most elections in one run; the others follow in the next run, which is due at once. */
+/** The maximum number of elections in one run; the others follow in the next run, which is due at once. */
 const electionsPerRun = 1000;
-/** The most partitions that one run visits, so that other work does not wait long. */
+/** The maximum number of partitions that one run visits, so that other work does not wait long. */
 const partitionsPerRun = 10_000;
 
 /**
@@ -52,7 +52,7 @@ export class LeaderMaintenance {
     return false;
   }
 
-  /** Whether an election could change anything in the topic; answered without a look at its partitions. */
+  /** Whether an election could change anything in the topic; determined without inspecting its partitions. */
   #mayElect({ context: { image } }: PartitionChanger, topicId: TopicId): boolean {
     if (image.mayLackLeaders(topicId)) return true;
     if (this.#maintenance !== 'preferred') return false;
@@ -71,8 +71,8 @@ export class LeaderMaintenance {
 }
 
 /**
- * Whether the preferred replica may take over. While partitions move, very many have a preferred replica that is not in
- * sync yet.
+ * Whether the preferred replica may take over. During a large reassignment, very many partitions have a preferred
+ * replica that is not in sync yet.
  */
 function mayPrefer(leader: NodeId, { isr, replicas }: PartitionState): boolean {
   return leader === noLeader || (leader !== replicas[0] && isr.includes(replicas[0]));

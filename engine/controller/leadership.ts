@@ -7,7 +7,7 @@ import { directoryOf, type PartitionTarget } from './partition-change.ts';
 import { type Exceptions, electionOf, type PartitionChanger } from './partition-changer.ts';
 
 type TargetOf = (partition: PartitionState) => PartitionTarget | null;
-/** Whether any partition of the topic may have to change, answered without a look at them. */
+/** Whether any partition of the topic may have to change, determined without inspecting them. */
 type TopicFilter = (image: WrittenView, topicId: TopicId) => boolean;
 
 /**

@@ -15,7 +15,7 @@ import { Witnesses } from './witnesses.ts';
 export interface BrokerProbes {
   /** Without it, a broker that died is noticed only when its session ends. */
   readonly isListening?: IsListening;
-  /** Without it, the same holds for a host that vanished. */
+  /** Without it, the same holds for an unreachable host. */
   readonly hosts?: SilentHosts | undefined;
 }
 
@@ -31,10 +31,10 @@ export interface LostBrokersOptions extends BrokerProbes {
   fence(broker: BrokerState, why: string): void;
 }
 
-/** How often the controller decides again while a host does not answer it. */
+/** How often the controller decides again while a host is unreachable. */
 const weighEveryMs = 50;
 
-/** Fences brokers before their sessions end: those whose process died, and those whose host vanished. */
+/** Fences brokers before their sessions expire: those whose process died, and those whose host is unreachable. */
 export class LostBrokers {
   private readonly options: LostBrokersOptions;
   /** Null if other brokers cannot be checked. */
@@ -98,7 +98,7 @@ export class LostBrokers {
     if (silentHosts.length > 0) this.weighIn(0);
   }
 
-  /** Other hosts than before do not answer this node. */
+  /** The set of hosts that this node cannot reach has changed. */
   hostsChanged(): void {
     this.weighIn(0);
   }
@@ -120,7 +120,7 @@ export class LostBrokers {
     for (const broker of witnesses.vanished({ nowMs, brokers, silent, msSinceFetch: (id) => this.msSinceFetch(id) })) {
       if (!isActive()) return;
       witnesses.noteFenced(broker, nowMs);
-      fence(broker, 'its host does not answer this controller and most brokers');
+      fence(broker, 'its host is unreachable from this controller and most brokers');
     }
     this.weighIn(weighEveryMs);
   }

@@ -58,7 +58,7 @@ export class PartitionChanger {
   }
 
   /**
-   * Whether the decision may change more partitions. A thread that changes a million at once answers nothing for
+   * Whether the decision may change more partitions. A thread that changes a million at once is unresponsive for
    * seconds. The quorum would then elect another leader, which would have to start again.
    */
   hasRoom(): boolean {

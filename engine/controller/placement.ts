@@ -15,7 +15,7 @@ export function isActive(broker: BrokerState | undefined): boolean {
  */
 export function defaultDirectory(broker: BrokerState | undefined): DirectoryId {
   if (broker === undefined) return directoryId.unassigned;
-  // The broker registered before brokers told their directories.
+  // The broker registered before brokers reported their directories.
   if (broker.logDirs.length === 0) return directoryId.migrating;
   return broker.logDirs.length === 1 ? broker.logDirs[0] : directoryId.unassigned;
 }

@@ -74,7 +74,7 @@ export class ReachableBrokers {
     const { clock, logger, isListening } = this.#options;
     known.timer = clock.schedule(pauseMs, () => {
       isListening(broker, (isThere) => {
-        // The broker was removed while the answer was on its way.
+        // The broker was removed while the probe was in flight.
         if (this.#known.get(broker.id) !== known) return;
         const { id: brokerId, epoch } = broker;
         if (isThere === true) {

@@ -2,7 +2,7 @@ import type { NodeId } from '../base/brands.ts';
 import type { PartitionState } from '../metadata/image/partition-state.ts';
 
 /**
- * The replicas of a partition during a reassignment: the old ones that will be removed stand at the end until the new
+ * The replicas of a partition during a reassignment: the old ones that will be removed are listed last until the new
  * ones are in sync.
  */
 export interface Reassignment {

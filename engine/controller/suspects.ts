@@ -17,7 +17,10 @@ export interface SuspectsOptions {
 
 /** When to try, in milliseconds after the last try: the kernel closes the sockets of a dead process one by one. */
 const pausesMs: readonly number[] = [0, 50, 100, 250, 500];
-/** Refusals in a row that are needed, because a listener that is just being opened again also refuses. */
+/**
+ * The number of consecutive refused connections that is needed, because a listener that is being reopened also refuses
+ * them.
+ */
 export const errorsNeeded = 2;
 
 /**
@@ -54,7 +57,7 @@ export class Suspects {
         return;
       }
       isListening(broker, (isThere) => {
-        // The check was ended, or started again, while the answer was on its way.
+        // The check was ended, or started again, while the probe was in flight.
         if (this.#timers.get(broker.id) !== timer) return;
         const refused = isThere === false ? errors + 1 : 0;
         if (refused < errorsNeeded) {

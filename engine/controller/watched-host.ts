@@ -28,7 +28,7 @@ const longestPauseMs = 10_000;
 const encryptedProtocols: ReadonlySet<number> = new Set([1, 3]);
 const renewalMs = handshakeLimits.ms - 3 * probeIntervalMs;
 
-/** Keeps a line to the host of one broker, and tells whether that host answers. */
+/** Keeps a probe connection to the host of one broker, and reports whether that host is reachable. */
 export class WatchedHost {
   private readonly options: WatchedHostOptions;
   private state: HostState = 'unknown';
@@ -45,7 +45,7 @@ export class WatchedHost {
     this.openLater();
   }
 
-  /** Asks the kernel again, because the host may have answered since the last look. */
+  /** Asks the kernel again, because the host may have responded since the last check. */
   get isSilent(): boolean {
     return this.state === 'silent' && this.line !== null && this.line.quietMs() >= this.options.silenceMs;
   }

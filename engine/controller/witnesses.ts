@@ -6,7 +6,7 @@ import type { SilentHost } from '../protocol/silent-hosts.ts';
 export interface OwnView {
   readonly nowMs: number;
   readonly brokers: readonly BrokerState[];
-  /** The hosts that do not answer this node. */
+  /** The hosts that this node cannot reach. */
   readonly silent: readonly SilentHost[];
   /** How long ago the broker last fetched the metadata log; Infinity if it never did from this controller. */
   msSinceFetch(id: NodeId): number;
@@ -18,7 +18,10 @@ interface Report {
   readonly silent: readonly SilentHost[];
 }
 
-/** A broker that returns with the same registration had not vanished. For so long only its session counts. */
+/**
+ * A broker that returns with the same registration was fenced by mistake. For this long, only its session timeout
+ * applies.
+ */
 export const distrustMs = 300_000;
 
 function names(hosts: readonly SilentHost[], { id, epoch }: BrokerState): boolean {
@@ -26,10 +29,10 @@ function names(hosts: readonly SilentHost[], { id, epoch }: BrokerState): boolea
 }
 
 /**
- * Decides whether the host of a broker has vanished. That is so if the host does not answer the controller, the broker
- * has sent it nothing for as long, and most nodes miss the host too. The nodes are the unfenced brokers and the
- * controller. The missed broker counts among them, as does a broker that reports nothing: so neither one node alone nor
- * the smaller side of a split network is ever a majority.
+ * Decides whether the host of a broker is unreachable. It is if the host does not respond to the controller, the broker
+ * has sent it nothing for as long, and a majority of the nodes cannot reach the host either. The nodes are the unfenced
+ * brokers and the controller. The suspected broker counts among them, as does a broker that reports nothing, so neither
+ * one node alone nor the smaller side of a network partition is ever a majority.
  */
 export class Witnesses {
   private readonly nodeId: NodeId;

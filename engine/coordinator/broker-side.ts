@@ -207,7 +207,7 @@ export class BrokerSide {
     return claimNewDirectories(directories, storage, known, node);
   }
 
-  /** Other hosts than before do not answer. */
+  /** The set of unreachable hosts has changed. */
   hostsChanged(): void {
     this.registration.hostsChanged();
   }

@@ -16,7 +16,7 @@ export class UsageError extends Error {}
 
 const usage = 'millrace [start] [server.properties] [--override key=value]… [--port N] [--json]';
 
-/** Those of other commands too, which can stand in the first place. */
+/** Includes the options of other commands, which can appear as the first argument. */
 const options = ['--override', '--port', '--json', '--help', '--version', '--server', '--format', '--command-config'];
 
 /** Reads the words after `millrace`. Throws UsageError. */

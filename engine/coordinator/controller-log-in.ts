@@ -6,7 +6,7 @@ import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import { nodeAuthentication, type RpcAuthentication } from '../rpc/rpc-log-in.ts';
 
-/** How this node logs in at controllers. */
+/** How this node authenticates to controllers. */
 export function controllerAuthentication(config: BrokerConfig, random: Random, logger: Logger): RpcAuthentication {
   const effective = resolveBroker(config, noDynamicConfigs);
   const listenerName = config.controllerListenerNames[0] ?? '';

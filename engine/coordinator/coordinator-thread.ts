@@ -15,7 +15,7 @@ export interface CoordinatorThreadOptions {
 }
 
 /**
- * The coordinator's end of the rings: takes requests that shards forward to the controller, and returns its answers.
+ * The coordinator's end of the rings: takes requests that shards forward to the controller, and returns its responses.
  */
 export class CoordinatorThread {
   private readonly options: CoordinatorThreadOptions;

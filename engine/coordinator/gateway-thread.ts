@@ -57,7 +57,7 @@ export function gatewayThread(
   });
 }
 
-/** Names under which the servers for HTTP also answer. */
+/** Additional host names that the HTTP servers accept. */
 export function allowedHosts({ values }: BrokerConfig): string[] {
   return values.list('millrace.http.allowed.hosts').map((host) => host.toLowerCase());
 }

@@ -9,7 +9,7 @@ export interface HttpThreadOptions {
   /** The module of the thread. */
   readonly entry: URL;
   readonly logger: Logger;
-  /** Makes the task anew for each start of the thread; `listeners` are those on which it is to listen this time. */
+  /** Makes the task again for each start of the thread; `listeners` are those on which it is to listen this time. */
   readonly task: (listeners: readonly ConfiguredHttpListener[]) => object;
   /** Resolves when the thread has work even if it listens nowhere. */
   readonly whenNeeded?: () => Promise<void>;

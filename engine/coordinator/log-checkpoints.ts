@@ -36,10 +36,7 @@ const intervalKeys: Readonly<Record<CheckpointName, string>> = {
   cleanedOffset: 'log.flush.offset.checkpoint.interval.ms',
 };
 
-/**
- * A line of each file: the row of a log, or the bitwise complement of the row for a copy that is being made in the
- * directory.
- */
+/** A line of each file: the row of a log, or the bitwise complement of the row for a future log in the directory. */
 type Line = number;
 
 export type CheckpointedOffsets = Readonly<Record<CheckpointName, ReadonlyMap<string, number>>>;
@@ -149,8 +146,8 @@ export class LogCheckpoints {
   }
 
   /**
-   * A copy's offsets are never beyond those of the original, and it begins at the same offset. It has lines of its own,
-   * as in Apache Kafka.
+   * A future log's offsets are never beyond those of the current log, and it begins at the same offset. It has lines of
+   * its own, as in Apache Kafka.
    */
   private futureOffsetOf(name: CheckpointName, row: PartitionRow): number {
     if (name === 'cleanedOffset') return 0;

@@ -117,7 +117,7 @@ export class LogFinder {
     }
     if (aside.length > 0) {
       const fields = { directory: directory.path, count: aside.length, logs: aside.slice(0, asideNamed) };
-      this.options.logger.warn(fields, 'logs that were set aside take up space until an administrator removes them');
+      this.options.logger.warn(fields, 'stray logs take up space until an administrator removes them');
     }
     for (const lines of Object.values(offsets)) {
       for (const name of lines.keys()) {
@@ -148,7 +148,7 @@ export class LogFinder {
     const { runtime } = this.options.metadata;
     const row = this.rowOf(log);
     if (row < 0) {
-      await this.setAside(log, 'this node has no replica that a log belongs to; it is set aside');
+      await this.setAside(log, 'a log belongs to no replica of this node; it is marked as stray');
       return false;
     }
     const other = this.options.directories[runtime.logDirectory(row)];
@@ -156,7 +156,7 @@ export class LogFinder {
       // The process ended while one log replaced the other: then the controller knows the directory of the new one.
       const isTheOne = this.isAssigned(row, log.index);
       const spare = isTheOne ? { ...log, directory: other } : log;
-      await this.setAside(spare, 'another log directory has a log of this partition; this one is set aside');
+      await this.setAside(spare, 'another log directory has a log of this partition; this one is marked as stray');
       if (!isTheOne) return false;
       Atomics.sub(new Int32Array(other.logsWord), 0, 1);
     }
@@ -194,14 +194,14 @@ export class LogFinder {
       recoveryPoint,
       sizeBytes: unknownSize,
     });
-    // Records beyond the recovery point may be cut away and replaced by others, which must not count as cleaned.
+    // Records beyond the recovery point may be truncated and replaced by others, which must not count as cleaned.
     runtime.setCleanedOffset(row, Math.min(offsets.cleanedOffset.get(name) ?? 0, recoveryPoint));
   }
 
   /**
-   * A copy is continued if the original is there, or may be in an offline directory. If not, the copy takes its place
-   * if the controller was told of it, because it had caught up by then; otherwise it is not known which records it
-   * lacks.
+   * A future log is continued if the current log is there, or may be in an offline directory. If not, the future log
+   * replaces it if the controller was told of it, because it had caught up by then; otherwise it is unknown which
+   * records it lacks.
    */
   private async settleFuture(future: FoundLog): Promise<void> {
     const { metadata, directories, logger } = this.options;
@@ -214,9 +214,9 @@ export class LogFinder {
       await promised<void>((done) => directory.disk.rename(name, plainName(future), done));
       logger.info(
         { directory: directory.path, log: plainName(future) },
-        'a moved log replaces the one that is missing',
+        'a future log replaces the missing current log',
       );
-      // The log may have been cut when the process ended, so all of it is verified.
+      // The log may have been truncated when the process ended, so all of it is verified.
       this.take(row, { ...future, offsets: { ...offsets, recoveryPoint: new Map() } });
     } else if (isPossible && (current >= 0 || isLost)) {
       const topicId = metadata.topics.idOf(metadata.partitions.topicRow(row));
@@ -229,7 +229,7 @@ export class LogFinder {
         sizeBytes: unknownSize,
         recoveryPoint: offsets.recoveryPoint.get(plainName(future)) ?? 0,
       });
-    } else await this.setAside(future, 'a copy of a log is of no use; it is set aside');
+    } else await this.setAside(future, 'a future log is unusable; it is marked as stray');
   }
 
   private async giveUpMissing(): Promise<void> {

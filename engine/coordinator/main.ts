@@ -53,7 +53,7 @@ export async function main(options: MainOptions): Promise<void> {
   for (const { listener, host } of isGuarded ? [] : openListeners(config)) {
     logger.warn(
       { listener, host },
-      'any client that reaches this listener may do anything, because clients need not log in',
+      'any client that reaches this listener may do anything, because clients need not authenticate',
     );
   }
   const metrics = config.metricsListener;
@@ -196,5 +196,5 @@ function logLevelOf(text = 'info'): LogLevel {
   if (name === 'trace') return 'debug';
   const level = logLevels.find((each) => each === name);
   if (level !== undefined) return level;
-  throw new Error(`MILLRACE_LOG_LEVEL is ${text}, which is no level: use one of ${logLevels.join(', ')}`);
+  throw new Error(`MILLRACE_LOG_LEVEL is ${text}, which is not a log level: use one of ${logLevels.join(', ')}`);
 }

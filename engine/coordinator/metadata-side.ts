@@ -58,7 +58,7 @@ export interface MetadataSideOptions {
   readonly clientLog: Logger;
   /** The committed image changed; `published` must be called when all parts of this node have applied it. */
   committed(changes: ImageChanges): void;
-  /** Other hosts than before do not answer. */
+  /** The set of unreachable hosts has changed. */
   hostsChanged(): void;
 }
 
@@ -218,7 +218,7 @@ export class MetadataSide {
     });
   }
 
-  /** The brokers whose hosts do not answer this node, if the active controller understands such reports. */
+  /** The brokers whose hosts this node cannot reach, if the active controller understands such reports. */
   silentHosts(): readonly SilentHost[] {
     return this.hosts?.toldTo(this.image.committed.controllers.get(this.raft.leaderId())) ?? [];
   }
@@ -267,7 +267,7 @@ export class MetadataSide {
     return this.options.node.config.bootstrapServers.map(({ host, port }) => ({ nodeId: -1, host, port }));
   }
 
-  /** All parts of this node have applied the image up to `offset`: requests that wait for that are answered. */
+  /** All parts of this node have applied the image up to `offset`: requests that wait for that are completed. */
   published(offset: Offset): void {
     this.controller.published(offset);
     this.toController.published(offset);

@@ -5,7 +5,7 @@ import { type BrokerConfig, shardCount } from '../metadata/config/broker-config.
 /** Read once, because the thread pool and the node must agree even if a quota changes during the start. */
 let host: { readonly cores: number; readonly memoryBytes: number } | undefined;
 
-/** The most shards on this host. */
+/** The maximum number of shards on this host. */
 export function plannedShards(config: BrokerConfig): number {
   host ??= { cores: availableCores(), memoryBytes: availableMemory() };
   return shardCount(config, host.cores, host.memoryBytes);

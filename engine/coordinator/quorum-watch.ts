@@ -14,17 +14,17 @@ export interface QuorumWatchOptions {
   readonly hasLeader: () => boolean;
   /** The controllers that may become leader, except this node. */
   readonly controllers: () => readonly ControllerPlace[];
-  /** Calls back with null if nothing answers there. */
+  /** Calls back with null if there is no response. */
   readonly isListening: (host: string, port: number, onResponse: (isListening: boolean | null) => void) => void;
 }
 
 const lookIntervalMs = 1000;
-/** If a majority of the controllers runs, an election takes fewer looks than this. */
+/** If a majority of the controllers runs, an election takes fewer checks than this. */
 const looksBeforeWarning = 3;
 
 /**
- * Logs which controllers this node waits for while there is no leader, and what each of them answers. It logs again
- * when an answer changes, and when there is a leader.
+ * Logs which controllers this node waits for while there is no leader, and whether each of them is reachable. It logs
+ * again when that changes, and when there is a leader.
  */
 export class QuorumWatch {
   readonly #options: QuorumWatchOptions;
@@ -82,11 +82,11 @@ export class QuorumWatch {
     this.#isAsking = false;
     if (this.#isClosed || this.#leaderless === 0 || responses === this.#said) return;
     this.#said = responses;
-    this.#options.logger.warn({}, `no controller leads yet: waiting until most of them run; ${responses}`);
+    this.#options.logger.warn({}, `the quorum has no leader yet: waiting for a majority of the controllers; ${responses}`);
   }
 }
 
 function responseOf(isListening: boolean | null): string {
-  if (isListening === null) return 'does not answer';
+  if (isListening === null) return 'does not respond';
   return isListening ? 'accepts connections' : 'refuses connections';
 }

@@ -24,7 +24,7 @@ export class RemoteThread {
     this.task = { ...wayToCluster(config), properties, shards, logLevel, directories: paths.map((path) => ({ path })) };
   }
 
-  /** Rejects if the settings of the store are wrong. The store itself need not answer. */
+  /** Rejects if the settings of the store are wrong. The store itself need not be reachable. */
   start(): Promise<void> {
     const { logger, remoteEntry } = this.options;
     assert(remoteEntry !== undefined, 'a node with tiered storage needs the module of its thread');

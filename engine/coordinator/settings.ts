@@ -56,7 +56,7 @@ export function sizeThreadPool(config: BrokerConfig): void {
   const disks = config.logDirs.length * (plannedShards(config) + 1);
   // A cleaning has one operation in flight.
   const cleanings = Math.min(config.values.number('log.cleaner.threads'), cleanerLimits.maxThreads);
-  // A tier in a directory that hangs holds three, and a copy reads with one.
+  // A tier in a directory that hangs holds three, and an upload reads with one.
   const ofTier = config.values.boolean('remote.log.storage.system.enable') ? 4 : 0;
   process.env.UV_THREADPOOL_SIZE = String(threadPoolSize(disks, diskLimits.operationsInFlight) + cleanings + ofTier);
   const { execPath, execArgv, argv, env } = process;

@@ -18,7 +18,7 @@ export interface ShardScalerOptions {
   loadOf(shard: ThreadIndex): number;
   /** Starts the thread of the next shard; `running` is called when it has the metadata. */
   startShard(shard: ThreadIndex): void;
-  /** The answer is a call of `sampled`. */
+  /** The result arrives as a call of `sampled`. */
   sampleTraffic(shard: ThreadIndex): void;
   moveConnections(from: ThreadIndex, to: ThreadIndex, ids: readonly number[] | 'all'): void;
 }
@@ -40,7 +40,7 @@ export class ShardScaler {
   private readonly options: ShardScalerOptions;
   private state: 'idle' | 'handingOff' | Sampling = 'idle';
   private isStarting = false;
-  /** The number of threads that the last look wanted. */
+  /** The number of threads that the last check wanted. */
   private wantedShards = 0;
   /** By shard: it takes part in no split before this time. */
   private readonly restsUntilMs: number[] = [];
@@ -91,7 +91,7 @@ export class ShardScaler {
     if (this.state === 'idle' && !this.isStarting) this.whenStopped?.();
   }
 
-  /** Each busy shard needs one that could take half of its work. A moderate load must last for two looks. */
+  /** Each busy shard needs one that could take half of its work. A moderate load must last for two checks. */
   private prestart(loads: readonly number[]): void {
     const { placement, maxShards, startShard } = this.options;
     const inUse = loads.slice(0, placement.shardsInUse);

@@ -29,7 +29,7 @@ const listenRetryMs = 250;
 /** What the node knows of its shards before they have their tasks. */
 export interface ShardFacts {
   readonly node: NodeOptions;
-  /** The most shards that the node may have. */
+  /** The maximum number of shards of the node. */
   readonly shards: number;
   /** The started threads, without their tasks. */
   readonly threads: ShardRunner;
@@ -47,7 +47,7 @@ export interface ShardThreadsOptions extends ShardFacts, Pick<HandoffsOptions, '
   readonly clusterId: () => string;
   /** The ids of the log directories, as far as they are known. */
   readonly directoryIds: () => readonly (DirectoryId | undefined)[];
-  /** Passes on a shard's answers to the publisher. */
+  /** Passes on a shard's responses to the publisher. */
   segmentsAdded(shard: number, number: number): void;
   deltaApplied(shard: number, imageOffset: number): void;
   /** Resolves when the checkpoint files contain what the shared columns say. */
@@ -136,7 +136,7 @@ export class ShardThreads {
     this.pool.broadcast({ kind: 'certificates', listener, material });
   }
 
-  /** Every log's place is in the shared columns. */
+  /** Every log's location is in the shared columns. */
   recover(): void {
     this.pool.broadcast({ kind: 'recover', directoryIds: this.options.directoryIds() });
   }

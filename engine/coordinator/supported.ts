@@ -15,7 +15,7 @@ const topicBasedManager = 'org.apache.kafka.server.log.remote.metadata.storage.T
 
 /**
  * Settings that ask for something that this release does not have, and that are unsafe to ignore: for example a
- * listener that would not be encrypted, or an authorizer that would not authorise.
+ * listener that would not be encrypted, or an authorizer that would not authorize.
  */
 export function unsupported(config: BrokerConfig): string[] {
   const found = loginProblems(config);
@@ -43,7 +43,7 @@ function lackingGuard(key: string, value: string): string {
   );
 }
 
-/** Settings that keep clients from logging in on this node, or this node from logging in at others. */
+/** Settings that keep clients from authenticating to this node, or this node from authenticating to others. */
 function loginProblems(config: BrokerConfig): string[] {
   const effective = resolveBroker(config, noDynamicConfigs);
   const found = config.listeners

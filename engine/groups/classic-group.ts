@@ -40,7 +40,7 @@ export const noGroups = (): GroupUsage => ({
 
 /**
  * The result of the joins so far: members, leader, generation, protocol. The class only keeps this state: it plans no
- * timers and answers no client.
+ * timers and sends no responses.
  */
 export class ClassicGroup {
   readonly id: string;
@@ -206,7 +206,7 @@ export class ClassicGroup {
     if (this.#pendingJoins.delete(id)) this.#usage.bytes -= objectBytes + id.length;
   }
 
-  /** Another process took the place of a static member. */
+  /** Another process replaced a static member. */
   replace(replaced: ClassicMember, member: ClassicMember): void {
     const wasLeader = this.leaderId === replaced.id;
     this.#drop(replaced);

@@ -121,8 +121,8 @@ function encodeOffset(value: RecordedOffset): void {
 }
 
 /**
- * Null: a record of a kind that is not served here. Throws ProtocolError, also for text
- * that grew when it was decoded and no longer fits a record or an answer.
+ * Null: a record of a kind that is not served here. Throws ProtocolError, also for text that grew when it was decoded
+ * and no longer fits in a record or a response.
  */
 export function decodeGroupRecord(key: Uint8Array, value: Uint8Array | null): GroupRecord | null {
   const reader = new Reader(key);

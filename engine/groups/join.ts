@@ -75,8 +75,8 @@ export function joinFault(context: GroupContext, request: JoinGroupRequest, call
 }
 
 /**
- * Whether a member's data fits a record and an answer: text that is not valid UTF-8 grows when it is decoded. Otherwise
- * the group could be neither recorded nor described.
+ * Whether a member's data fits in a record and a response: text that is not valid UTF-8 grows when it is decoded.
+ * Otherwise the group could be neither recorded nor described.
  */
 function isRecordable(
   { protocolType, groupInstanceId, protocols }: JoinGroupRequest,

@@ -61,7 +61,7 @@ const tailId = 0;
 
 /**
  * The groups of one partition of `__consumer_offsets`. Calls, time and committed records go in; effects come out
- * (`takeEffects`). A call decides on records and an answer. Offsets and the recorded state of a group change when
+ * (`takeEffects`). A call decides on records and a response. Offsets and the recorded state of a group change when
  * `replay` sees the record, which is when it is committed. State that is never recorded (waiting joins, sessions)
  * changes with the decision.
  */
@@ -205,7 +205,7 @@ export class GroupMachine
       this.#await(tailId, { records: [], producerId: null, outcome: holdDecisions(this, held) });
   }
 
-  /** Answered by an effect, now or later. */
+  /** The response comes as an effect, now or later. */
   call(call: GroupCall | GroupResult, waiter: Waiter, now: Moment) {
     assert(this.isServing, 'groups: called before the partition was read');
     this.now = now;

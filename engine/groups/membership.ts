@@ -76,7 +76,7 @@ function syncError(group: ClassicGroup, request: SyncGroupRequest): number {
  */
 function recordAssignments(context: GroupContext, group: ClassicGroup, request: SyncGroupRequest): void {
   const { generationId } = group;
-  // A leader that lost its answer assigns again. The first assignment counts, since it is already being written: a
+  // A leader that lost its response assigns again. The first assignment counts, since it is already being written: a
   // second record would be the one that is read after a restart.
   if (group.assignedGenerationId === generationId) return;
   group.assignedGenerationId = generationId;
@@ -124,7 +124,7 @@ export function leaveGroup(context: GroupContext, request: LeaveGroupRequest, wa
     return responseOf(member, code);
   });
   if (causes.length > 0 && group.state !== 'Empty') rebalanceOrCompleteJoin(context, group, together(causes));
-  // If the last member left, the answer waits until that is recorded.
+  // If the last member left, the response waits until that is recorded.
   context.whenDecided(() => context.respond(waiter, 'leaveGroup', { members: responses }));
 }
 

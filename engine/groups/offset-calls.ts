@@ -128,8 +128,8 @@ function commitError(
 type OffsetFetchCall = Extract<GroupCall, { api: 'offsetFetch' }>;
 
 /**
- * Answers the committed offsets, to members and other clients alike. A client that asks for stable offsets waits for
- * commits that are under way: it may be about to take over partitions from the members that commit.
+ * Returns the committed offsets, to members and other clients alike. A client that asks for stable offsets waits for
+ * commits that are in flight: it may be about to take over partitions from the members that commit.
  */
 export function offsetFetch(context: GroupContext, call: OffsetFetchCall, waiter: Waiter): void {
   const { requests, requireStable } = call;
@@ -164,7 +164,7 @@ function tellOffsets(
   context.respond(waiter, 'offsetFetch', responses);
 }
 
-/** Collects the offsets of an answer. */
+/** Collects the offsets of a response. */
 class ToldOffsets {
   readonly #told = new Set<StoredOffset>();
   #bytesLeft: number;

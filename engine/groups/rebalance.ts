@@ -10,7 +10,7 @@ import { ClassicMember, type Membership } from './classic-member.ts';
 import { type Cause, listed, secondsText } from './rebalances.ts';
 import type { GroupContext } from './types.ts';
 
-/** The course of a rebalance: it has a reason, all members join again, and the next generation begins. */
+/** The steps of a rebalance: it has a reason, all members join again, and the next generation begins. */
 
 export function rebalanceOrCompleteJoin(context: GroupContext, group: ClassicGroup, cause: Cause): void {
   if (group.state !== 'PreparingRebalance') {
@@ -146,7 +146,7 @@ export function syncTimeEnded(context: GroupContext, group: ClassicGroup): void 
   });
 }
 
-/** The answer that tells a member about its generation; the leader's answer lists all members. */
+/** The response that tells a member about its generation; the leader's response lists all members. */
 export function generationOf(group: ClassicGroup, memberId: string): Init<JoinGroupResponse> {
   const isLeader = group.leaderId === memberId;
   return {
@@ -175,7 +175,9 @@ export function respondToJoin(
   context.respond(joining, 'joinGroup', reply);
 }
 
-/** Answers all members that wait for an assignment. Their sessions start again, because none ran while they waited. */
+/**
+ * Responds to all members that wait for an assignment. Their sessions start again, because none ran while they waited.
+ */
 export function respondToSyncs(context: GroupContext, group: ClassicGroup, code: number): void {
   for (const member of group.members.values()) {
     if (respondToSync(context, group, member, code)) keepSession(context, member);

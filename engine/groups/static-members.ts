@@ -21,7 +21,7 @@ import type { GroupContext } from './types.ts';
 /** From this version on a leader can be told that all members already have an assignment. */
 const skipAssignmentSince = 9;
 
-/** A static member was restarted: the new process takes its place, and the old one is fenced (KIP-345). */
+/** A static member was restarted: the new process replaces it, and the old one is fenced (KIP-345). */
 export function replaceStaticMember(
   context: GroupContext,
   group: ClassicGroup,
@@ -74,7 +74,7 @@ function recordReplacement(
   leaderBefore: string | null,
 ): void {
   const { generationId } = group;
-  // If a rebalance has begun, the member has joined it, and is answered with the others.
+  // If a rebalance has begun, the member has joined it, and gets its response with the others.
   const isStill = (): boolean =>
     group.members.get(member.id) === member && group.state === 'Stable' && group.generationId === generationId;
   const value = group.metadata(group.assignments());

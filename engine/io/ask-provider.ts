@@ -1,4 +1,4 @@
-/** Keys and tokens are short, so longer answers are refused. */
+/** Keys and tokens are short, so longer responses are rejected. */
 const maxBytes = 1024 * 1024;
 
 export interface ProviderResponse {
@@ -17,7 +17,7 @@ export async function askProvider(url: string, options: RequestInit): Promise<Pr
   let bytes = 0;
   for await (const part of response.body ?? []) {
     bytes += part.length;
-    if (bytes > maxBytes) throw new Error(`the answer has more than ${maxBytes} bytes`);
+    if (bytes > maxBytes) throw new Error(`the response has more than ${maxBytes} bytes`);
     parts.push(part);
   }
   return { status: response.status, text: Buffer.concat(parts).toString() };

@@ -2,9 +2,9 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 const lookMs = 500;
-/** The thread is idle if it worked for less than this part of the time between two looks. */
+/** The thread is idle if it worked for less than this fraction of the time between two checks. */
 const idleShare = 0.05;
-/** After so many looks there has been so much other work that the rest of the start no longer matters. */
+/** After this many checks there has been so much other work that the rest of the start no longer matters. */
 const maxLooks = 60;
 
 type Collect = (options: { type: 'major' | 'minor'; execution: 'sync'; flavor?: 'last-resort' }) => void;

@@ -54,7 +54,7 @@ async function verifyWithAny(
   throw new errors.JWSSignatureVerificationFailed();
 }
 
-/** Whether the error is about the answer with the keys, not about the token. */
+/** Whether the error is about the response with the keys, not about the token. */
 function isOfProvider({ code }: errors.JOSEError): boolean {
   return code === errors.JOSEError.code || code === errors.JWKSTimeout.code || code === errors.JWKSInvalid.code;
 }

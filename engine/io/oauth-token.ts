@@ -39,7 +39,8 @@ const requested = new Map<string, Promise<string>>();
  * Gets a token for OAUTHBEARER: from a file, or from the provider with this client's own credentials (RFC 6749, section
  * 4.4). `options` are those of the login module. Throws Error, without the credentials.
  *
- * @param wasRefused the last log-in failed: the key of a kept token may be revoked, so a new token is requested.
+ * @param wasRefused the last authentication failed: the key of a kept token may be revoked, so a new token is
+ * requested.
  */
 export async function fetchToken(
   values: OauthValues,
@@ -62,12 +63,12 @@ export async function fetchToken(
   if (known !== undefined && nowMs < known.renewAtMs && !wasRefused) return known.token;
   const renewed = renew(key, request);
   if (known === undefined || nowMs >= known.endsAtMs) return renewed;
-  // Each log-in tries again until the old token ends, and after that the error is thrown.
+  // Each authentication tries again until the old token ends, and after that the error is thrown.
   renewed.catch(() => undefined);
   return known.token;
 }
 
-/** Log-ins at the same time share a request. */
+/** Concurrent authentications share a request. */
 function renew(key: string, request: TokenRequest): Promise<string> {
   const underWay = requested.get(key);
   if (underWay !== undefined) return underWay;
@@ -93,7 +94,7 @@ async function requestToken({ url, id, secret, scope }: TokenRequest): Promise<I
     redirect: 'error',
     signal: AbortSignal.timeout(fetchMs),
   });
-  if (status < 200 || status > 299) throw new Error(`${url} answered with status ${status}`);
+  if (status < 200 || status > 299) throw new Error(`${url} responded with status ${status}`);
   return tokenIn(text, url);
 }
 
@@ -104,5 +105,5 @@ function tokenIn(response: string, url: string): IssuedToken {
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
-  throw new Error(`the answer of ${url} has no access_token`);
+  throw new Error(`the response of ${url} has no access_token`);
 }

@@ -31,9 +31,9 @@ export function parseOpenFileLimit(limits: string): number | null {
 }
 
 /**
- * The most connections that the brokers' listeners hold, whatever `max.connections` says (it is unlimited by default):
- * two thirds of what the limit leaves after a reserve. Otherwise a flood of connections would take the descriptors from the
- * log's files, and a file that cannot be opened takes its directory offline.
+ * The maximum number of connections that the brokers' listeners hold, whatever `max.connections` says (it is unlimited
+ * by default): two thirds of what the limit leaves after a reserve. Otherwise a flood of connections would take the
+ * descriptors from the log's files, and a file that cannot be opened takes its directory offline.
  */
 export function connectionCeiling(limit: number): number {
   return Math.max(fewest, Math.floor(((limit - reserved) * 2) / 3));

@@ -6,7 +6,7 @@ import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
 import { askProvider } from './ask-provider.ts';
 
 const fetchMs = 10_000;
-/** How long a log-in waits for new keys while the old ones can be used. */
+/** How long an authentication waits for new keys while the old ones can be used. */
 const patienceMs = 1000;
 
 /**

@@ -11,7 +11,7 @@ export function mayHaveAborts({ segments }: LogState): boolean {
 }
 
 /**
- * The aborted transactions that overlap [fetchOffset, upperBound), for the answer to a read_committed fetch. An abort
+ * The aborted transactions that overlap [fetchOffset, upperBound), for the response to a read_committed fetch. An abort
  * marker may lie in a later segment than the records that it aborts.
  */
 export function collectAborted(

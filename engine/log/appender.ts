@@ -75,7 +75,7 @@ export class Appender {
     const maxTimestampMs = batchMaxTimestamp(header.bytes, header.at);
     assert(!state.isClosed, 'a batch is staged on a closed log');
     assert(baseOffset >= state.stagedEndOffset, 'a batch is staged below the end of the log');
-    assert(batchSizeBytes(bytes, at) === length && lastOffset >= baseOffset, 'a staged batch is not what it claims');
+    assert(batchSizeBytes(bytes, at) === length && lastOffset >= baseOffset, 'a staged batch does not match its header');
     const segment = this.#place(length, lastOffset, maxTimestampMs);
     const epoch = batchPartitionLeaderEpoch(header.bytes, header.at);
     // Old batches have no epoch: the known epochs of other batches would contradict them.
@@ -104,7 +104,7 @@ export class Appender {
   submit(done: Finished): void {
     const state = this.#state;
     if (state.failure !== null) {
-      // Callbacks collected behind the write in flight must be called here; no later write does that.
+      // Callbacks that were queued during the write in flight must be called here, because no later write will.
       const waiting = [...this.#gathering.waiting, done];
       this.#gathering.clear();
       tell(waiting, state.failure);
@@ -123,8 +123,8 @@ export class Appender {
   }
 
   /**
-   * The segment for the next batch; begins a new one if needed. Segments follow each other without a gap, even if the
-   * copied log was compacted. So a gap after a crash shows that something was lost.
+   * Returns the segment for the next batch, rolling a new one if needed. Segments follow each other without a gap, even
+   * if the replicated log was compacted, so a gap after a crash shows that something was lost.
    */
   #place(length: number, lastOffset: number, maxTimestampMs: number): Segment {
     const state = this.#state;
@@ -174,7 +174,7 @@ export class Appender {
       this.#write(segment);
       return;
     }
-    // If a power cut took the first segment's name but not this one's, the log would seem to begin here.
+    // If a power failure lost the first segment's directory entry but not this one's, the log would seem to begin here.
     state.disk.syncDirectory(state.directory, (error) => {
       if (error === null) this.#write(segment);
       else this.#cutAndFail(segment, error);
@@ -234,12 +234,12 @@ export class Appender {
     if (this.#gathering.waiting.length > 0 && !this.#isFlying) this.#takeOff();
   }
 
-  /** The file may contain a part of the write: it is cut, and the directory goes offline. */
+  /** The file may contain part of the failed write, so it is truncated, and the directory goes offline. */
   #cutAndFail(segment: Segment, error: DiskError): void {
     const state = this.#state;
     state.failure = error;
     state.disk.truncate(segment.file, segment.sizeBytes, (cutError) => {
-      const cut = cutError === null ? 'cut to the log end' : `not cut (${cutError.code})`;
+      const cut = cutError === null ? 'truncated to the log end' : `not truncated (${cutError.code})`;
       state.disk.fail(`append to ${segment.file.path} failed: ${error.reason}, ${cut}`);
       this.#fail(error);
     });

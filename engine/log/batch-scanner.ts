@@ -39,9 +39,9 @@ export type BatchVisitor = (
 
 /**
  * - end: every byte belongs to a batch.
- * - stopped: the visitor ended the scan; the end is before the batch that it refused.
- * - torn: the last batch is cut off.
- * - corrupt: the bytes at the end are no batch, or do not match its checksum.
+ * - stopped: the visitor ended the scan; the end is before the batch that it rejected.
+ * - torn: the last batch is incomplete.
+ * - corrupt: the bytes at the end are not a batch, or do not match its checksum.
  */
 export type ScanOutcome = 'end' | 'stopped' | 'torn' | 'corrupt';
 
@@ -79,12 +79,12 @@ export function scanRequest(
 /** `endBytes` is the position after the last good batch. */
 export type ScanDone = (error: DiskError | null, endBytes: number, outcome: ScanOutcome) => void;
 
-/** Reads a segment batch by batch in pieces of `chunkBytes`, whatever sizes the batches claim. */
+/** Reads a segment batch by batch in chunks of `chunkBytes`, whatever sizes the batches claim. */
 export function scanBatches(disk: Disk, request: ScanRequest, visit: BatchVisitor, done: ScanDone): void {
   new Scan(disk, request, visit, done).run();
 }
 
-/** A scan for callers that would give a wrong answer if it ended early: a broken batch is an error. */
+/** A scan for callers that would give a wrong result if it ended early: a corrupt batch is an error. */
 export function scanOrFail(disk: Disk, request: ScanRequest, visit: BatchVisitor, done: Finished): void {
   scanBatches(disk, request, visit, (error, endBytes, outcome) => {
     if (error !== null || outcome === 'end' || outcome === 'stopped') return done(error);
@@ -93,13 +93,13 @@ export function scanOrFail(disk: Disk, request: ScanRequest, visit: BatchVisitor
 }
 
 /**
- * Ends a scan of durable records while a log is opened. A broken batch there does not keep the rest of the log from its
- * users, but the operator has to know what is missing.
+ * Ends a scan of durable records while a log is being opened. A corrupt batch does not make the rest of the log
+ * unavailable, but the operator has to know what is missing.
  */
 export function warnIfBroken(logger: Logger, segment: ScannedSegment, missing: string, done: Finished): ScanDone {
   return (error, endBytes, outcome) => {
     if (error === null && outcome !== 'end') {
-      logger.warn({ segment: segment.file.path, endBytes }, `${missing} behind a broken batch are not known`);
+      logger.warn({ segment: segment.file.path, endBytes }, `${missing} after a corrupt batch are unknown`);
     }
     done(error);
   };
@@ -185,7 +185,7 @@ class Scan {
   }
 
   /**
-   * Verifies a batch that is larger than the chunk and begins at its start: the checksum is computed piece by piece.
+   * Verifies a batch that is larger than the chunk and begins at its start: the checksum is computed chunk by chunk.
    */
   #verifyLarge(size: number, again: () => void): void {
     const checksum = this.#request.checksum!;

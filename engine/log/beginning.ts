@@ -1,4 +1,6 @@
-/** A log whose older records lie in the tier begins with what these records left behind: epochs and producers. */
+/**
+ * A log whose older records are in tiered storage starts with the state derived from them: leader epochs and producers.
+ */
 import { logLimits } from '../base/limits.ts';
 import { inOrder } from './continuation.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
@@ -12,7 +14,7 @@ import { syncNames, writeEpochs, writeSnapshots } from './state-files.ts';
 import { truncateWholeLog } from './truncation.ts';
 
 export interface LogBeginning {
-  /** Counts only in a tiered log; any other begins at `localLogStartOffset`. */
+  /** Used only by a tiered log; any other log begins at `localLogStartOffset`. */
   readonly logStartOffset: number;
   /** The offset of the next record. */
   readonly localLogStartOffset: number;
@@ -23,8 +25,9 @@ export interface LogBeginning {
 }
 
 /**
- * Removes every record and begins the log anew. The empty segment gets its file last, so a crash leaves either the whole
- * beginning or a log without one. A damaged snapshot changes nothing. Runs with `writes` and `flushes` held.
+ * Removes every record and starts the log from scratch. The empty segment's file is created last, so a crash leaves
+ * either the complete starting state or none of it. A corrupt snapshot changes nothing. Runs with `writes` and
+ * `flushes` held.
  */
 export function beginLog(state: LogState, beginning: LogBeginning, done: Finished): void {
   const { localLogStartOffset: offset, producerSnapshot } = beginning;
@@ -65,7 +68,7 @@ export function beginLog(state: LogState, beginning: LogBeginning, done: Finishe
   );
 }
 
-/** What a copy of this log needs to begin at the same place. */
+/** Reads what a future log needs in order to start at the same offset as this log. */
 export function readBeginning(state: LogState, done: LogDone<LogBeginning>): void {
   const { logStartOffset, localLogStartOffset } = state;
   const bare = { logStartOffset, localLogStartOffset, epochs: [...state.epochs.entries()], producerSnapshot: null };

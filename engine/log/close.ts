@@ -47,8 +47,8 @@ export function closeFiles(state: LogState, done: Finished) {
 }
 
 /**
- * Ends the use of the log for good: renames its directory to the name under which it is removed later. Passes on that
- * name, or null if there was no directory. Runs with `writes` and `flushes` held.
+ * Retires the log permanently by renaming its directory for later deletion. Returns the new name, or null if there was
+ * no directory. Runs with `writes` and `flushes` held.
  */
 export function retireDirectory(state: LogState, uuidHex: string, done: LogDone<string | null>) {
   const wasClosed = state.isClosed;

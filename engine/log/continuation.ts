@@ -27,8 +27,8 @@ export function eachInOrder<T>(
 }
 
 /**
- * Calls `action` for each item, for at most `atOnce` of them at a time. After a failure no more are begun; the first
- * error is reported when those under way have ended.
+ * Calls `action` for each item, for at most `atOnce` of them at a time. After a failure no more are started; the first
+ * error is reported when those in flight have ended.
  */
 export function eachAtOnce<T>(
   items: readonly T[],

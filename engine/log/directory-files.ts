@@ -40,7 +40,7 @@ export function sortFiles(entries: readonly DirectoryEntry[]): DirectoryFiles {
     else if (indexSuffixes.includes(parsed.suffix)) {
       if (!names.has(offsetFileName(parsed.offset, fileSuffix.log))) files.leftovers.push(name);
     } else if (parsed.suffix === fileSuffix.log + fileSuffix.swap && parsed.offset < lowestCleaned) {
-      // If there are `.cleaned` files at or below its offset, a split was under way, and the swap is not complete.
+      // If there are `.cleaned` files at or below its offset, a split was in progress, and the swap is not complete.
       files.swaps.push(parsed.offset);
     } else if (parsed.suffix.endsWith(fileSuffix.swap)) sortSwappedIndex(files, parsed, name, lowestCleaned);
   }

@@ -1,4 +1,4 @@
-/** A table between two threads. */
+/** A table in the form in which it is transferred between threads. */
 export interface TableData {
   readonly bytes: Uint8Array;
   readonly persistedCount: number;
@@ -6,7 +6,7 @@ export interface TableData {
 }
 
 /**
- * Entries of fixed size in the format of the file. They are only added at the end, or cut off there. The table
+ * Entries of fixed size in the format of the file. They are only added at the end, or truncated there. The table
  * remembers what the file already has, so a flush writes only the rest.
  */
 export class EntryTable {

@@ -137,8 +137,9 @@ export class Flusher {
 }
 
 /**
- * How many of these segments one background flush covers. Retention waits for it, and producers may be faster than the
- * disk: after a long flush the log would be far above its limit, and the disk would have written what is deleted next.
+ * How many of these segments one background flush covers. Retention waits for the flush, and producers may be faster
+ * than the disk. After a long flush the log would be far above its size limit, and the disk would have written data
+ * that is about to be deleted.
  */
 function countInBackground(dirty: readonly Segment[]): number {
   const max = Math.min(dirty.length, logLimits.segmentsPerFlush);

@@ -112,8 +112,8 @@ function areSane(state: LogState, segment: Segment, loaded: SegmentIndexes): boo
 }
 
 /**
- * The files of a sealed segment are replaced as a whole, because it may lie below the recovery point, and is then not
- * checked after a crash. Those of the active segment are started again.
+ * The index files of a sealed segment are replaced atomically, because a segment below the recovery point is not
+ * verified after a crash. Those of the active segment are rewritten from the start.
  */
 function replaceIndexFiles(state: LogState, segment: Segment, fresh: SegmentIndexes, done: Finished) {
   const tables = [

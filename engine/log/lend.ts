@@ -7,17 +7,17 @@ import type { LogState } from './log-state.ts';
 import type { OffsetIndex } from './offset-index.ts';
 import { isRecent, type ReadLocation } from './reader.ts';
 
-/** The position of the last batch that is sent, or of the first that is not, according to its header. */
+/** The end of a file region: its position in the segment, and the offset of the first record after it. */
 interface Cut {
   readonly endBytes: number;
   readonly nextOffset: number;
 }
 
 /**
- * Lends the records at `location`, so that they can be sent without being read. The range consists of whole batches, as
- * far as the offset index tells where they begin, and never exceeds the location's bound. Only the header of the last
- * batch is read. `nextOffset` is the offset after the range. Null if reading is better: there are few bytes, the disk
- * does not lend them, or the index is too coarse.
+ * Pins the records at `location` as a `FileRegion`, so that sendfile can send them without a read (zero-copy). The
+ * region consists of whole batches, as far as the offset index shows where they begin, and never exceeds the location's
+ * bound. Only the header of the last batch is read. `nextOffset` is the offset after the region. Returns null if
+ * reading is better: there are few bytes, the disk cannot pin them, or the index is too coarse.
  */
 export function lendRecords(
   state: LogState,
@@ -39,7 +39,7 @@ export function lendRecords(
     range.giveBack();
     done(null, -1);
   };
-  // The next look-up of an offset loads the indexes; this read does without them.
+  // The next lookup of an offset loads the indexes; this read does without them.
   if (segment.indexes === null) return refuse();
   const at = lastBatchStart(segment.indexes.offsets, location);
   const header = new Uint8Array(batchHeaderBytes);
@@ -60,7 +60,7 @@ function lastBatchStart(offsets: OffsetIndex, { positionBytes, lengthBytes, upTo
 }
 
 /**
- * The end of the range, computed from the header of the batch at `at`; null if lending is not worth it, or the header
+ * The end of the range, computed from the header of the batch at `at`; null if sendfile is not worth it, or the header
  * is not plausible.
  */
 function cutAt(

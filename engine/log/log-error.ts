@@ -2,7 +2,7 @@ import type { DiskError } from '../base/disk.ts';
 import { ReasonedError } from '../base/reasoned-error.ts';
 
 /**
- * Why a log could not do what it was asked, apart from failures of the disk (DiskError).
+ * Why a log operation failed, apart from disk failures (DiskError).
  * - closed: the log was closed, or its topic deleted, in the meantime.
  * - gone: the segment of a read was deleted or truncated; locate the offset again.
  * - corrupt: bytes on disk are not what this process wrote.

@@ -28,7 +28,7 @@ export interface LogEnvironment {
   readonly flushed?: (ms: number) => void;
 }
 
-/** A cleaning of the log, for operations that must not run beside one. */
+/** A cleaning of the log, for operations that must not run concurrently with one. */
 export interface ActiveCleaning {
   /** Asks the cleaning to end soon. */
   stop(): void;
@@ -49,7 +49,7 @@ export interface PendingSnapshot {
   readonly producers: ProducerSnapshotEncoder;
 }
 
-/** The mutable state of one partition's log, shared by the modules that work on it. */
+/** The mutable state of one partition's log, shared by the modules that operate on it. */
 export class LogState {
   disk: Disk;
   readonly environment: LogEnvironment;
@@ -81,11 +81,14 @@ export class LogState {
   flushedOffset = 0;
   /** Records below this offset were compacted, as far as required; 0 if none were. */
   cleanedOffset = 0;
-  /** Set by the replica layer for records that wait: retention and cleaning leave the log alone from here on. */
+  /**
+   * Set by the replica layer to protect delayed records: retention and compaction do not touch the log from this offset
+   * on.
+   */
   keptOffset = Number.POSITIVE_INFINITY;
   /** The directory had a checkpoint of delayed records when the log was opened. */
   hadDelayFile = false;
-  /** The cleaning that is under way. */
+  /** The cleaning that is in progress. */
   cleaning: ActiveCleaning | null = null;
   /** How many operations currently forbid cleanings. */
   cleaningBars = 0;
@@ -94,7 +97,7 @@ export class LogState {
   /** Bytes that this process has appended. */
   appendedBytes = 0;
 
-  /** The retention that waits for its turn or is under way. */
+  /** The retention run that is queued or in progress. */
   retention: ActiveRetention | null = null;
 
   isDirectoryMade = false;
@@ -148,7 +151,7 @@ export class LogState {
     return Math.max(this.logStartOffset, this.segments[0].baseOffset);
   }
 
-  /** Whether producers append faster than retention can delete. */
+  /** Whether producers append faster than retention can delete. Appends then wait for retention (backpressure). */
   get outrunsRetention(): boolean {
     const oldest = this.segments[this.segments.length - logLimits.segmentsPerRetention];
     return this.retention !== null && oldest !== undefined && oldest.baseOffset >= this.retention.fromOffset;
@@ -171,7 +174,10 @@ export class LogState {
     return Math.min(this.flushedOffset, endOffset) - 1;
   }
 
-  /** While the log is cut, its open transactions are unknown. Until then readers stay below this offset. */
+  /**
+   * While the log is being truncated, its open transactions are unknown, so the last stable offset is capped at this
+   * offset.
+   */
   heldStableOffset = Number.POSITIVE_INFINITY;
 
   /**

@@ -18,7 +18,7 @@ import { type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogEnvironment, LogState } from './log-state.ts';
 import type { Segment, SegmentIndexes } from './segment.ts';
 
-/** Special timestamps of ListOffsets, which stand for a place in the log. */
+/** Special timestamps of ListOffsets, which name a position in the log. */
 export const lookupTimestamp = {
   latest: -1,
   earliest: -2,
@@ -28,7 +28,7 @@ export const lookupTimestamp = {
   earliestPendingUpload: -6,
 } as const;
 
-/** Whether the look-up searches for a record by its time; the others name a place in the log. */
+/** Whether the lookup searches by timestamp; the other special values name a position in the log. */
 export function searchesRecord(timestampMs: number): boolean {
   return timestampMs >= 0 || timestampMs === lookupTimestamp.maxTimestamp;
 }
@@ -44,7 +44,7 @@ export interface OffsetAndTimestamp {
 export const noSuchOffset: OffsetAndTimestamp = { offset: -1, timestampMs: -1, leaderEpoch: -1 };
 
 /**
- * The first record with a timestamp at or after `timestampMs`, or the special place. `latest` is the end of the log;
+ * The first record with a timestamp at or after `timestampMs`, or the special position. `latest` is the end of the log;
  * the replica layer applies the limits (high watermark, last stable offset).
  */
 export function lookUpOffset(state: LogState, timestampMs: number, done: LogDone<OffsetAndTimestamp>) {
@@ -83,7 +83,7 @@ function lookUpMaxTimestamp(state: LogState, done: LogDone<OffsetAndTimestamp>) 
     if (error !== null) return done(error, noSuchOffset);
     // If no record has a time, the first one counts as the greatest.
     if (segment === null) return lookUpTimestamp(state, -1, done);
-    // The record itself may be deleted; no other one has its time.
+    // The record itself may have been deleted, and no other record has its timestamp.
     return findInSegment(state, segment, timestampMs, segment.baseOffset, (findError, found) => {
       if (findError !== null || found !== null) return done(findError, found ?? noSuchOffset);
       return done(null, at(state, offset, timestampMs));
@@ -141,7 +141,7 @@ function latestWritten(
 
 /**
  * Records before the log start do not count, even if their segment still exists: the search continues with the next
- * ones. Apache Kafka answers that there is no such record until it has removed the segment, some minutes later.
+ * ones. Apache Kafka responds that there is no such record until it has removed the segment, some minutes later.
  */
 function lookUpTimestamp(state: LogState, timestampMs: number, done: LogDone<OffsetAndTimestamp>) {
   const segments = [...state.segments];
@@ -235,7 +235,7 @@ function findInBatch(
 
 export type RecordCodecs = Pick<LogEnvironment, 'checksum' | 'compression'>;
 
-/** If the records cannot be read, or `batch` has only their beginning, the first offset is the answer. */
+/** If the records cannot be read, or `batch` has only their beginning, the first offset is returned. */
 export function findTimeInBatch(
   codecs: RecordCodecs,
   batch: Uint8Array,

@@ -52,7 +52,7 @@ export interface OpenLogOptions {
   readonly highWatermark: number;
   readonly cleanedOffset?: number;
   /**
-   * A gap in the log is always a loss: the log is an unfinished copy, whose missing records are copied again, or the
+   * A gap in this log always means lost records: it is a future log, whose missing records are copied again, or the
    * metadata log, which is never compacted.
    */
   readonly hasNoGaps?: boolean;
@@ -197,8 +197,8 @@ class Opening {
     const { segments } = this.#files;
     scanSwap(state, baseOffset, (error, endOffset, isWhole) => {
       if (error !== null) return done(error);
-      // The swap file was durable before it got its name. If it is not whole, and all old segments are still there,
-      // these stay.
+      // The swap file was durable before it was renamed. If it is not intact and all old segments still exist, they are
+      // kept.
       if (!isWhole && segments.includes(baseOffset)) return removeSwap(state, baseOffset, done);
       const replaced = segments.filter((offset) => offset >= baseOffset && offset < endOffset);
       const kept = segments.filter((offset) => !replaced.includes(offset));

@@ -29,8 +29,8 @@ import { truncateLog, truncateWholeLog } from './truncation.ts';
 import { whileGone } from './while-gone.ts';
 
 /**
- * One partition's log, made by `openLog`. All calls are on the thread that owns it. Calls that need the disk end in a
- * callback, which may come before the call returns.
+ * One partition's log (Kafka's UnifiedLog), created by `openLog`. All calls are on the thread that owns it. Calls that
+ * need the disk end in a callback, which may come before the call returns.
  *
  * To append: call `checkProducer`, write `nextOffset` and the leader epoch into the batch, and call `stage`; at the end
  * of the turn call `submit`. The staged memory must not change until `submit` calls back, and is not used afterwards.
@@ -71,7 +71,7 @@ export class PartitionLog extends LogStatus {
   }
 
   /**
-   * If the topic is no longer compacted, a cleaning that is under way is stopped. If it is no longer tiered, the log
+   * If the topic is no longer compacted, a cleaning that is in progress is stopped. If it is no longer tiered, the log
    * begins at its local start. True if the log start moved.
    */
   setConfig(config: LogConfig): boolean {
@@ -93,9 +93,9 @@ export class PartitionLog extends LogStatus {
   }
 
   /**
-   * Whether the state of its producer allows to append the batch at `at`. On `duplicate` the state's `duplicate…`
-   * fields describe the first copy. That copy may not be written yet: it is when a `submit` without new staged batches
-   * has called back.
+   * Checks the batch at `at` against its producer's state (sequence numbers and epoch fencing). On `duplicate`, the
+   * state's `duplicate…` fields describe the original batch. That batch may not be written yet: it is written once a
+   * `submit` without newly staged batches has called back.
    */
   checkProducer(bytes: Uint8Array, at: number, origin: AppendOrigin, transactionVersion = 0): ProducerVerdict {
     return this.state.producers.check(bytes, at, origin, transactionVersion);
@@ -142,7 +142,7 @@ export class PartitionLog extends LogStatus {
     return this.state.hadDelayFile;
   }
 
-  /** Replaces that checkpoint, when all records that it speaks of are durable. */
+  /** Replaces that checkpoint, when all records that it refers to are durable. */
   writeDelayFile(bytes: Uint8Array, done: Finished): void {
     const state = this.state;
     const write = (finish: Finished): void => {
@@ -157,7 +157,7 @@ export class PartitionLog extends LogStatus {
     this.state.disk.remove(this.state.path(delayFileName), done);
   }
 
-  /** Lends the located records, to be sent from their file; null if they must be read. */
+  /** Pins the located records so that sendfile can send them; null if they must be read. */
   lend(
     location: ReadLocation,
     minOneBatch: boolean,
@@ -175,12 +175,12 @@ export class PartitionLog extends LogStatus {
     this.#flusher.flush(done);
   }
 
-  /** A flush that the log's close follows: the close finds nothing left to write. */
+  /** A flush just before the log is closed, which leaves nothing for the close to write. */
   flushForClose(done: Finished): void {
     this.#flusher.flushForClose(done);
   }
 
-  /** A leader begins its term: its epoch counts from the end of the log, even before its first batch. */
+  /** Starts a leader epoch at the log end offset, even before the epoch has a batch. */
   assignEpoch(epoch: number): void {
     beginEpoch(this.state, epoch, this.state.stagedEndOffset);
   }
@@ -196,7 +196,7 @@ export class PartitionLog extends LogStatus {
     this.state.epochs.truncateFromEnd(this.state.stagedEndOffset);
   }
 
-  /** ListOffsets: the first record at or after a time, or at one of the special places (`lookupTimestamp`). */
+  /** ListOffsets: the first record at or after a time, or at one of the special positions (`lookupTimestamp`). */
   lookUpOffset(timestampMs: number, done: LogDone<OffsetAndTimestamp>): void {
     whileGone(this.state, (respond) => lookUpOffset(this.state, timestampMs, respond), done);
   }
@@ -242,7 +242,7 @@ export class PartitionLog extends LogStatus {
   /** How dirty the log is, and how far it may be cleaned. */
   planCleaning(nowMs: number, done: LogDone<CleaningPlan>): void {
     const state = this.state;
-    // Only durable segments can be cleaned, and after a recovery nothing else may ask for a flush.
+    // Only durable segments can be cleaned, and after a recovery there may be no other reason for a flush.
     if (state.recoveryPoint < (state.activeSegment?.baseOffset ?? 0)) this.#flusher.flushSealed();
     state.flushes.run(() =>
       planCleaning(state, nowMs, (error, plan) => {
@@ -281,7 +281,7 @@ export class PartitionLog extends LogStatus {
     return state.flushedOffset < state.logEndOffset && nowMs - state.lastFlushMs >= state.config.flushMs;
   }
 
-  /** Cuts the log so that `offset` is the next one. Nothing may be staged. */
+  /** Truncates the log so that `offset` is the next one. Nothing may be staged. */
   truncateTo(offset: number, done: Finished): void {
     this.#exclusively((finish) => truncateLog(this.state, offset, finish), done);
   }
@@ -332,7 +332,7 @@ export class PartitionLog extends LogStatus {
     }, done);
   }
 
-  /** Forbids cleanings until `allowCleaning`; a cleaning that is under way ends soon. */
+  /** Forbids cleanings until `allowCleaning`; a cleaning in progress ends soon. */
   barCleaning(): void {
     this.state.cleaningBars++;
     this.state.cleaning?.stop();
@@ -343,8 +343,8 @@ export class PartitionLog extends LogStatus {
   }
 
   /**
-   * This log is a complete copy of `other`. Takes over everything that `other` knows besides its records, and makes
-   * itself durable. Nothing may be under way in either log, and `other` must get no more appends.
+   * Makes this future log, a complete copy of `other`, ready to replace it: takes over all state besides the records,
+   * and flushes. No operation may be in flight in either log, and `other` must get no more appends.
    */
   takeOver(other: PartitionLog, done: Finished): void {
     this.#exclusively(
@@ -356,7 +356,7 @@ export class PartitionLog extends LogStatus {
     );
   }
 
-  /** Takes over what changed in `other` while this log, which has taken over from it, was put in its place. */
+  /** Takes over what changed in `other` while this log was being swapped in. */
   keepUpWith(other: PartitionLog): void {
     keepUp(this.state, other.state);
   }

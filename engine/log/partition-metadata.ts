@@ -28,7 +28,7 @@ export function parsePartitionMetadata(bytes: Uint8Array): PartitionMetadata | n
   if (!lines[1].startsWith(prefix)) return null;
   const topicId = lines[1].slice(prefix.length);
   if (topicId.length !== 22 || !/^[A-Za-z0-9_-]+$/.test(topicId)) return null;
-  // Editors end both lines alike, or the last one with a line feed alone: that says nothing about the log.
+  // A text editor ends both lines alike, or the last one with only a line feed, so neither is mistaken for the mark.
   const hasNoGaps = bytes[lines[0].length] === lineFeed && bytes.at(-2) === carriageReturn;
   return { version: 0, topicId, hasNoGaps };
 }

@@ -4,9 +4,9 @@ import { DiskView } from './disk-view.ts';
 const nothing: never = undefined as never;
 
 /**
- * A disk that reads one directory together with its small files, and answers from that. It is used while a log is
- * opened, which reads half a dozen files of a few bytes. Changes of a file go to the disk itself, and so do later reads
- * of that file.
+ * A disk that reads one directory together with its small files, and serves reads from memory. It is used while a log
+ * is opened, which reads half a dozen files of a few bytes. Changes of a file go to the disk itself, and so do later
+ * reads of that file.
  */
 export class PreloadedDisk extends DiskView {
   readonly #directory: string;

@@ -7,7 +7,7 @@ const fieldsPerBatch = 4;
 export const noEpoch = -1;
 export const noOffset = -1;
 
-/** An entry between two threads. */
+/** An entry in the form in which it is transferred between threads. */
 export interface ProducerData
   extends Pick<
     ProducerEntry,

@@ -15,9 +15,9 @@ import { ProducerEntry } from './producer-entry.ts';
 import { type ProducerKey, readProducerKey } from './producer-key.ts';
 
 /**
- * Finds the last five batches of each producer. A snapshot has only the last one, but a producer whose broker went away
- * may send its last five again; if the others were not known, they would be refused as out of order. The search covers
- * only the last batches of the log, because producers wait for no older ones.
+ * Recovers the last five batches of each producer. A snapshot has only the last one, but a producer that lost its
+ * broker may retry its last five, which would be rejected as out of order if they were unknown. Only the last batches
+ * of the log are searched, because producers do not retry older ones.
  */
 export function recallBatches(state: LogState, done: Finished) {
   const segment = state.activeSegment;

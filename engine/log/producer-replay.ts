@@ -65,7 +65,7 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
     state.producers.mapEndOffset = Math.max(state.producers.mapEndOffset, segment.baseOffset);
     takeSnapshot(state, segment.baseOffset);
   }
-  // A segment that was not recovered has them in its file.
+  // A segment that was not recovered already has its aborted transactions in its index file.
   const isTold = segment.mayHaveAborts && segment.indexes === null;
   const found = new TransactionIndex();
   const restoreEnds = endsOfRestores(state);

@@ -46,7 +46,7 @@ export class ProducerSnapshotEncoder {
     writeInt32(this.#bytes, at.count, producers.size);
   }
 
-  /** Encodes at most `most` producers. True when all are encoded. */
+  /** Encodes at most `max` producers. True when all are encoded. */
   encode(max: number): boolean {
     for (let count = 0; count < max && this.#end < this.#bytes.length; count++) {
       const next = this.#producers.next();

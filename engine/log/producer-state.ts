@@ -16,7 +16,8 @@ import { ProducerSnapshotEncoder } from './producer-snapshot.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 
 /**
- * The source of an append: a client, this node's transaction or group machine, or a follower that copies its leader.
+ * The source of an append: a client, this node's transaction or group machine, or a follower that replicates from its
+ * leader.
  */
 export type AppendOrigin = 'client' | 'coordinator' | 'replication';
 
@@ -40,7 +41,7 @@ interface EndedTransaction extends OpenTransaction {
   readonly lastOffset: number;
 }
 
-/** The state between two threads. */
+/** The producer state in the form in which it is transferred between threads. */
 export interface ProducersData {
   readonly entries: readonly (readonly [ProducerKey, ProducerData])[];
   readonly unreplicated: readonly EndedTransaction[];
@@ -59,7 +60,7 @@ export class ProducerState {
   #snapshot: ProducerSnapshotEncoder | null = null;
   /** The state covers everything below this offset. */
   mapEndOffset = 0;
-  /** Set by `check` when it returns `duplicate`: the answer that the first copy of the batch got. */
+  /** Set by `check` when it returns `duplicate`: the response that the original batch got. */
   duplicateBaseOffset = noOffset;
   duplicateLastOffset = noOffset;
   duplicateTimestampMs = -1;
@@ -87,7 +88,7 @@ export class ProducerState {
 
   /** Begins a snapshot of the current producers. They may change before it is encoded. */
   beginSnapshot(): ProducerSnapshotEncoder {
-    // Only one snapshot at a time can be kept apart from later changes.
+    // Only one snapshot at a time can be isolated from later changes.
     this.#snapshot?.encode(Number.POSITIVE_INFINITY);
     this.#snapshot = new ProducerSnapshotEncoder(this.#entries);
     return this.#snapshot;
@@ -114,8 +115,9 @@ export class ProducerState {
   }
 
   /**
-   * Whether a batch may be appended, by its producer id, epoch and sequence. Changes nothing. From `transactionVersion`
-   * 2 on (KIP-890) a marker has the raised epoch, and a producer that is not known begins with sequence 0.
+   * Validates a batch's producer id, epoch and sequence, and so fences producers with an old epoch. Changes nothing.
+   * From `transactionVersion` 2 on (KIP-890), a marker has the bumped epoch, and an unknown producer must begin with
+   * sequence 0.
    */
   check(bytes: Uint8Array, at: number, origin: AppendOrigin, transactionVersion = 0): ProducerVerdict {
     const producerId = readProducerKey(bytes, at + batchLayout.producerId);
@@ -264,7 +266,7 @@ export class ProducerState {
     return entry;
   }
 
-  /** At the limit, forgets the sixteenth part that was silent longest, as if it had expired. */
+  /** At the limit, evicts the sixteenth of the producers that have been idle longest, as if they had expired. */
   #evict(): void {
     const idle: [ProducerKey, number][] = [];
     for (const [producerId, entry] of this.#entries) {

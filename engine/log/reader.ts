@@ -20,7 +20,7 @@ export interface ReadLocation {
   readonly segment: Segment | null;
   readonly positionBytes: number;
   readonly lengthBytes: number;
-  /** Size of the first batch if the look-up saw it, otherwise 0. */
+  /** Size of the first batch if the lookup saw it, otherwise 0. */
   readonly firstBatchBytes: number;
   readonly fetchOffset: number;
   readonly upToOffset: number;

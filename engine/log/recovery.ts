@@ -26,7 +26,7 @@ export type LogWriter = 'gapless' | 'node' | 'unknown';
 
 /**
  * Verifies every batch from segment `first` on, and rebuilds indexes and epochs. The log ends at the first batch that
- * is not intact: the file is cut there, and later segments are removed, as in Apache Kafka.
+ * is not intact: the file is truncated there, and later segments are removed, as in Apache Kafka.
  */
 export function recoverSegments(state: LogState, first: number, writer: LogWriter, done: Finished): void {
   let at = first;
@@ -44,8 +44,8 @@ export function recoverSegments(state: LogState, first: number, writer: LogWrite
 /** Whether the log continues with its segment `next`. */
 function goesOn(state: LogState, next: number, writer: LogWriter): boolean {
   const later = state.segments[next];
-  // A segment that begins earlier was removed before a crash, which undid the removal: the log had continued in the
-  // segment before it.
+  // If the next segment begins earlier, it had been removed, and a crash undid the removal: the log had continued in
+  // the previous segment.
   return later !== undefined && later.baseOffset >= state.logEndOffset && !isFollowedByLoss(state, next, writer);
 }
 
@@ -64,10 +64,10 @@ function removeFrom(state: LogState, at: number, done: Finished) {
 }
 
 /**
- * Whether records before segment `next` were lost in a power cut. It may keep the start of one segment and lose the end
- * of the one before, which can still end with a whole batch. This node writes no gaps between segments, but Apache
- * Kafka's compaction leaves some, and the topic may have had another policy then. So a gap is accepted, unless the log
- * is known to be this node's and nothing suggests that it was compacted.
+ * Whether records before segment `next` were lost in a power failure, which may keep the start of one segment and lose
+ * the end of the previous one at a batch boundary. This node writes no gaps between segments, but Apache Kafka's
+ * compaction leaves some, and the topic may have had another cleanup policy then. So a gap is accepted unless this node
+ * is known to have written the log and nothing suggests that it was compacted.
  */
 function isFollowedByLoss(state: LogState, next: number, writer: LogWriter): boolean {
   const later = state.segments[next];
@@ -77,7 +77,7 @@ function isFollowedByLoss(state: LogState, next: number, writer: LogWriter): boo
   if (writer !== 'gapless' && mayBeCompacted && later.sizeBytes > 0) return false;
   state.environment.logger.warn(
     { segment: later.file.path, endOffset: state.logEndOffset },
-    'log cut at a gap before this segment',
+    'log truncated at a gap before this segment',
   );
   return true;
 }
@@ -102,7 +102,8 @@ function recoverSegment(state: LogState, segment: Segment, done: LogDone<boolean
   const indexes = emptyIndexes(segment.baseOffset);
   segment.indexes = indexes;
   segment.isFlushed = false;
-  // The replay of producers finds the existing ones again; those that were compacted away are gone.
+  // Replaying the producer state finds the remaining aborted transactions again; those that were compacted away are
+  // gone.
   segment.mayHaveAborts = false;
   segment.bytesSinceIndexEntry = 0;
   segment.maxTimestampMs = -1;
@@ -152,7 +153,7 @@ function baseOffsetAt(state: LogState, segment: Segment, positionBytes: number, 
   scanBatches(state.disk, request, visit, (error) => done(error, baseOffset));
 }
 
-/** Cuts the segment at `endBytes`, and makes its indexes again from what is left. */
+/** Truncates the segment at `endBytes` and rebuilds its indexes from what is left. */
 function recoverUpTo(state: LogState, segment: Segment, endBytes: number, done: LogDone<boolean>): void {
   inOrder(
     [(next) => cut(state, segment, endBytes, 'corrupt', next), (next) => recoverSegment(state, segment, next)],
@@ -165,11 +166,11 @@ function cut(state: LogState, segment: Segment, endBytes: number, outcome: ScanO
   const lost = segment.sizeBytes - endBytes;
   state.environment.logger.warn(
     { segment: segment.file.path, outcome, endBytes, lostBytes: lost },
-    'log cut at the first batch that is not intact',
+    'log truncated at the first corrupt or incomplete batch',
   );
   segment.sizeBytes = endBytes;
   segment.stagedBytes = endBytes;
-  // Records that are cut off must not come back after a crash, behind the records that replace them.
+  // Truncated records must not reappear after a crash, following the records that replaced them.
   return inOrder(
     [(next) => state.disk.truncate(segment.file, endBytes, next), (next) => state.disk.sync(segment.file, next)],
     done,

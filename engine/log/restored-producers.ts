@@ -1,6 +1,6 @@
 /**
- * A log forgets the producers of restored records where those records end. A producer that lives now may have the same
- * id, and its first batches would be taken for duplicates. The step of the leader epoch tells the place.
+ * A log forgets the producers of restored records at the end of those records. A live producer may have the same id,
+ * and its first batches would be mistaken for duplicates. The jump in the leader epoch marks that position.
  */
 import { restoreEpochStep } from '../base/restore.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
@@ -22,7 +22,7 @@ export function endsOfRestores(state: LogState): number[] {
   return entries.filter((_, index) => followsRestore(entries, index)).map(({ startOffset }) => startOffset);
 }
 
-/** Open transactions stay: the restore may not have come to their markers yet. */
+/** Open transactions are kept, because the restore may not have reached their markers yet. */
 export function forgetRestored(state: LogState): void {
   state.producers.removeExpired(Number.POSITIVE_INFINITY, 0);
 }

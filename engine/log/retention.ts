@@ -32,17 +32,19 @@ function diskLimits({ config }: LogState): { retentionMs: number; retentionBytes
   return config.cleanupDelete ? config : { retentionMs: -1, retentionBytes: -1 };
 }
 
-/** The log's segments go to the tier: deleting one from disk does not move the log start. */
+/**
+ * Whether segments are uploaded to tiered storage, so that deleting a local one does not advance the log start offset.
+ */
 function isCopied({ isTiered, isCopyDisabled }: LogConfig): boolean {
   return isTiered && !isCopyDisabled;
 }
 
-/** Applies retention when no flush is running. Appends continue, unless they are faster than retention. */
+/** Applies retention when no flush is running. Appends continue, unless they outrun retention and get backpressure. */
 export function retain(state: LogState, nowMs: number, done: LogDone<number>, flushSealed: () => void): void {
   const retention: ActiveRetention = { fromOffset: state.stagedEndOffset, whenEnded: [] };
   state.retention ??= retention;
   const finish: LogDone<number> = (error, count) => {
-    // Segments are copied, and deleted from disk, only when they are durable.
+    // Segments are uploaded, and deleted from disk, only when they are durable.
     const needsFlush = error === null && isCopied(state.config) && state.segments.at(-2)?.isFlushed === false;
     state.flushes.release();
     if (needsFlush) flushSealed();
@@ -77,7 +79,7 @@ function deleteOldSegments(state: LogState, nowMs: number, done: LogDone<number>
   });
 }
 
-/** Only sealed segments are copied, so the active one is sealed when local retention would delete it. */
+/** Only sealed segments are uploaded, so the active one is sealed when local retention would delete it. */
 function isActiveOverdue(state: LogState, nowMs: number): boolean {
   const { segments, config, activeSegment: active } = state;
   if (!isCopied(config) || active === null || isInUse(state, active)) return false;
@@ -93,17 +95,17 @@ function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
   const isSafe = state.segments[count].baseOffset <= Math.max(state.highestTieredOffset + 1, state.logStartOffset);
   assert(isSafe || !isCopied(state.config), 'local retention must not pass the highest tiered offset');
   const doomed = state.segments.splice(0, count);
-  // All are marked first, so that no look-up uses a position in a segment that is about to be renamed.
+  // All are marked first, so that no lookup uses a position in a segment that is about to be renamed.
   for (const segment of doomed) segment.isGone = true;
   if (!isCopied(state.config)) advanceLogStart(state, state.segments[0].baseOffset);
   return deleteSegments(state, doomed, (error) => done(error, count));
 }
 
 /**
- * All records will be deleted: begins an empty segment, and makes its file durable before the others are renamed.
- * Otherwise a crash could leave a directory that does not tell at which offset the log continues. A segment begun
- * earlier may still have no file, if that failed. While a write is under way the last segment stays until the next
- * time: waiting for writes with `flushes` held could cause a deadlock.
+ * All records are about to be deleted, so this rolls an empty segment and makes its file durable before the others are
+ * renamed. Otherwise a crash could leave a directory that does not show the log end offset. A segment that was rolled
+ * earlier may still have no file, if creating it failed. While a write is in flight, the last segment is kept until the
+ * next run, because waiting for writes with `flushes` held could deadlock.
  */
 function beginAnew(state: LogState, nowMs: number, done: Finished) {
   if (!state.writes.tryAcquire()) return done(null);
@@ -111,7 +113,7 @@ function beginAnew(state: LogState, nowMs: number, done: Finished) {
   const { file } = active.stagedBytes === 0 ? active : rollSegment(state, state.logEndOffset, nowMs);
   return inOrder(
     [
-      // Their records are about to be deleted, and nothing else has the producers' state.
+      // The records are about to be deleted, so only a snapshot can preserve the producer state.
       (next) => writeSnapshots(state, next),
       (next) => state.disk.write(file, 0, [new Uint8Array(0)], next),
       (next) => state.disk.syncDirectory(state.directory, next),
@@ -187,7 +189,8 @@ function countDeletable(state: LogState, nowMs: number): number {
     const isSurplus = surplusBytes - segment.sizeBytes >= 0;
     const isBefore = next !== undefined && endOffset <= state.logStartOffset;
     if (!isExpired && !isSurplus && !isBefore) break;
-    // With the segment, the epochs and the producer snapshot that the next one begins with are durable.
+    // Once the segment is flushed, the epochs and the producer snapshot that the next segment starts from are durable
+    // too.
     const isSafe = endOffset - 1 <= state.highestTieredOffset && segment.isFlushed;
     if (waitsForTier && !isSafe && endOffset > state.logStartOffset) break;
     surplusBytes -= segment.sizeBytes;
@@ -203,7 +206,7 @@ function isInUse(state: LogState, segment: Segment): boolean {
 
 /**
  * Renames the records of segments to `.deleted`, and removes them file.delete.delay.ms later. That is done in order,
- * one segment after the other, so that a power cut leaves no gap between segments. All other files are removed in
+ * one segment after the other, so that a power failure leaves no gap between segments. All other files are removed in
  * parallel, because producers may fill segments faster than their files could be removed one by one. A failure is
  * reported at the end, since nothing else would remove the remaining files.
  */

@@ -1,4 +1,4 @@
-/** What tiered storage needs of a log: which segments wait to be copied, and what is copied with each. */
+/** What tiered storage needs from a log: which segments are waiting to be uploaded, and what is uploaded with each. */
 import { logLimits } from '../base/limits.ts';
 import { scanOrFail, scanRequest } from './batch-scanner.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
@@ -56,7 +56,7 @@ export class SealedSegments {
     return { segmentCount: waiting.length, sealedBytes, localOnlyBytes };
   }
 
-  /** Whether the log still has this very segment: it was not cleaned, cut or deleted. */
+  /** Whether the log still has this very segment: it was not cleaned, truncated or deleted. */
   has({ baseOffset, nextOffset, sizeBytes }: SegmentBounds): boolean {
     const { segments } = this.state;
     const at = segmentIndexFor(segments, baseOffset);
@@ -65,8 +65,8 @@ export class SealedSegments {
   }
 
   /**
-   * The oldest segment with records that are not in the tier; null if it may not be copied yet. It must be durable, and
-   * have no open transaction and no record that waits. In a compacted log it must be clean.
+   * The oldest segment with records that are not in the tier; null if it may not be uploaded yet. It must be durable,
+   * and have no open transaction and no delayed record. In a compacted log it must be clean.
    */
   next(nowMs: number, done: LogDone<SealedSegment | null>) {
     const { state } = this;
@@ -96,7 +96,10 @@ export class SealedSegments {
     return Math.max(0, segmentIndexFor(segments, Math.max(highestTieredOffset + 1, logStartOffset)));
   }
 
-  /** KIP-1241: either bound is enough, and -1 is never reached. A time in the future does not hold a segment back. */
+  /**
+   * KIP-1241: reaching either limit is enough, and -1 is never reached. A timestamp in the future does not delay the
+   * upload.
+   */
   private hasWaitedEnough(segment: Segment, nowMs: number): boolean {
     const { copyLagMs, copyLagBytes } = this.state.config;
     const ageMs = nowMs - largestTimestampMs(segment);

@@ -65,11 +65,11 @@ export class Segment {
   appendedBefore = 0;
   /** False if this segment's index certainly has no aborted transaction. */
   mayHaveAborts = false;
-  /** The segment was deleted or cut: reads that were located here get `gone`. */
+  /** The segment was deleted or truncated: reads that were located here get `gone`. */
   isGone = false;
   /** The data and indexes of a sealed segment, and the names of its files, are durable. */
   isFlushed = false;
-  /** How many look-ups are reading its files now. */
+  /** How many lookups are reading its files now. */
   #holds = 0;
   #whenFree: (() => void)[] = [];
 
@@ -81,8 +81,8 @@ export class Segment {
   }
 
   /**
-   * Holds the segment for a look-up that reads its files in several steps. If it is deleted or replaced meanwhile, its
-   * files keep their names and stay open until the last such look-up is done. Returns `done`, extended so that it also
+   * Holds the segment for a lookup that reads its files in several steps. If it is deleted or replaced meanwhile, its
+   * files keep their names and stay open until the last such lookup is done. Returns `done`, extended so that it also
    * releases the segment.
    */
   held<A extends unknown[]>(done: (...response: A) => void): (...response: A) => void {
@@ -95,7 +95,7 @@ export class Segment {
   }
 
   /**
-   * Calls `run` when no look-up holds the segment, which may be at once. To be called when `isGone` is set, so that no
+   * Calls `run` when no lookup holds the segment, which may be at once. To be called when `isGone` is set, so that no
    * new ones come.
    */
   whenFree(run: () => void): void {
@@ -104,8 +104,8 @@ export class Segment {
   }
 
   /**
-   * Returns the rest of the segment after its file is cut, as a new object. Operations that still use the old one find
-   * it gone, and cannot mistake new records for those that were cut away.
+   * Returns a new object for what is left of the segment after truncation. Operations that still use the old object
+   * find it gone, and cannot mistake new records for the truncated ones.
    */
   cutTo(sizeBytes: number): Segment {
     this.isGone = true;

@@ -29,7 +29,7 @@ export function takeTails(state: LogState): void {
 
 /**
  * Makes the ends of indexes durable, because after a clean shutdown they are not rebuilt. If a time index had lost its
- * end, retention would take records for older than they are.
+ * end, retention would consider records older than they are.
  */
 export function writeIndexTails(state: LogState, done: Finished): void {
   const unwritten = state.segments.filter(({ indexes }) => indexes !== null && hasTail(indexes));

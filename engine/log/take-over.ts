@@ -11,7 +11,7 @@ import { rollSegment, takeSnapshot } from './roll.ts';
  */
 export function takeOver(state: LogState, from: LogState, done: Finished): void {
   const isCopy = state.stagedEndOffset === from.logEndOffset && from.stagedEndOffset === from.logEndOffset;
-  assert(isCopy && state.logEndOffset === from.logEndOffset, 'a log takes over from another before it is its copy');
+  assert(isCopy && state.logEndOffset === from.logEndOffset, 'a future log must be complete before it takes over');
   state.producers = from.producers;
   state.cleanedOffset = from.cleanedOffset;
   keepUp(state, from);

@@ -14,8 +14,8 @@ import type { Segment } from './segment.ts';
 import { syncNames, writeSnapshots } from './state-files.ts';
 
 /**
- * Cuts the log so that `offset` is the next one; a batch that contains it is removed as a whole. Runs with `writes` and
- * `flushes` held and nothing staged.
+ * Log truncation: makes `offset` the log end offset; a batch that contains it is removed as a whole. Runs with `writes`
+ * and `flushes` held and nothing staged.
  */
 export function truncateLog(state: LogState, offset: number, done: Finished) {
   assert(state.stagedEndOffset === state.logEndOffset, 'a log is truncated while batches are staged');
@@ -26,7 +26,8 @@ export function truncateLog(state: LogState, offset: number, done: Finished) {
   }
   state.cleanedOffset = Math.min(state.cleanedOffset, offset);
   state.highestTieredOffset = Math.min(state.highestTieredOffset, offset - 1);
-  // Only the tier knows the producers at such an offset. The empty log keeps its start, and learns the rest again.
+  // Only tiered storage has the producer state at such an offset. The empty log keeps its start offset and rebuilds the
+  // rest.
   if (offset < state.localLogStartOffset) return truncateWholeLog(state, Math.min(offset, state.logStartOffset), done);
   const first = state.segments[0];
   if (first === undefined || first.baseOffset > offset || offset <= state.logStartOffset) {
@@ -152,9 +153,10 @@ function cutSegment(state: LogState, segment: Segment, offset: number, done: Fin
 }
 
 /**
- * Null: no batch reaches `offset`. The search begins before the batch that contains it, because in some batches the
- * base offset is only known from the batch before. No checksum covers a base offset, and a wrong one would cut off
- * records that have to stay. So the batch before or the one after has to confirm it.
+ * Finds the truncation point; null if no batch reaches `offset`. The search begins before the batch that contains the
+ * offset, because some batches' base offset is only known from the previous batch. A base offset is not covered by a
+ * checksum, and a wrong one would truncate records that must be kept, so the previous or the next batch has to confirm
+ * it.
  */
 function findCut(state: LogState, segment: Segment, offset: number, respond: LogDone<Cut | null>) {
   const done = segment.held(respond);
@@ -165,7 +167,7 @@ function findCut(state: LogState, segment: Segment, offset: number, respond: Log
     state.disk,
     scanRequest(segment, fromBytes, logLimits.lookupChunkBytes),
     (bytes, at, _sizeBytes, positionBytes) => {
-      // The scanner has seen that this batch begins behind the last one.
+      // The scanner has confirmed that this batch begins after the previous one.
       if (cut !== null) return false;
       const endOffset = batchLastOffset(bytes, at) + 1;
       if (endOffset <= offset) keptEndOffset = endOffset;
@@ -204,7 +206,7 @@ function cutTable(
   truncate();
   if (table.persistedCount === before) return done(null);
   const file = state.disk.file(segment.path(suffix));
-  // The file may get no more writes, and the entries that were cut must not come back after a crash.
+  // The file may get no more writes, and the truncated entries must not reappear after a crash.
   return inOrder(
     [
       (next) => state.disk.truncate(file, table.persistedCount * table.entryBytes, next),

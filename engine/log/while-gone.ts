@@ -1,10 +1,10 @@
 import { type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 
-/** How often a look-up is repeated because segments were replaced meanwhile. */
+/** How often a lookup is repeated because segments were replaced meanwhile. */
 const maxTries = 4;
 
-/** Repeats a question if segments were replaced or deleted while it was answered. */
+/** Retries a lookup if segments were replaced or deleted while it ran. */
 export function whileGone<T>(
   state: LogState,
   ask: (respond: LogDone<T>) => void,

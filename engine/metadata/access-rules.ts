@@ -18,15 +18,15 @@ export interface AccessRule extends RuleContent {
   readonly id: Uuid;
 }
 
-/** A change of a cluster's access rules. */
+/** A change of a cluster's ACLs. */
 export interface RuleChange {
-  /** The change lists all rules, and replaces the earlier ones. */
+  /** The change lists all ACLs, and replaces the earlier ones. */
   readonly all: boolean;
   readonly set: readonly AccessRule[];
   readonly removed: readonly Uuid[];
 }
 
-/** The same text for rules with the same content, whatever their ids. */
+/** The same text for ACLs with the same content, whatever their ids. */
 export function contentOf(rule: RuleContent): string {
   const { resourceType, patternType, operation, permissionType, resourceName, principal, host } = rule;
   return JSON.stringify([resourceType, patternType, operation, permissionType, resourceName, principal, host]);

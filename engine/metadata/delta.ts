@@ -113,7 +113,7 @@ export interface BrokerView {
 }
 
 export interface EndpointView {
-  /** The listener's name: a client is answered with the endpoints of the listener that it came by. */
+  /** The listener's name: a client gets the endpoints of the listener that it connected to. */
   readonly listener: string;
   readonly host: string;
   readonly port: number;

@@ -29,7 +29,10 @@ interface LogSample {
   readonly highWatermark: number | null;
 }
 
-/** Writes the metrics that one walk over the partitions gives. */
+/**
+ * Writes the metrics that come from one pass over the partitions, such as under-replicated, under-min-ISR and offline
+ * partitions.
+ */
 export function collectPartitions(out: Exposition, source: MetricsSource): void {
   const totals: PartitionTotals = {
     all: 0,

@@ -6,7 +6,7 @@ export function eachErrorCode(message: object, visit: (code: number) => void): v
     }
     return;
   }
-  // Object.entries would make a list for each of a million partitions, which costs more than the answer itself.
+  // Object.entries would make a list for each of a million partitions, which costs more than the response itself.
   for (const name in message) {
     const value: unknown = message[name as keyof typeof message];
     if (name === 'errorCode' && typeof value === 'number') visit(value);

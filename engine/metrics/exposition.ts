@@ -37,7 +37,7 @@ export class Exposition {
     return [...this.byName.values()].filter(({ samples }) => samples.length > 0);
   }
 
-  /** Begins a metric of the catalogue. To be called once for each. */
+  /** Begins a metric of the catalog. To be called once for each. */
   begin(name: string): this {
     const { labels, ...definition } = metricDefinition(name);
     assert(!this.byName.has(name), `${name} is written twice`);

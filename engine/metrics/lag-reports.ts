@@ -18,7 +18,7 @@ export class LagReports {
     this.ask = ask;
   }
 
-  /** Resolves when the shards have answered, or are late. Scrapes that come meanwhile wait for the same answers. */
+  /** Resolves when the shards have responded, or are late. Scrapes that come meanwhile wait for the same responses. */
   refresh(shards: readonly number[]): Promise<void> {
     if (this.round !== undefined || shards.length === 0) return this.round?.ended ?? Promise.resolve();
     const { promise: ended, resolve } = Promise.withResolvers<void>();

@@ -6,7 +6,7 @@ export interface GroupPosition extends ReadPosition {
   readonly finished?: number;
 }
 
-/** Where a group stands in its partitions. */
+/** The positions of a group in its partitions, from which its consumer lag is computed. */
 export interface GroupPositions<Position = GroupPosition> {
   readonly group: string;
   readonly isShare: boolean;
@@ -16,7 +16,7 @@ export interface GroupPositions<Position = GroupPosition> {
 }
 
 export interface PartitionLag extends ReadPosition {
-  /** Null: the leader has not answered. */
+  /** Null: the leader has not responded. */
   readonly records: number | null;
   /** The age of the oldest unread record; null if it is not known. */
   readonly seconds: number | null;

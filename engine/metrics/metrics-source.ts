@@ -12,7 +12,7 @@ export interface MetricsSource {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly version: string;
-  /** The most shards that the node may have: see `runningShards`. */
+  /** The maximum number of shards of the node: see `runningShards`. */
   readonly shards: number;
   /** Cells of the shards, then of the coordinator. */
   readonly threads: readonly Float64Array[];

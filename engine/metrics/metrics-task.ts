@@ -8,7 +8,7 @@ export interface MetricsTask {
   /** Null: metrics are only exported. */
   readonly listener: { readonly host: string; readonly port: number } | null;
   readonly otlp: OtlpSettings | null;
-  /** Names under which the address also answers. */
+  /** Additional host names that the listener accepts. */
   readonly allowedHosts: readonly string[];
   readonly nodeId: NodeId;
   readonly clusterId: string;

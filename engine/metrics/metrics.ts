@@ -99,7 +99,7 @@ export class Metrics {
   }
 
   /**
-   * Counts how long a request took from its last byte until its answer was handed to the socket, and until it was
+   * Counts how long a request took from its last byte until its response was handed to the socket, and until it was
    * begun.
    */
   countTimes(apiKey: number, totalMs: number, queueMs: number): void {
@@ -130,7 +130,7 @@ export class Metrics {
     cells[start + topicCell.records]! += records;
   }
 
-  /** A partition's part of a Produce request was answered. */
+  /** A partition's part of a Produce request has completed. */
   countProduce(topicRow: number, generation: number, hasFailed: boolean): void {
     const { cells } = this;
     cells[hotCell.produceRequests]! += 1;
@@ -141,7 +141,7 @@ export class Metrics {
     cells[start + topicCell.failedProduceRequests]! += 1;
   }
 
-  /** A partition's part of a Fetch request was answered. */
+  /** A partition's part of a Fetch request has completed. */
   countFetch(topicRow: number, generation: number, bytes: number, hasFailed: boolean): void {
     const { cells } = this;
     cells[hotCell.fetchRequests]! += 1;

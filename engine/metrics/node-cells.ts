@@ -23,7 +23,7 @@ const nodeFields = [
   'silentVoters',
   /** A controller that only observes a quorum whose voters are dynamic. */
   'lacksVote',
-  /** A broker whose heartbeats no active controller answers. */
+  /** A broker whose heartbeats get no response from an active controller. */
   'lacksController',
   /** Since this process started. */
   'uncleanElections',

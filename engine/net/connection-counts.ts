@@ -3,16 +3,14 @@ import { textHash } from '../base/text-hash.ts';
 
 /**
  * Connections of the whole process, counted by all shards in shared memory, for `max.connections` and, by address,
- * `max.connections.per.ip`. An address takes a place with its first connection and keeps it. Each shard also counts its
+ * `max.connections.per.ip`. An address takes a slot with its first connection and keeps it. Each shard also counts its
  * own connections, so that those of a dead shard can be subtracted.
  */
 const places = 1 << 15;
 /** After the total and the addresses: the number of connections that wait for room. */
 const waitingAt = places + 1;
 const wordsEach = places + 2;
-/**
- * How many places are tried for an address. If all are taken it shares one, and both addresses are limited together.
- */
+/** How many slots are tried for an address. If all are taken it shares one, and both addresses are limited together. */
 const looks = 64;
 
 export interface ConnectionLimits {
@@ -169,9 +167,7 @@ function ownStart(shard: number): number {
   return (shard + 1) * wordsEach;
 }
 
-/**
- * Where the address is counted. The owners of the places follow after all counts: a hash, or 0 if the place is free.
- */
+/** Where the address is counted. The owners of the slots follow after all counts: a hash, or 0 if the slot is free. */
 function placeOf(words: Int32Array, address: string): number {
   const hash = textHash(address) | 0;
   const owner = hash === 0 ? 1 : hash;

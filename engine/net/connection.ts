@@ -16,15 +16,15 @@ export interface RequestHandler {
   start(exchange: Exchange): boolean;
   /** A reply is ready: `connection.flush()` must be called before the turn ends. */
   replyReady(connection: Connection): void;
-  /** The answer to the exchange is being written to the socket. */
+  /** The response to the exchange is being written to the socket. */
   sending(exchange: Exchange): void;
   /** The weight of the requests under way has fallen by this much. */
   lightened(by: number): void;
-  /** The heap taken by unread answers has grown by this much; it may be negative. */
+  /** The heap taken by unread responses has grown by this much; it may be negative. */
   unreadGrew(byBytes: number): void;
   /** `isRefused`: this side closed the connection because of what its peer did. */
   closed(connection: Connection, reason: string, isRefused: boolean): void;
-  /** No request of the connection is under way and no response is unsent, so it may be moved to another shard. */
+  /** No request of the connection is in flight and no response is unsent, so it may be moved to another shard. */
   quiet?(connection: Connection): void;
   /** The client has exceeded its quotas, and must wait for this time. */
   throttled?(connection: Connection, forMs: number): void;
@@ -39,7 +39,10 @@ export interface ConnectionSettings {
   readonly listenerName: string;
 }
 
-/** Cuts a stream into requests, and sends their replies in the same order. */
+/**
+ * Splits a stream into requests, and sends their responses in the same order. It applies backpressure by pausing reads
+ * while it is muted, has too much in flight, or finds no memory.
+ */
 export class Connection implements TransportEvents {
   readonly memory: IngressMemory;
   readonly settings: ConnectionSettings;
@@ -48,7 +51,7 @@ export class Connection implements TransportEvents {
   session: unknown = undefined;
   lastActiveMs: number;
   isClosed = false;
-  /** An answer became ready since the last flush; the handler sets this. */
+  /** A response became ready since the last flush; the handler sets this. */
   isToFlush = false;
   private readonly handler: RequestHandler;
   private readonly buffer: IngressBuffer;
@@ -62,9 +65,9 @@ export class Connection implements TransportEvents {
   private waitingSinceMs = -1;
   /** The unsent bytes when `isSending` was last called. */
   private unsentBefore = 0;
-  /** The heap that answers take until the peer has read them, as of the last count. */
+  /** The heap that responses take until the peer has read them, as of the last count. */
   unreadBytes = 0;
-  /** The part of it that waits for earlier answers, and the most that was written. */
+  /** The part of it that waits for earlier responses, and the maximum that was written. */
   private readyBytes = 0;
   private writtenBytes = 0;
   private isPeerDone = false;
@@ -83,19 +86,19 @@ export class Connection implements TransportEvents {
     return false;
   }
 
-  /** Requests started whose answers are not written yet. */
+  /** Requests started whose responses are not written yet. */
   get inFlightCount(): number {
     return this.inFlight.length;
   }
 
-  /** The last request in flight before `exchange`, which decides whether `exchange` may start beside it. */
+  /** The last request in flight before `exchange`, which decides whether `exchange` may start concurrently with it. */
   newestBefore(exchange: Exchange): Exchange | undefined {
     const newest = this.inFlight.newest();
     return newest === exchange ? this.inFlight.newest(1) : newest;
   }
 
   /**
-   * An object that stands for memory that the connection holds as long as its peer likes: an unread answer, a partly
+   * An object that identifies memory that the connection holds as long as its peer likes: an unread response, a partly
    * received request, or the buffer that a Node stream got for the next one. It stays the same as long as that memory
    * does; undefined: there is none.
    */
@@ -105,7 +108,7 @@ export class Connection implements TransportEvents {
     return this.transport.heldMemory?.() ?? (isPeersTurn && buffer.block !== undefined ? buffer.frameCount : undefined);
   }
 
-  /** Whether the peer has read a part of an answer since the last call: however slowly it reads, it is not idle. */
+  /** Whether the peer has read a part of a response since the last call: however slowly it reads, it is not idle. */
   isSending(nowMs: number): boolean {
     const unsentBytes = this.transport.unsentBytes();
     const isSending = unsentBytes < this.unsentBefore;
@@ -205,7 +208,7 @@ export class Connection implements TransportEvents {
     this.handler.lightened(by);
   }
 
-  /** Called by an exchange that has its answer. */
+  /** Called by an exchange that has its response. */
   replyReady(exchange: Exchange): void {
     this.readyBytes += exchange.heapBytes;
     this.countUnread();
@@ -222,7 +225,7 @@ export class Connection implements TransportEvents {
     this.handler.unreadGrew(bytes - before);
   }
 
-  /** Sends the answers that are ready, oldest first, then starts requests that waited for them. */
+  /** Sends the responses that are ready, oldest first, then starts requests that waited for them. */
   flush(): void {
     this.isToFlush = false;
     const { inFlight, handler } = this;
@@ -340,7 +343,7 @@ export class Connection implements TransportEvents {
     const at = buffer.start + 4;
     const sinceMs = this.waitingSinceMs < 0 ? this.lastActiveMs : this.waitingSinceMs;
     const exchange = new Exchange(this, buffer.block!, at, at + size, sinceMs);
-    // Queued before it starts, because it may be answered at once.
+    // Queued before it starts, because it may complete at once.
     this.inFlight.push(exchange);
     if (!this.handler.start(exchange)) {
       this.waitingSinceMs = sinceMs;

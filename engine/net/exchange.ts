@@ -25,14 +25,14 @@ export class Exchange {
   privateApiKey: number | undefined = undefined;
   /** Whether this is a Fetch of a replica, not of a consumer. */
   isOfReplica = false;
-  /** Set by the dispatcher: requests of this API may start before this one is answered; -1: none. */
+  /** Set by the dispatcher: requests of this API may start before this one has completed; -1: none. */
   overlapsKey = -1;
   responded = false;
   /** Its weight among the requests under way (`queued.max.requests`), set when it is started. */
   weight = 0;
   parts: readonly Sendable[] | undefined;
   releases: Releases | undefined;
-  /** The part of its answer that is on the heap. */
+  /** The part of its response that is on the heap. */
   heapBytes = 0;
 
   constructor(connection: Connection, block: IngressBlock, start: number, end: number, receivedAtMs: number) {
@@ -46,7 +46,7 @@ export class Exchange {
     block.hold();
   }
 
-  /** Whether the answer may contain parts of files. */
+  /** Whether the response may contain file regions. */
   get takesFiles(): boolean {
     return this.connection.transport.writeFile !== undefined;
   }
@@ -55,7 +55,7 @@ export class Exchange {
     return this.connection.isClosed;
   }
 
-  /** The request's bytes are not needed any more. If it has no answer yet, it waits for others. */
+  /** The request's bytes are not needed any more. If it has no response yet, it waits for others. */
   releaseRequest(): void {
     if (this.block === undefined) return;
     this.block.release();
@@ -65,7 +65,7 @@ export class Exchange {
   }
 
   /**
-   * Answers with `parts`. A part with a release at the same index must not change until that is called: once, when the
+   * Responds with `parts`. A part with a release at the same index must not change until that is called: once, when the
    * part is sent or the connection is gone. Without parts nothing is sent, as for acks=0.
    */
   respond(parts: readonly Sendable[], releases?: Releases): void {
@@ -85,7 +85,7 @@ export class Exchange {
     if (forMs > 0) this.connection.throttled(forMs);
   }
 
-  /** Closes the connection, because there is no sensible answer to what the peer sent. */
+  /** Closes the connection, because there is no sensible response to what the peer sent. */
   abort(reason: string): void {
     this.finish();
     const client = this.apiKey < 0 ? undefined : likelyClient(this.apiKey, this.apiVersion);

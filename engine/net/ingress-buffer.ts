@@ -2,13 +2,13 @@ import { limits } from '../base/limits.ts';
 import { IngressBlock, type IngressMemory } from './ingress-memory.ts';
 
 /**
- * The bytes that a connection has received and not yet cut into requests, and the place for its next read.
+ * The bytes that a connection has received and not yet split into requests, and the memory for its next read.
  *
- * An idle connection uses the thread's shared landing place, and bytes that arrive there are copied to a chunk of their
- * size. After a connection has filled the landing place, it reads into a chunk of its own. Each chunk that it fills
- * allows a larger one, so no size depends on what a frame claims. An incomplete frame at a chunk's end moves to the
- * next chunk. A frame beyond the largest chunk moves to the heap, into a block that doubles as bytes arrive; so does
- * one for which the arena has no chunk.
+ * An idle connection uses the thread's shared landing buffer, and bytes that arrive there are copied to a chunk of
+ * their size. After a connection has filled the landing buffer, it reads into a chunk of its own. Each chunk that it
+ * fills allows a larger one, so no size depends on what a frame claims. An incomplete frame at a chunk's end moves to
+ * the next chunk. A frame beyond the largest chunk moves to the heap, into a block that doubles as bytes arrive; so
+ * does one for which the arena has no chunk.
  *
  * `planLanding`, called at the end of each read, decides where the next one goes, and `landing` takes a chunk for it.
  * Native sockets call that when there is something to read, so silent connections hold no memory. Node's streams call
@@ -16,7 +16,7 @@ import { IngressBlock, type IngressMemory } from './ingress-memory.ts';
  */
 export class IngressBuffer {
   private readonly memory: IngressMemory;
-  /** The next read goes to `block`, or to one that is still to be allocated, and not to the shared place. */
+  /** The next read goes to `block`, or to one that is still to be allocated, and not to the shared buffer. */
   private landsInBlock = false;
   /** The socket was told to put the next bytes into `block`. */
   private isAwaited = false;
@@ -25,7 +25,7 @@ export class IngressBuffer {
   /** How many frames were taken. */
   frameCount = 0;
   block: IngressBlock | undefined;
-  /** Positions in `block.bytes` of the first byte not yet cut, and after the last one received. */
+  /** Positions in `block.bytes` of the first byte not yet parsed, and after the last one received. */
   start = 0;
   end = 0;
 
@@ -112,7 +112,7 @@ export class IngressBuffer {
 
   /**
    * Decides where the read after one of `length` bytes goes. `blocked`: a complete frame waits and cannot start. False:
-   * reading must pause, and continues in the shared place.
+   * reading must pause (backpressure), and continues in the shared buffer.
    */
   planLanding(length: number, blocked: boolean): boolean {
     const { memory } = this;
@@ -130,7 +130,7 @@ export class IngressBuffer {
       return true;
     }
     if (blocked) return false;
-    // A slow stream continues in the shared place: its block grows by the bytes that came, and not to the size that it
+    // A slow stream continues in the shared buffer: its block grows by the bytes that came, and not to the size that it
     // may have.
     if (length < memory.landingBytes / 2 && this.block!.size < limits.firstChunkBytes) return true;
     // A peer that sends little at a time holds little memory: its bytes are copied to a larger chunk when they outgrow
@@ -149,7 +149,7 @@ export class IngressBuffer {
 
   /**
    * Called before reading continues after a pause for lack of memory, because there must be room for bytes from the
-   * shared place. False: there is none.
+   * shared buffer. False: there is none.
    */
   makeRoom(): boolean {
     const { available, block, memory } = this;
@@ -157,7 +157,7 @@ export class IngressBuffer {
     return this.moveTo(available + Math.max(available, memory.landingBytes), false);
   }
 
-  /** A copy of the bytes that are not cut into requests yet. */
+  /** A copy of the bytes that are not split into requests yet. */
   copyAvailable(): Uint8Array {
     const copy = new Uint8Array(this.available);
     if (this.block !== undefined) copy.set(this.block.bytes.subarray(this.start, this.end));

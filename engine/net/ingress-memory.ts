@@ -7,7 +7,7 @@ export interface IngressMemory {
   /** The whole arena. Positions are indexes into it. */
   readonly bytes: Uint8Array;
   /**
-   * Position and size of the landing place that idle connections share. Its contents are only valid during a read
+   * Position and size of the landing buffer that idle connections share. Its contents are only valid during a read
    * callback.
    */
   readonly landingStart: number;

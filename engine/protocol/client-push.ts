@@ -12,5 +12,5 @@ export interface ClientPush {
   readonly metrics: Uint8Array;
 }
 
-/** Longer names and labels of a push are cut. */
+/** Longer names and labels of a push are truncated. */
 export const longestPushedText = 200;

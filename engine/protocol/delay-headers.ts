@@ -7,7 +7,7 @@ export const delayHeader = {
   /** On a delivered record: the offset that its producer was told, and the timestamp that it had there. */
   sentOffset: 'millrace.sent-offset',
   sentTimestamp: 'millrace.sent-timestamp',
-  /** To a retry topic: the record has not failed. It comes without a pause, and its count begins anew. */
+  /** To a retry topic: the record has not failed. It comes without a pause, and its count begins again. */
   retryNow: 'millrace.retry.now',
   /** On a dead letter of a retry topic: where it lay there, as `topic/partition/offset`. */
   retryPlace: 'millrace.retry.place',

@@ -9,7 +9,7 @@ interface ResponseEncoder<T> {
 const shortenedCharacters = 1000;
 
 /**
- * Encodes an answer. Error messages quote text from the client, which may have the maximum length of a string; if a
+ * Encodes a response. Error messages quote text from the client, which may have the maximum length of a string; if a
  * message does not fit, it is shortened. Throws ProtocolError if something else is too long, for example a name whose
  * invalid UTF-8 grew when it was decoded.
  */

@@ -1,6 +1,6 @@
 /**
- * The error codes of the protocol (Kafka protocol documentation, "Error Codes"): answers to clients are these numbers,
- * not exceptions.
+ * The error codes of the protocol (Kafka protocol documentation, "Error Codes"): clients get these numbers, not
+ * exceptions.
  */
 interface ErrorRow {
   readonly code: number;
@@ -8,7 +8,7 @@ interface ErrorRow {
   /** Whether a client may try again without a change. */
   readonly retriable: boolean;
   /**
-   * What is sent where an answer has room for a text and the handler has none of its own. Texts that clients often get
+   * What is sent where a response has room for a text and the handler has none of its own. Texts that clients often get
    * are Kafka's, so that users find them when they search.
    */
   readonly message: string;
@@ -192,7 +192,7 @@ const rows: readonly ErrorRow[] = [
   row(10, 'MESSAGE_TOO_LARGE', false, 'The batch is larger than the topic or the broker allows.'),
   row(11, 'STALE_CONTROLLER_EPOCH', false, 'A newer controller has taken over.'),
   row(12, 'OFFSET_METADATA_TOO_LARGE', false, 'The metadata string stored with the offset is too long.'),
-  row(13, 'NETWORK_EXCEPTION', true, 'The connection broke before there was an answer.'),
+  row(13, 'NETWORK_EXCEPTION', true, 'The connection was closed before a response was received.'),
   row(14, 'COORDINATOR_LOAD_IN_PROGRESS', true, 'The coordinator is still loading its state.'),
   row(15, 'COORDINATOR_NOT_AVAILABLE', true, 'The coordinator is not available.'),
   row(16, 'NOT_COORDINATOR', true, 'This broker is not the coordinator for what was asked.'),
@@ -269,10 +269,10 @@ const rows: readonly ErrorRow[] = [
   row(57, 'LOG_DIR_NOT_FOUND', false, 'The broker has no such log directory.'),
   row(58, 'SASL_AUTHENTICATION_FAILED', false, 'Authentication failed.'),
   row(59, 'UNKNOWN_PRODUCER_ID', false, 'The partition holds nothing of this producer any more.'),
-  row(60, 'REASSIGNMENT_IN_PROGRESS', false, 'The partition is being moved.'),
+  row(60, 'REASSIGNMENT_IN_PROGRESS', false, 'A reassignment of the partition is in progress.'),
   row(61, 'DELEGATION_TOKEN_AUTH_DISABLED', false, 'Delegation tokens are not enabled here.'),
   row(62, 'DELEGATION_TOKEN_NOT_FOUND', false, 'There is no such delegation token.'),
-  row(63, 'DELEGATION_TOKEN_OWNER_MISMATCH', false, 'The delegation token belongs to somebody else.'),
+  row(63, 'DELEGATION_TOKEN_OWNER_MISMATCH', false, 'The delegation token belongs to another principal.'),
   row(64, 'DELEGATION_TOKEN_REQUEST_NOT_ALLOWED', false, 'Delegation tokens cannot be asked for over this connection.'),
   row(65, 'DELEGATION_TOKEN_AUTHORIZATION_FAILED', false, 'The principal may not do this with the delegation token.'),
   row(66, 'DELEGATION_TOKEN_EXPIRED', false, 'The delegation token has expired.'),
@@ -286,15 +286,15 @@ const rows: readonly ErrorRow[] = [
   row(74, 'FENCED_LEADER_EPOCH', true, "The leader epoch given is older than the partition's."),
   row(75, 'UNKNOWN_LEADER_EPOCH', true, "The leader epoch given is newer than the partition's."),
   row(76, 'UNSUPPORTED_COMPRESSION_TYPE', false, 'The client cannot read batches compressed in this way.'),
-  row(77, 'STALE_BROKER_EPOCH', false, 'The broker has registered anew since.'),
+  row(77, 'STALE_BROKER_EPOCH', false, 'The broker epoch has changed.'),
   row(78, 'OFFSET_NOT_AVAILABLE', true, 'The new leader cannot tell yet which offsets are committed.'),
-  row(79, 'MEMBER_ID_REQUIRED', false, 'Join again, with the member id of this answer.'),
+  row(79, 'MEMBER_ID_REQUIRED', false, 'Join again with the member id in this response.'),
   row(80, 'PREFERRED_LEADER_NOT_AVAILABLE', true, 'The preferred leader was not available.'),
   row(81, 'GROUP_MAX_SIZE_REACHED', false, 'The group has as many members as it may.'),
   row(82, 'FENCED_INSTANCE_ID', false, 'Another member has joined with the same group.instance.id.'),
   row(83, 'ELIGIBLE_LEADERS_NOT_AVAILABLE', true, 'Eligible topic partition leaders are not available.'),
   row(84, 'ELECTION_NOT_NEEDED', true, 'Leader election not needed for topic partition.'),
-  row(85, 'NO_REASSIGNMENT_IN_PROGRESS', false, 'The partition is not being moved.'),
+  row(85, 'NO_REASSIGNMENT_IN_PROGRESS', false, 'No reassignment of the partition is in progress.'),
   row(86, 'GROUP_SUBSCRIBED_TO_TOPIC', false, 'The group is subscribed to the topic, so its offsets stay.'),
   row(87, 'INVALID_RECORD', false, 'A record did not pass the checks of this topic.'),
   row(88, 'UNSTABLE_OFFSET_COMMIT', true, 'An open transaction may still change these offsets.'),

@@ -1,9 +1,9 @@
 const sizeBytes = 4;
 
 /**
- * Cuts a stream into frames, each after its int32 size. Memory depends on the bytes that have come, and not on the size
- * that a frame claims: it doubles as bytes arrive, beginning with the size of the last frame. A frame over `maxBytes`
- * ends the stream.
+ * Splits a stream into frames, each after its int32 size. Memory depends on the bytes that have come, and not on the
+ * size that a frame claims: it doubles as bytes arrive, beginning with the size of the last frame. A frame over
+ * `maxBytes` ends the stream.
  */
 export class FrameAssembler {
   readonly #maxBytes: number;

@@ -59,7 +59,7 @@ export type GroupCall =
       /** The offsets belong to the open transaction of this producer. */
       readonly producer?: MachineProducer;
     }
-  /** All questions of one request about some groups; `repeatedBytes` limits how much is answered more than once. */
+  /** All lookups of one request about some groups; `repeatedBytes` limits how much is returned more than once. */
   | {
       readonly api: 'offsetFetch';
       readonly requests: readonly OffsetFetchRequestGroup[];
@@ -75,7 +75,7 @@ export type GroupCall =
 
 export type GroupApi = GroupCall['api'];
 
-/** The answer to each call. */
+/** The response to each call. */
 export interface GroupReplies extends ShareGroupReplies, StreamsReplies {
   readonly consumerHeartbeat: Init<ConsumerGroupHeartbeatResponse>;
   readonly joinGroup: Init<JoinGroupResponse>;

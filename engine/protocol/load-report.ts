@@ -20,14 +20,14 @@ export interface ClientTraffic extends Traffic {
   readonly requests: number;
 }
 
-/** How far a group is behind in all its partitions. */
+/** The consumer lag of a group over all its partitions. */
 export interface GroupTotals {
   readonly group: string;
   readonly isShare: boolean;
   /** Null: another broker knows them. */
   readonly members: number | null;
   readonly records: number;
-  /** The age of the oldest unread record; null if no leader has told it. */
+  /** The age of the oldest unread record; null if no leader has reported it. */
   readonly seconds: number | null;
 }
 

@@ -93,7 +93,7 @@ export class Reader {
     return value;
   }
 
-  /** An int64 as a number; what a number cannot hold exactly becomes the largest or least that it can. */
+  /** An int64 as a number, clamped to the range of safe integers. */
   int64Clamped(): number {
     const at = this.#take(8);
     const value = this.#view.getInt32(at) * 0x100000000 + this.#view.getUint32(at + 4);
@@ -170,7 +170,7 @@ export class Reader {
     return length < 0 ? null : this.#slice(length);
   }
 
-  /** Passes over a string and answers its length in bytes: it ends at `position`. -1 is null, allowed where `nullable`. */
+  /** Skips a string and returns its length in bytes: it ends at `position`. -1 is null, allowed where `nullable`. */
   skipString(compact: boolean, nullable: boolean): number {
     const length = compact ? this.uvarint() - 1 : this.int16();
     if (length < 0) return nullable ? -1 : this.#presentLength(length);
@@ -179,7 +179,7 @@ export class Reader {
     return length;
   }
 
-  /** Passes over bytes or records and answers their length: they end at `position`. -1 is null. */
+  /** Skips bytes or records and returns their length: they end at `position`. -1 is null. */
   skipNullableBytes(compact: boolean): number {
     const length = compact ? this.uvarint() - 1 : this.int32();
     if (length < 0) return -1;
@@ -192,7 +192,7 @@ export class Reader {
     return this.int8() >= 0;
   }
 
-  /** What stands before a struct that may be null and is a tagged field. */
+  /** Reads the presence marker of a nullable struct that is a tagged field. */
   taggedPresent(): boolean {
     return this.uvarint() > 0;
   }
@@ -263,7 +263,7 @@ export class Reader {
     }
   }
 
-  /** Reads a tagged field's size; answers the position at which it ends. */
+  /** Reads a tagged field's size; returns the position at which it ends. */
   tagEnd(): number {
     const size = this.uvarint();
     if (size > this.end - this.position) this.#fail('truncated', `a tagged field claims ${size} bytes`);
@@ -306,7 +306,7 @@ export class Reader {
     return this.bytesRead.subarray(at, at + length);
   }
 
-  /** Moves over `length` bytes and answers where they begin. */
+  /** Skips `length` bytes and returns where they begin. */
   #take(length: number): number {
     const at = this.position;
     if (length > this.end - at) this.#fail('truncated', `${length} bytes are wanted, ${this.end - at} are left`);

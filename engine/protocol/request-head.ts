@@ -10,7 +10,7 @@ export interface RequestHead {
   readonly clientId: string | null;
 }
 
-/** What stands before the body of a request on the wire: the size of both, and the header. */
+/** What precedes the body of a request on the wire: the size of both, and the header. */
 export function requestHead({ apiKey, version, correlationId, clientId }: RequestHead, bodyBytes: number): Uint8Array {
   const row = apiRow(apiKey);
   assert(row !== undefined, `there is no api with key ${apiKey}`);

@@ -51,7 +51,7 @@ export interface FetchTerms {
   readonly waitMs: number;
 }
 
-/** Answered with a `ShareDelivery` for each item that has records or an error. */
+/** The response has a `ShareDelivery` for each item that has records or an error. */
 export interface SharePartitionFetch extends OfMember<ShareItem> {
   readonly step: 'fetch';
   /** Unique in the node. */
@@ -60,16 +60,16 @@ export interface SharePartitionFetch extends OfMember<ShareItem> {
 }
 
 export interface ShareDelivery extends ShareOutcome {
-  /** The index of the item in the question. */
+  /** The index of the item in the request. */
   readonly index: number;
   readonly records: Uint8Array;
   readonly acquired: readonly Acquired[];
 }
 
-/** Unless noted, the answer has a `ShareOutcome` for each item. */
+/** Unless noted, the response has a `ShareOutcome` for each item. */
 export type SharePartitionRequest =
   | SharePartitionFetch
-  /** Has a fetch answered at once. Cancelling its question would lose an answer that is on its way, with its locks. */
+  /** Completes a fetch at once. Cancelling its request would lose a response in flight, with its locks. */
   | { readonly kind: 'share'; readonly step: 'stop'; readonly fetchId: number }
   | (OfMember<ShareItem & { readonly batches: readonly Acknowledgement[] }> & { readonly step: 'acknowledge' })
   /** The member never got these records. */
@@ -77,7 +77,7 @@ export type SharePartitionRequest =
   /** The member's session has ended. */
   | (OfMember<ShareItem> & { readonly step: 'leave' })
   | (OfMember<ShareItem> & { readonly step: 'progress' })
-  /** The member opens a session on another shard. Answered with the number of sessions that stay on this one. */
+  /** The member opens a session on another shard. The response is the number of sessions that stay on this one. */
   | { readonly kind: 'share'; readonly step: 'opened'; readonly groupId: string; readonly memberId: string };
 
 /** The response to each step. */

@@ -1,11 +1,11 @@
 /**
- * The brokers whose hosts do not answer the sender, in a tagged field of BrokerHeartbeat that only Millrace knows. It
- * is sent only to a controller that has registered `silentHostsFeature`.
+ * The brokers whose hosts the sender cannot reach, in a tagged field of BrokerHeartbeat that only Millrace knows. It is
+ * sent only to a controller that has registered `silentHostsFeature`.
  */
 export type { SilentHost } from './generated/broker-heartbeat-request.js';
 
 /** It is never finalized: it only tells brokers that this controller reads the field. */
 export const silentHostsFeature = { name: 'millrace.silent.hosts', minSupportedVersion: 0, maxSupportedVersion: 1 };
 
-/** A node watches no more hosts than this, and a heartbeat names no more. */
+/** A node monitors no more hosts than this, and a heartbeat names no more. */
 export const maxWatchedHosts = 1000;

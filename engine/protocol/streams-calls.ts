@@ -1,4 +1,4 @@
-/** Calls to the thread that stores a streams group (KIP-1071), and their answers. */
+/** Calls to the thread that stores a streams group (KIP-1071), and their responses. */
 import type { DescribedGroup, Subtopology } from './generated/streams-group-describe-response.js';
 import type { StreamsGroupHeartbeatRequest, TopicInfo } from './generated/streams-group-heartbeat-request.js';
 import type { StreamsGroupHeartbeatResponse } from './generated/streams-group-heartbeat-response.js';
@@ -7,7 +7,7 @@ import type { StreamsGroupTopologyDescriptionUpdateResponse } from './generated/
 import type { GroupCaller } from './group-calls.ts';
 import type { Init } from './types.ts';
 
-/** What a heartbeat's answer says about the group, without being an error. */
+/** What a heartbeat's response says about the group, without being an error. */
 export const statusCode = {
   staleTopology: 0,
   missingSourceTopics: 1,

@@ -5,7 +5,7 @@ export type TierWork = 'copy' | 'delete' | 'read' | 'metadata';
 
 /** What it means when a kind of work fails. */
 export const tierTroubles: Readonly<Record<TierWork, string>> = {
-  copy: 'segments cannot be copied to tiered storage, and stay on disk',
+  copy: 'segments cannot be uploaded to tiered storage, and stay on disk',
   delete: 'segments cannot be deleted from tiered storage',
   read: 'tiered storage cannot be read',
   metadata: 'the list of tiered segments cannot be read or written',
@@ -53,13 +53,13 @@ export interface TierReport {
   /** With the counts of topics that are gone. */
   readonly total: TierFigures;
   readonly topics: readonly (readonly [topic: string, figures: TierFigures])[];
-  /** How long copies have waited for their quota. */
+  /** How long uploads have waited for their quota. */
   readonly copyThrottledMs: number;
 }
 
 /** Where a broker's tier is, and how it does. */
 export interface TierStatus {
-  /** `s3://bucket/` or a directory, and what stands before all keys there. */
+  /** `s3://bucket/` or a directory, and the prefix of all keys there. */
   readonly address: string;
   readonly prefix: string;
   readonly layout: 'aiven' | 'local';

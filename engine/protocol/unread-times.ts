@@ -16,5 +16,5 @@ export interface Unread {
 /** `none`: only markers of transactions follow, or nothing. */
 export const unreadTime = { unknown: -1, none: -2 } as const;
 
-/** The most positions in one request. Each may cost the leader a read from its disk. */
+/** The maximum number of positions in one request. Each may cost the leader a read from its disk. */
 export const positionsPerRequest = 2000;

@@ -8,7 +8,7 @@ const replacement = 0xfffd;
 export const maxStringBytes = 0x7fff;
 /** Arguments of one String.fromCharCode call: far below any engine's limit. */
 const unitsACall = 4096;
-/** Up to here putting letters together one by one is faster than a call with all of them. */
+/** Up to this length, concatenating characters one by one is faster than a single call with all of them. */
 const shortBytes = 12;
 
 export function decodeUtf8(bytes: Uint8Array, start: number, end: number): string {
@@ -111,7 +111,7 @@ export function isWritable(text: string): boolean {
   return text.length <= maxStringBytes && utf8Bytes(text) <= maxStringBytes;
 }
 
-/** Writes `text` at `at`, where there must be room for `utf8Bytes(text)`; answers the position behind it. */
+/** Writes `text` at `at`, where there must be room for `utf8Bytes(text)`; returns the position after it. */
 export function encodeUtf8(text: string, into: Uint8Array, at: number): number {
   for (let i = 0; i < text.length; i++) {
     let code = text.charCodeAt(i);

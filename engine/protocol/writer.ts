@@ -265,7 +265,7 @@ export class Writer {
     this.#doneBytes += value.length;
   }
 
-  /** Ends the segment at hand, for something that is not bytes to come in between. Answers how many there are before. */
+  /** Ends the current segment, so that something other than bytes can follow. Returns the number of segments so far. */
   interrupt(): number {
     this.#endSegment();
     return this.#done.length;
@@ -285,7 +285,7 @@ export class Writer {
     return there;
   }
 
-  /** What stands before a struct that may be null and is a tagged field: a varint, and 0 where it is null. */
+  /** Writes the presence marker of a nullable struct that is a tagged field: a varint, which is 0 for null. */
   taggedPresent(value: unknown): boolean {
     const there = value !== null && value !== undefined;
     this.uvarint(there ? 1 : 0);
@@ -323,7 +323,10 @@ export class Writer {
     if (list !== null) for (let i = 0; i < list.length; i++) write(this, list[i]!, version);
   }
 
-  /** Begins a tagged field; its size is put in by `endTag`, which takes what this answers. Nothing is spliced in between. */
+  /**
+   * Begins a tagged field; its size is put in by `endTag`, which takes what this returns. Nothing is spliced in
+   * between.
+   */
   beginTag(tag: number): number {
     this.uvarint(tag);
     this.#take(1);
@@ -349,8 +352,9 @@ export class Writer {
   }
 
   /**
-   * Writes the unknown tagged fields from index `from` on whose tags lie between `previous` and `next`, both known tags;
-   * answers the index of the first one not written. Throws `bad-tag` when they do not rise or one is a known tag.
+   * Writes the unknown tagged fields from index `from` on whose tags lie between `previous` and `next`, both known
+   * tags; returns the index of the first one not written. Throws `bad-tag` when they are not ascending or one is a
+   * known tag.
    */
   unknownTagsBelow(
     fields: readonly UnknownTaggedField[] | undefined,
@@ -396,7 +400,7 @@ export class Writer {
     else this.int32(length);
   }
 
-  /** Makes room for `length` bytes and answers where it begins. */
+  /** Makes room for `length` bytes and returns where it begins. */
   #take(length: number): number {
     const at = this.#at;
     const end = at + length;

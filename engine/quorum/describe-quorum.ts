@@ -8,13 +8,13 @@ import { Writer } from '../protocol/writer.ts';
 import type { MetadataLog, QuorumReplica } from './metadata-log.ts';
 import { metadataTopicName } from './partition-raft-log.ts';
 
-/** The first versions whose answers have the times of fetches, and the voters' directory ids and addresses. */
+/** The first versions whose responses have the times of fetches, and the voters' directory ids and addresses. */
 const timesSince = 1;
 const directoriesSince = 2;
 
 /**
  * DescribeQuorum, versions 0 to 2: the state of `__cluster_metadata` as its leader knows it. Null: the request could
- * not be read, or has a name that is too long for an answer.
+ * not be read, or has a name that is too long for a response.
  */
 export async function describeQuorumApi(
   log: Pick<MetadataLog, 'describeQuorum'>,

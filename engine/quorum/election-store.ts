@@ -1,6 +1,6 @@
 import type { Disk, DiskError } from '../base/disk.ts';
 
-/** Writes the quorum state. Messages wait here until the vote or term that they depend on is durable. */
+/** Writes the quorum state. Messages wait here until the vote or epoch that they depend on is durable. */
 export class ElectionStore {
   readonly #disk: Disk;
   readonly #path: string;

@@ -37,7 +37,7 @@ export interface MetadataLog {
   highWatermark(): Offset;
   /**
    * Appends `records` as one batch, which becomes visible wholly or not at all. They are replayed to every listener
-   * before the call returns; they count (answers, shared tables, snapshots) once `committed` passes the returned
+   * before the call returns; they count (responses, shared tables, snapshots) once `committed` passes the returned
    * offset.
    *
    * @param epoch the epoch that the caller decided in, as `becameLeader` gave it.

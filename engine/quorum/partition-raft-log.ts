@@ -84,7 +84,7 @@ class PartitionRaftLog implements RaftLog {
     const last = this.end();
     if (epoch >= last.epoch) return last;
     const end = this.#log.endOffsetFor(epoch);
-    // The log has no records of this epoch or of earlier ones: it then answers with its own start.
+    // The log has no records of this epoch or of earlier ones: it then returns its own start.
     if (end.endOffset < 0 || end.endOffset <= this.#log.logStartOffset) return null;
     return { offset: Math.min(end.endOffset, last.offset), epoch: end.epoch };
   }

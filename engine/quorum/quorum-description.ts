@@ -24,7 +24,8 @@ export function describedQuorum(
     leaderId: view.leaderId,
     leaderEpoch: view.epoch,
     highWatermark: view.highWatermark,
-    // Configured voters have no directory, even if one told its own with a fetch: tools know a dynamic quorum by it.
+    // Configured voters have no directory, even if one sent its own with a fetch: tools recognize a dynamic quorum by
+    // its directories.
     voters: view.voters.map((each) => ({
       ...replica(each, each.key.id === local.nodeId),
       directoryId: voters.find(({ id }) => id === each.key.id)?.directoryId ?? zeroUuid,

@@ -204,7 +204,7 @@ export class RaftDelivery {
     const from = this.replayed;
     this.#options.log.read(from, this.#target, metadataLogLimits.replayBytes, (error, bytes) => {
       this.#reading = false;
-      // A snapshot was loaded, or the position moved since the read began: look again.
+      // A snapshot was loaded, or the position moved since the read began: check again.
       if (this.replayed !== from || this.#loading) return this.#pump();
       if (error !== null) return this.#options.failed(error);
       try {

@@ -292,8 +292,8 @@ export class RaftDriver implements MetadataLog {
   // Events from the network
 
   /**
-   * Takes a request of another replica; `answer` is called once, unless the driver is closed first. The answer has at
-   * most `maxBytes` of records or of a snapshot, but always a whole batch.
+   * Handles a request from another replica. The callback is called once, unless the driver is closed first. The
+   * response has at most `maxBytes` of records or of a snapshot, but always a whole batch.
    */
   receive(
     request: RaftRequest,
@@ -312,7 +312,7 @@ export class RaftDriver implements MetadataLog {
     this.#post({ type: 'unanswered', correlation });
   }
 
-  /** The hosts of these nodes, and of no others, have not answered for `silenceMs`. */
+  /** The hosts of these nodes, and of no others, have not responded for `silenceMs`. */
   silentHosts(ids: readonly NodeId[], silenceMs: number): void {
     this.#post({ type: 'silent-hosts', ids, silenceMs });
   }

@@ -110,7 +110,7 @@ function wireVoter(voter: Voter) {
 }
 
 /**
- * The control records of the batch at `at`, in order; null stands for a record of an unknown kind. Throws
+ * The control records of the batch at `at`, in order; null represents a record of an unknown kind. Throws
  * MetadataCorruptError or ProtocolError.
  */
 export function readControlBatch(bytes: Uint8Array, at: number): (ControlRecord | SnapshotControlRecord | null)[] {

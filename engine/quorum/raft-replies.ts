@@ -9,7 +9,7 @@ import type { SnapshotKeeper } from './snapshot-keeper.ts';
 
 interface Reply {
   readonly respond: (response: RaftResponse) => void;
-  /** The most bytes of records or of a snapshot that the answer may have. */
+  /** The maximum number of bytes of records or of a snapshot that the response may have. */
   readonly maxBytes: number;
 }
 
@@ -37,7 +37,7 @@ export class RaftReplies {
   respond(id: number, response: RaftResponse, readFrom: Offset) {
     const reply = this.replies.get(id);
     this.replies.delete(id);
-    assert(reply !== undefined, `request ${id} is answered twice`);
+    assert(reply !== undefined, `request ${id} gets two responses`);
     const { respond, maxBytes } = reply;
     if (response.kind === 'fetch-snapshot') return this.keeper.serve(response, maxBytes, respond);
     if (response.kind !== 'fetch' || readFrom < 0) return respond(response);

@@ -148,7 +148,7 @@ async function readBatches(
       const wanted = read < batchHeaderBytes ? 0 : batchSizeBytes(window, 0);
       const largest = Math.min(fileBytes - position, 2 * metadataLogLimits.batchBytes);
       if (wanted <= window.length || wanted > largest) {
-        throw new MetadataCorruptError(`${file.path}: the batch at ${position} is cut off`);
+        throw new MetadataCorruptError(`${file.path}: the batch at ${position} is truncated`);
       }
       window = new Uint8Array(wanted);
     }

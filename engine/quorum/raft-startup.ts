@@ -97,7 +97,7 @@ async function fitLogToSnapshots(log: RaftLog, snapshots: SnapshotStore): Promis
   if (fitting === undefined) {
     throw new MetadataCorruptError(`the metadata log starts at ${start}, and no snapshot holds what was before`);
   }
-  // The log was cut by whole segments, in the middle of a clean-up: it must begin where a snapshot ends.
+  // A cleanup was interrupted after it had deleted whole segments, and the log must begin where a snapshot ends.
   if (fitting.offset > start) await completed((done) => log.startAt(fitting.offset, done));
 }
 
@@ -149,7 +149,7 @@ async function readLogControl(
     }
     if (hasGap) {
       // The end of an older segment was not flushed when the power failed. Nothing after it was committed.
-      logger.warn({ offset: next, end: log.end().offset }, 'the metadata log has a gap; it is cut there');
+      logger.warn({ offset: next, end: log.end().offset }, 'the metadata log has a gap; it is truncated there');
       await completed((done) => log.truncate(next, done));
     } else if (next === start) throw new MetadataCorruptError(`the metadata log is corrupt at offset ${start}`);
   }

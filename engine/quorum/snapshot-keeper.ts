@@ -138,7 +138,7 @@ export class SnapshotKeeper {
     await this.#storage.clean(snapshots, checksum, clock.wallMs());
   }
 
-  /** Adds a part of the file to an answer, or says that there is no such file. */
+  /** Adds a part of the file to a response, or says that there is no such file. */
   serve(response: FetchSnapshotResponse, maxBytes: number, reply: (response: FetchSnapshotResponse) => void): void {
     const { snapshots } = this.#storage;
     const { snapshot, positionBytes } = response;

@@ -18,7 +18,7 @@ import type {
 import { Ballot, highestKraftVersion, sameReplica, type VoterHistory, VoterSet } from './voter-set.ts';
 
 export type Role =
-  /** Knows no leader that it could follow; a voter will stand for election. */
+  /** Knows no leader that it could follow; a voter will start an election. */
   | { readonly name: 'unattached'; readonly deadlineMs: number }
   /** Asks whether it would be elected, without changing any node's epoch (KIP-996). */
   | { readonly name: 'prospective'; readonly ballot: Ballot; readonly deadlineMs: number }
@@ -73,10 +73,10 @@ export class RaftCore {
   /** A leader's snapshot is being installed. Until that is done, this node knows neither its log nor its voters. */
   isInstalling = false;
   readonly peers = new Map<NodeId, PeerExchange>();
-  /** Nodes whose hosts do not answer. This only changes whom this node asks, and when. */
+  /** Nodes whose hosts are unreachable. This only changes which nodes are asked, and when. */
   silentHosts: ReadonlySet<NodeId> = new Set();
   parked: ParkedFetch[] = [];
-  /** Requests to change the voters, which are answered when the record at `offset` is committed. */
+  /** Requests to change the voters, which complete when the record at `offset` is committed. */
   votersWaiting: { readonly id: number; readonly offset: Offset; readonly deadlineMs: number }[] = [];
   #effects: RaftEffect[] = [];
   #persisted: ElectionState;
@@ -111,7 +111,7 @@ export class RaftCore {
   }
 
   /**
-   * A removed voter may stand for election until its removal is known to be committed, like any voter. It may be the
+   * A removed voter may become a candidate until its removal is known to be committed, like any voter. It may be the
    * only one that has the record, and then no node without the record would get its vote. Its own vote does not count
    * (Ongaro's thesis, 4.2.2).
    */
@@ -166,8 +166,8 @@ export class RaftCore {
   }
 
   becomeProspective(): void {
-    assert(this.mayStand(), 'only voters stand for election');
-    assert(this.role.name !== 'leader', 'a leader must resign before it stands for election');
+    assert(this.mayStand(), 'only voters become candidates');
+    assert(this.role.name !== 'leader', 'a leader must resign before it becomes a candidate');
     const ballot = new Ballot(this.epoch, this.voters.latest);
     ballot.record(this.local.id, true);
     this.#enter(this.epoch, this.leaderId, {
@@ -179,7 +179,7 @@ export class RaftCore {
   }
 
   becomeCandidate(): void {
-    assert(this.mayStand(), 'only voters stand for election');
+    assert(this.mayStand(), 'only voters become candidates');
     const ballot = new Ballot(this.epoch + 1, this.voters.latest);
     ballot.record(this.local.id, true);
     this.voted = this.local;
@@ -337,7 +337,7 @@ export class RaftCore {
 
   // Messages
 
-  /** The leader that answers name. A node that led this epoch and has resigned must not be fetched from. */
+  /** The leader id to put in responses. A node that led this epoch and has resigned must not be fetched from. */
   respondToLeaderId(): NodeId {
     return this.leaderId === this.local.id && this.role.name !== 'leader' ? -1 : this.leaderId;
   }

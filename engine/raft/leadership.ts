@@ -4,7 +4,7 @@ import { sameReplica, type VoterSet } from './voter-set.ts';
 
 /** Observers that have not fetched for this long are forgotten. */
 const observerSessionMs = 300_000;
-/** More observers than this are answered, but not remembered. */
+/** More observers than this are served, but not remembered. */
 const maxObservers = 10_000;
 
 /** What the leader knows about one replica. Times are those of `step`; -1 for never. */
@@ -16,7 +16,7 @@ export interface ReplicaProgress {
   lastCaughtUpMs: number;
   /** The leader's log end when the replica last fetched. */
   leaderEndAtFetch: Offset;
-  /** The replica knows this epoch's leader: it has answered BeginQuorumEpoch, or has fetched. */
+  /** The replica knows this epoch's leader: it has acknowledged BeginQuorumEpoch, or has fetched. */
   acknowledgedEpoch: boolean;
 }
 
@@ -45,8 +45,8 @@ export class RaftLeadership {
   /** Offset of a voters record that is not yet committed, or -1. */
   pendingVotersOffset: Offset = -1;
   /**
-   * With kraft.version 0, what the voters told about themselves, because the log has nothing about configured voters
-   * (KIP-853).
+   * With kraft.version 0, what the voters reported about themselves, because the log has nothing about configured
+   * voters (KIP-853).
    */
   told: VoterSet;
   readonly #local: ReplicaKey;

@@ -132,7 +132,10 @@ function fetchFrom(core: RaftCore, to: NodeId, maxWaitMs: number) {
   });
 }
 
-/** Every node that answers tells the leader. A silent host is neither waited for nor asked, while there are others. */
+/**
+ * Every node that responds names the leader. An unreachable host is neither waited for nor asked while there are
+ * others.
+ */
 function fetchFromAnyone(core: RaftCore) {
   const { silentHosts } = core;
   const voters = others(core);

@@ -15,7 +15,7 @@ import { sameReplica } from './voter-set.ts';
 
 /** No fetch is held back longer than this, whatever time it asks for. */
 const maxFetchWaitMs = 5_000;
-/** More fetches than this at once are answered without waiting. */
+/** More fetches than this at once get a response without waiting. */
 const maxParkedFetches = 10_000;
 
 export function handleRequest(core: RaftCore, id: number, request: RaftRequest) {
@@ -48,7 +48,7 @@ function handleVote(core: RaftCore, id: number, request: VoteRequest) {
   if (!sameReplica(request.voter, core.local)) return respond('invalid-voter-key', false);
   const granted = canGrantVote(core, request);
   if (granted && !request.preVote) core.voteFor(request.candidate);
-  // A node that asks this has lost the leader too, whatever it answered before.
+  // A node that asks this has lost the leader too, whatever it responded before.
   if (!granted && request.preVote && core.role.name === 'prospective') core.role.ballot.forget(request.candidate.id);
   respond('none', granted);
 }
@@ -58,7 +58,8 @@ function canGrantVote(core: RaftCore, request: VoteRequest): boolean {
   const upToDate =
     request.lastEpoch > end.epoch || (request.lastEpoch === end.epoch && request.lastOffset >= end.offset);
   if (request.preVote) {
-    // A node in touch with a leader refuses: a replica that was cut off must not depose the leader when it returns.
+    // A node in touch with a leader rejects the pre-vote: a replica that was partitioned away must not depose the
+    // leader when it returns.
     if (role.name === 'leader' || (role.name === 'follower' && role.hasFetched)) return false;
     return upToDate;
   }
@@ -105,7 +106,7 @@ function handleEndEpoch(core: RaftCore, id: number, request: EndEpochRequest) {
   }
   const { role, options } = core;
   if (role.name === 'follower' && role.leaderId === request.leaderId) {
-    // The named voters stand for election one after the other, the first at once; others wait for them.
+    // The named voters become candidates one after the other, the first at once; others wait for them.
     const place = request.preferred.findIndex((key) => sameReplica(key, core.local));
     const position = place === -1 ? Math.max(1, request.preferred.length) : place;
     const backoffMs =
@@ -133,7 +134,7 @@ function handleFetch(core: RaftCore, id: number, request: FetchRequest) {
   if (position.kind === 'diverging') return core.respond(id, { ...response, diverging: position.end });
   const { replica, offset, highWatermark } = request;
   const waitMs = core.parked.length < maxParkedFetches ? Math.min(request.maxWaitMs, maxFetchWaitMs) : 0;
-  // Parked first: committing may end this leadership, and then all waiting requests are answered.
+  // Parked first: committing may end this leadership, and then all waiting requests get their responses.
   core.parked.push({ id, offset, highWatermark, deadlineMs: core.nowMs + waitMs });
   if (replica.id !== core.local.id) core.role.leadership.fetched(replica, offset, core.end.offset, core.nowMs);
   commitAsLeader(core);
@@ -159,7 +160,7 @@ function findPosition(core: RaftCore, offset: number, epoch: LeaderEpoch): Posit
   return { kind: 'valid' };
 }
 
-/** Checks whether more is committed, and answers requests that waited for that, or long enough. */
+/** Checks whether more is committed, and responds to requests that waited for that, or long enough. */
 export function commitAsLeader(core: RaftCore) {
   if (core.role.name !== 'leader') return;
   const { leadership } = core.role;
@@ -200,6 +201,6 @@ function handleFetchSnapshot(core: RaftCore, id: number, request: FetchSnapshotR
   if (error !== 'none') return respond(error);
   if (core.role.name !== 'leader' || request.positionBytes < 0) return respond('position-out-of-range');
   core.role.leadership.fetchedSnapshot(request.replica, core.nowMs);
-  // The driver has the file: it adds bytes and size, or changes the answer to snapshot-not-found.
+  // The driver has the file: it adds bytes and size, or changes the response to snapshot-not-found.
   core.respond(id, { ...emptySnapshot(core, 'none', request.snapshot), positionBytes: request.positionBytes }, 0);
 }

@@ -13,12 +13,12 @@ import type {
   VoteResponse,
 } from './types.ts';
 
-/** @param from the peer that answered. */
+/** @param from the peer that responded. */
 export function handleResponse(core: RaftCore, from: number, request: RaftRequest, response: RaftResponse): void {
   const peer = core.peer(from);
   if (response.error !== 'none') peer.notBeforeMs = core.nowMs + core.options.retryBackoffMs;
   const epochBefore = core.epoch;
-  // If an answer contradicts what this node has persisted about the leader, the other node is wrong.
+  // If a response contradicts what this node has persisted about the leader, the other node is wrong.
   if (!acceptLeader(core, response.leaderId, response.epoch)) return;
   if (core.epoch !== epochBefore || response.error === 'fenced-epoch') return;
   if (request.kind === 'vote' && response.kind === 'vote') handleVoteResponse(core, from, request, response);
@@ -37,8 +37,8 @@ export function handleResponse(core: RaftCore, from: number, request: RaftReques
 }
 
 /**
- * A request was not answered: the connection dropped, or was refused. If the peer was the leader, a follower does not
- * wait for the whole fetch time-out: it tries once more, and then asks whether it would be elected. Voters that are in
+ * A request got no response: the connection dropped, or was refused. If the peer was the leader, a follower does not
+ * wait for the whole fetch timeout: it tries once more, and then asks whether it would be elected. Voters that are in
  * touch with the leader say no (KIP-996), so a broken connection deposes no leader.
  */
 export function handleSilence(core: RaftCore, from: number, request: RaftRequest): void {
@@ -57,8 +57,8 @@ export function handleSilence(core: RaftCore, from: number, request: RaftRequest
 }
 
 /**
- * If the leader's host is silent, a follower waits `silenceMs` from the leader's last answer, not the whole fetch
- * time-out. Another answer restores that time-out.
+ * If the leader's host is unreachable, a follower waits `silenceMs` from the leader's last response, not the whole
+ * fetch timeout. Another response restores that timeout.
  */
 export function handleSilentHosts(core: RaftCore, ids: readonly NodeId[], silenceMs: number): void {
   const { role, silentHosts: before } = core;
@@ -68,7 +68,10 @@ export function handleSilentHosts(core: RaftCore, ids: readonly NodeId[], silenc
   role.fetchDeadlineMs = Math.min(role.fetchDeadlineMs, soonerMs + spreadMs(core));
 }
 
-/** Voters that lost the same leader stand at random times, because they would otherwise compete with each other. */
+/**
+ * Voters that lost the same leader start elections at random times, because they would otherwise compete with each
+ * other.
+ */
 function spreadMs(core: RaftCore): number {
   return core.random.below(Math.max(1, Math.floor(core.options.electionTimeoutMs / 10)));
 }
@@ -99,8 +102,8 @@ function handleVoteResponse(core: RaftCore, from: number, request: VoteRequest, 
 function handleFetchResponse(core: RaftCore, request: FetchRequest, response: FetchResponse): void {
   const { role } = core;
   if (role.name !== 'follower' || response.error !== 'none' || response.epoch !== core.epoch) return;
-  // The request went to a bootstrap server or a former leader: a node that answers it without error in this epoch is
-  // the leader.
+  // The request went to a bootstrap server or a former leader: a node that responds without error in this epoch is the
+  // leader.
   if (request.epoch !== core.epoch || request.offset !== core.end.offset) return;
   role.fetchDeadlineMs = core.nowMs + core.options.fetchTimeoutMs;
   role.hasFetched = true;
@@ -148,7 +151,7 @@ function handleSnapshotResponse(core: RaftCore, request: FetchSnapshotRequest, r
   const end = response.positionBytes + response.bytes.length;
   const fits = response.positionBytes === snapshot.positionBytes && end <= response.sizeBytes;
   if (response.error !== 'none' || !fits || (response.bytes.length === 0 && end < response.sizeBytes)) {
-    // The snapshot is gone, or the answer is not the requested part: fetches again to learn which snapshot to take.
+    // The snapshot is gone, or the response is not the requested part: fetches again to learn which snapshot to take.
     role.snapshot = null;
     return;
   }

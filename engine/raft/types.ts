@@ -2,7 +2,7 @@ import type { DirectoryId, LeaderEpoch, NodeId, Offset } from '../base/brands.ts
 
 /**
  * A replica. A node may come back with the same id and an empty disk, but then its directory id is another. The zero
- * uuid stands for "not known".
+ * uuid means "not known".
  */
 export interface ReplicaKey {
   readonly id: NodeId;
@@ -42,7 +42,7 @@ export interface RaftLogView {
   latestSnapshot(): OffsetAndEpoch | null;
 }
 
-/** What must be durable before any answer is sent: the file `quorum-state`. */
+/** What must be durable before any response is sent: the file `quorum-state`. */
 export interface ElectionState {
   readonly epoch: LeaderEpoch;
   /** -1 if none is known. */
@@ -77,9 +77,9 @@ export type KraftUpgradeRejection = 'not-leader' | 'downgrade' | 'not-supported-
 /** Errors between replicas; one module maps them to the protocol's codes. */
 export type RaftError =
   | 'none'
-  /** FENCED_LEADER_EPOCH: the sender is behind. */
+  /** FENCED_LEADER_EPOCH: epoch fencing, the sender's epoch is older. */
   | 'fenced-epoch'
-  /** UNKNOWN_LEADER_EPOCH: the receiver is behind. */
+  /** UNKNOWN_LEADER_EPOCH: the receiver's epoch is older. */
   | 'unknown-epoch'
   /** NOT_LEADER_OR_FOLLOWER. */
   | 'not-leader'
@@ -137,7 +137,7 @@ export interface FetchRequest {
   readonly offset: Offset;
   readonly lastEpoch: LeaderEpoch;
   /**
-   * The high watermark that the sender knows, -1 for none: if there is a newer one, the answer comes without delay
+   * The high watermark that the sender knows, -1 for none: if there is a newer one, the response comes without delay
    * (KIP-1166).
    */
   readonly highWatermark: Offset;
@@ -162,7 +162,7 @@ export interface UpdateVoterRequest {
 export interface AddVoterRequest {
   readonly kind: 'add-voter';
   readonly voter: Voter;
-  /** False: answered when the change is written. */
+  /** False: the response is sent when the change is written. */
   readonly ackWhenCommitted: boolean;
   readonly timeoutMs: number;
 }
@@ -185,7 +185,7 @@ export type RaftRequest =
 
 interface Response {
   readonly error: RaftError;
-  /** What the answering node knows about the quorum; every answer contains it. -1 for no leader. */
+  /** What the responding node knows about the quorum; every response contains it. -1 for no leader. */
   readonly leaderId: NodeId;
   readonly epoch: LeaderEpoch;
 }
@@ -236,9 +236,9 @@ export type RaftEvent =
   /** `id` names the request for the later `respond` effect. */
   | { readonly type: 'request'; readonly id: number; readonly request: RaftRequest }
   | { readonly type: 'response'; readonly correlation: number; readonly response: RaftResponse }
-  /** The request will not be answered: the connection dropped, or was refused. */
+  /** The request will get no response: the connection dropped, or was refused. */
   | { readonly type: 'unanswered'; readonly correlation: number }
-  /** The hosts of these nodes, and of no others, have not answered for `silenceMs`. */
+  /** The hosts of these nodes, and of no others, have not responded for `silenceMs`. */
   | { readonly type: 'silent-hosts'; readonly ids: readonly NodeId[]; readonly silenceMs: number }
   /** This node, as leader, has written records in the current epoch; they end at `endOffset`. */
   | { readonly type: 'appended'; readonly endOffset: Offset }
@@ -282,7 +282,7 @@ export type RaftEffect =
       readonly bytes: Uint8Array;
     }
   /**
-   * Put the snapshot in place, let the log start after it, and answer with `snapshot-installed` or `snapshot-damaged`.
+   * Put the snapshot in place, let the log start after it, and respond with `snapshot-installed` or `snapshot-damaged`.
    */
   | { readonly type: 'snapshot-complete'; readonly id: OffsetAndEpoch }
   /** The voter set in force changed (also by truncation). */
@@ -292,7 +292,7 @@ export interface RaftOptions {
   readonly local: ReplicaKey;
   /** This node's endpoints, for BeginQuorumEpoch and its own entry in the voter set. */
   readonly endpoints: readonly VoterEndpoint[];
-  /** False on a node that is only a broker: it never stands for election, whatever the voter set says. */
+  /** False on a node that is only a broker: it never becomes a candidate, whatever the voter set says. */
   readonly canBeVoter: boolean;
   /** controller.quorum.auto.join.enable: a node that is not a voter asks to become one. */
   readonly autoJoin?: boolean;

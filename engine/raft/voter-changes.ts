@@ -16,7 +16,7 @@ import type {
 } from './types.ts';
 import type { VoterSet } from './voter-set.ts';
 
-/** An observer must have had the whole log within this time, or it is too far behind to vote. */
+/** An observer must have had the whole log within this time, or it lags too much to vote. */
 const caughtUpMs = 3_600_000;
 
 export function handleChangeVoters(core: RaftCore, id: number, request: ChangeVotersRequest) {
@@ -54,8 +54,7 @@ function isWhole(core: RaftCore, { directoryId, endpoints, minKraftVersion, maxK
 }
 
 /**
- * The voters are configured (kraft.version 0). They only tell about themselves, for the time when they move into the
- * log.
+ * The voters are configured (kraft.version 0). They only describe themselves, for the time when they move into the log.
  */
 function askedOfConfigured(leadership: RaftLeadership, request: ChangeVotersRequest): RaftError {
   if (request.kind !== 'update-voter') return 'unsupported-version';
@@ -101,8 +100,8 @@ function added(core: RaftCore, leadership: RaftLeadership, { voter }: AddVoterRe
   const { latest, kraftVersion } = core.voters;
   if (latest.byId(voter.id) !== undefined) return 'duplicate-voter';
   if (kraftVersion < voter.minKraftVersion || kraftVersion > voter.maxKraftVersion) return 'invalid-request';
-  // A new voter counts for the majority at once. If it were far behind, nothing could be committed until it has the
-  // whole log.
+  // A new voter counts for the majority at once. If it lagged far, nothing could be committed until it has the whole
+  // log.
   const caughtUpAtMs = leadership.lastCaughtUpMs(voter);
   if (caughtUpAtMs < 0 || core.nowMs - caughtUpAtMs > caughtUpMs) return 'lagging';
   return latest.added(voter);
@@ -144,12 +143,12 @@ function ownVoterChange(
 }
 
 /**
- * Sends what `ownVoterChange` returns, once in a while. @returns whether a request is under way in place of a fetch.
+ * Sends what `ownVoterChange` returns, once in a while. @returns whether a request is in flight in place of a fetch.
  */
 export function tellOwnVoter(core: RaftCore, role: Extract<Role, { name: 'follower' }>): boolean {
   if (!role.hasFetched || !core.due(role.nextVoterChangeMs)) return false;
   const request = ownVoterChange(core, role.hasToldLeader);
-  // Usually a fetch is under way: this is sent after its answer.
+  // Usually a fetch is in flight: this is sent after its response.
   if (request !== null && !core.send(role.leaderId, request)) return false;
   role.nextVoterChangeMs = core.nowMs + core.options.fetchTimeoutMs;
   core.due(role.nextVoterChangeMs);

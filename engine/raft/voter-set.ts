@@ -173,7 +173,7 @@ export class Ballot {
   readonly epoch: LeaderEpoch;
   readonly #granted = new Set<NodeId>();
   readonly #rejected = new Set<NodeId>();
-  /** Voters that did not answer; they may do so when asked again. */
+  /** Voters that did not respond; they may do so when asked again. */
   readonly #silent = new Set<NodeId>();
   readonly #voters: VoterSet;
 
@@ -192,7 +192,7 @@ export class Ballot {
     if (this.#voters.byId(id) !== undefined && !this.hasResponded(id)) this.#silent.add(id);
   }
 
-  /** The voter's answer no longer counts, and it must be asked again. */
+  /** The voter's response no longer counts, and it must be asked again. */
   forget(id: NodeId): void {
     this.#granted.delete(id);
     this.#rejected.delete(id);
@@ -210,7 +210,7 @@ export class Ballot {
     return this.#rejected.size > this.#voters.voters.length - this.#voters.majority;
   }
 
-  /** The election is lost, unless a voter that did not answer can be reached soon. */
+  /** The election is lost, unless a voter that did not respond can be reached soon. */
   get hopeless(): boolean {
     const { voters, majority } = this.#voters;
     return voters.length - this.#rejected.size - this.#silent.size < majority;

@@ -23,7 +23,7 @@ export class Catalog {
     return this.byKey.values();
   }
 
-  /** `recordOffset`: where the event stands in its partition of `__remote_log_metadata`. */
+  /** `recordOffset`: the offset of the event in its partition of `__remote_log_metadata`. */
   replay(event: RemoteEvent, recordOffset: number): void {
     if (event.kind === 'segment') {
       const { segment } = event;

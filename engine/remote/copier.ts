@@ -15,7 +15,7 @@ import * as services from './shard-services.ts';
 import { nameOf, type TierParts } from './tier-parts.ts';
 import { Watchdog } from './watchdog.ts';
 
-/** A copy that has begun and not finished. It is tried again under the same id, so failures leave nothing behind. */
+/** An upload that has begun and not finished. It is tried again under the same id, so failures leave nothing behind. */
 export interface Attempt {
   current: RemoteSegment | null;
 }
@@ -23,13 +23,13 @@ export interface Attempt {
 /** The leader or the segment changed during an upload. This does not count as a failure. */
 class Overtaken extends Error {}
 
-/** A long copy asks this often whether its broker still leads. */
+/** A long upload checks this often whether its broker still leads. */
 const confirmEveryMs = 5000;
 
 /**
  * Uploads segments to tiered storage: it publishes `copyStarted`, writes the objects, and publishes `copyFinished`.
  * Invariants:
- * - No object is written before its segment is in the catalogue, so no object is ever orphaned.
+ * - No object is written before its segment is in the catalog, so no object is ever orphaned.
  * - `copyFinished` is published only after every object was found in the store, and this broker has confirmed that it
  *   still leads.
  */
@@ -49,7 +49,7 @@ export class Copier {
     this.rateLimiter = new RateLimiter(clock, bytesPerSecond, 1000);
   }
 
-  /** Copies the oldest segment that is due. False if there is none, or if it failed, which is reported here. */
+  /** Uploads the oldest segment that is due. False if there is none, or if it failed, which is reported here. */
   copyNext(link: Link, view: services.LogView, attempt: Attempt): Promise<boolean> {
     const { health, counts } = this.parts;
     return this.slots.run(async () => {
@@ -80,10 +80,10 @@ export class Copier {
       if (state === undefined || state === segmentState.deleteStarted) await this.abandon(started, attempt);
       throw error;
     });
-    // A follower may have cut the file while it was read.
+    // A follower may have truncated the file while it was read.
     if (await link.call(services.confirm, view.term)) await metadata.publish(started, [changeEvent(finished)]);
     else await this.abandon(finished, attempt);
-    // A newer leader may have taken the copy for abandoned, and deleted its objects before all of them were there.
+    // A newer leader may have considered the upload abandoned, and deleted its objects before all of them were there.
     if (this.stateOf(started) !== segmentState.copyFinished) await this.abandon(finished, attempt);
     attempt.current = null;
     counts.add(started.topic, 'copyBytes', started.sizeBytes);
@@ -139,7 +139,7 @@ export class Copier {
     this.hasReadRange = startBytes > 0;
   }
 
-  /** Only this broker could finish the copy, so it may also delete it. */
+  /** Only this broker could finish the upload, so it may also delete it. */
   private async abandon(segment: RemoteSegment, attempt: Attempt): Promise<never> {
     attempt.current = null;
     await this.remover.remove(segment, [segment]);
@@ -156,7 +156,7 @@ export class Copier {
     const endOffset = nextOffset - 1;
     const { current } = attempt;
     if (current?.startOffset === startOffset && current.endOffset === endOffset && current.sizeBytes === sizeBytes) {
-      // The answer to the write that finished it may have been lost.
+      // The response to the write that finished it may have been lost.
       await metadata.catchUp(current);
       const state = this.stateOf(current);
       if (state === segmentState.copyStarted) return current;

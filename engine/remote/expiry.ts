@@ -1,4 +1,4 @@
-/** Decides, from a log and its catalogue, how much of the log is in the tier and what leaves the tier. */
+/** Decides, from a log and its catalog, how much of the log is in the tier and what leaves the tier. */
 import { agreedEndOffset } from './lineage.ts';
 import type { ListedSegment, PartitionCatalog } from './partition-catalogue.ts';
 import { segmentState } from './segment-metadata.ts';

@@ -1,13 +1,13 @@
-/** Questions and answers between a shard and the remote thread. Either may die and start again without the other. */
+/** Requests and responses between a shard and the remote thread. Either may die and start again without the other. */
 
-/** A kind of question. Questions and answers are plain data, and are copied on their way. */
+/** A kind of request. Requests and responses are plain data, and are copied on their way. */
 export interface Service<Request, Response> {
   readonly name: string;
   /** Never set; it carries the types. */
   readonly types?: (request: Request) => Response;
 }
 
-/** Why a question has no answer: the other side is not there, has started again, or has failed. */
+/** Why a request has no response: the other side is not there, has started again, or has failed. */
 export class LinkError extends Error {}
 
 export type LinkReply<Response> = (error: Error | null, response?: Response) => void;
@@ -17,7 +17,7 @@ export type LinkMessage =
   | { readonly kind: 'ask'; readonly id: string; readonly service: string; readonly request: unknown }
   | { readonly kind: 'answer'; readonly id: string; readonly failure: string | null; readonly response: unknown };
 
-/** Beyond this many unanswered questions, more fail at once: the other side is stuck, or dead and not started again. */
+/** Beyond this many requests in flight, more fail at once: the other side is stuck, or dead and not started again. */
 const maxPending = 10_000;
 
 /**
@@ -72,7 +72,7 @@ export class Link {
   /** `done` is called once, at once if the other end is not there. There is no time limit. */
   ask<Request, Response>(service: Service<Request, Response>, request: Request, done: LinkReply<Response>): void {
     if (!this.isUp) done(new LinkError('the other thread has not started yet'));
-    else if (this.pending.size >= maxPending) done(new LinkError('the other thread does not answer'));
+    else if (this.pending.size >= maxPending) done(new LinkError('the other thread does not respond'));
     else {
       const id = `${this.life}/${this.askedCount++}`;
       this.pending.set(id, done);
@@ -104,7 +104,7 @@ export class Link {
     }
   }
 
-  /** Fails all questions under way and all later ones, and answers no more. */
+  /** Fails all requests in flight and all later ones, and stops responding. */
   close(): void {
     this.isOpen = false;
     this.fail('the broker is stopping');

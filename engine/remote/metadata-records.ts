@@ -17,7 +17,7 @@ export { remoteMetadataTopic } from '../metadata/image/states.ts';
 export const partitionDeletion = { marked: 0, started: 1, finished: 2 } as const;
 
 export type RemoteEvent =
-  /** A copy begins. Apache Kafka accepts this record only in the state `copyStarted`. */
+  /** An upload begins. Apache Kafka accepts this record only in the state `copyStarted`. */
   | { readonly kind: 'segment'; readonly segment: RemoteSegment }
   | ({ readonly kind: 'change'; readonly segmentId: Uuid } & TieredPartition & SegmentChange)
   | ({
@@ -128,7 +128,7 @@ function changeOf(record: changeRecord.RemoteLogSegmentMetadataUpdateRecord) {
     segmentId,
     state: state as SegmentState,
     brokerId: record.brokerId,
-    // A copy, so that the catalogue does not keep the whole answer of a fetch.
+    // A copy, so that the catalog does not keep the whole response of a fetch.
     customMetadata: record.customMetadata === null ? null : new Uint8Array(record.customMetadata),
     eventTimestampMs: Number(record.eventTimestampMs),
   };

@@ -10,7 +10,7 @@ export interface MetadataTopicShape {
   readonly configs: Readonly<Record<string, string>>;
 }
 
-/** `__remote_log_metadata`, as a client of the cluster reaches it. Calls reject when it does not answer. */
+/** `__remote_log_metadata`, as a client of the cluster reaches it. Calls reject when it does not respond. */
 export interface MetadataTopic {
   /** 0 if the topic does not exist. */
   partitionCount(): Promise<number>;

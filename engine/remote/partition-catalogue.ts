@@ -2,7 +2,7 @@ import type { Uuid } from '../base/brands.ts';
 import { agreedEndOffset, type Lineage } from './lineage.ts';
 import { mayFollow, type RemoteSegment, segmentState, type TieredPartition } from './segment-metadata.ts';
 
-/** A segment in the catalogue. The object never changes: a new state is a new object. */
+/** A segment in the catalog. The object never changes: a new state is a new object. */
 export interface ListedSegment extends RemoteSegment {
   /** The offset of its first needed event in `__remote_log_metadata`. */
   readonly recordOffset: number;
@@ -122,7 +122,7 @@ export class PartitionCatalog {
     this.finishedBytes += bytesIfFinished(changed) - bytesIfFinished(known);
   }
 
-  /** All entries have one shape and share the partition's strings, which keeps a large catalogue small. */
+  /** All entries have one shape and share the partition's strings, which keeps a large catalog small. */
   private listed(segment: RemoteSegment, change: SegmentChange, recordOffset: number): ListedSegment {
     const { topic, topicId, partition } = this.partition;
     const { segmentId, startOffset, endOffset, maxTimestampMs, sizeBytes, epochs, isTransactionIndexEmpty } = segment;

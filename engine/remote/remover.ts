@@ -10,7 +10,7 @@ import {
 import { nameOf, type TierParts } from './tier-parts.ts';
 import { Watchdog } from './watchdog.ts';
 
-/** The objects of this many segments are deleted before the catalogue is told, and other work gets a turn. */
+/** The objects of this many segments are deleted before the catalog is updated, and other work gets a turn. */
 const segmentsAtOnce = 256;
 
 /**

@@ -25,7 +25,7 @@ export interface Workers {
 
 /**
  * The work for one tiered replica, in rounds. Every replica learns how much of its log is in tiered storage; a leader
- * also expires segments and uploads new ones. A round starts from the log and the catalogue alone, so it continues
+ * also expires segments and uploads new ones. A round starts from the log and the catalog alone, so it continues
  * whatever a crash or an earlier leader left undone. Invariants:
  * - One round runs at a time.
  * - The log start offset is durably raised before the segments below it are deleted.
@@ -41,7 +41,7 @@ export class ReplicaTask {
   private readonly parts: TierParts;
   private readonly workers: Workers;
   private readonly attempt: Attempt = { current: null };
-  /** When each unfinished copy that is not this task's was first seen. */
+  /** When each unfinished upload that is not this task's was first seen. */
   private danglingSinceMs = new Map<Uuid, number>();
   private caughtUpEpoch = -1;
   private isInRound = false;
@@ -96,7 +96,7 @@ export class ReplicaTask {
       health.worked('copy', nameOf(this.partition));
     }
     let doomed = this.doomed(view, missing);
-    // A broker whose catalogue lags may not have read the `copyFinished` event yet.
+    // A broker whose catalog lags may not have read the `copyFinished` event yet.
     if (doomed.some(({ state }) => state === segmentState.copyStarted)) {
       await metadata.catchUp(this.partition);
       doomed = this.doomed(view, missing);

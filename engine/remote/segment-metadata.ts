@@ -27,7 +27,7 @@ export interface TieredPartition {
 
 /** What is known about one segment in the tier: Apache Kafka's RemoteLogSegmentMetadata. */
 export interface RemoteSegment extends TieredPartition {
-  /** New for each attempt to copy a segment. */
+  /** New for each attempt to upload a segment. */
   readonly segmentId: Uuid;
   readonly startOffset: number;
   /** The last offset that it covers, not the one after. */
@@ -39,7 +39,7 @@ export interface RemoteSegment extends TieredPartition {
   readonly epochs: readonly EpochStart[];
   /** True: it certainly has no aborted transactions. */
   readonly isTransactionIndexEmpty: boolean;
-  /** What the store returned for the copy, and wants back. */
+  /** What the store returned for the upload, and needs for later reads and deletion. */
   readonly customMetadata: Uint8Array | null;
   readonly state: SegmentState;
   /** The broker that last changed the state, and when. */

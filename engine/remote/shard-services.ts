@@ -21,7 +21,10 @@ export interface Survey {
 
 export const survey: Service<null, Survey> = { name: 'survey' };
 
-/** A replica in one leader epoch. Questions that name it are answered with null or false when the epoch is over. */
+/**
+ * A replica in one leader epoch. It provides fencing: requests that name it return null or false when the epoch is
+ * over.
+ */
 export interface Term extends TieredPartition {
   readonly leaderEpoch: number;
 }
@@ -40,7 +43,7 @@ export const look: Service<TieredPartition, LogView | null> = { name: 'look' };
 
 /** Tells the shard the highest tiered offset and its leader epoch. Local retention may then delete up to there. */
 export const tellTiered: Service<Term & { readonly offset: number; readonly epoch: number }, Backlog | null> = {
-  name: 'tellTiered',
+  name: 'reportTiered',
 };
 
 export const nextSealed: Service<Term, SealedSegment | null> = { name: 'nextSealed' };
@@ -52,18 +55,18 @@ export const confirm: Service<Term & { readonly segment?: SegmentBounds }, boole
 export const raiseLogStart: Service<Term & { readonly offset: number }, boolean> = { name: 'raiseLogStart' };
 
 /** Gives a leader's log the epochs before its first one, which it has lost. True if it has taken them. */
-export const recallEpochs: Service<Term & Pick<Lineage, 'epochs'>, boolean> = { name: 'recallEpochs' };
+export const recallEpochs: Service<Term & Pick<Lineage, 'epochs'>, boolean> = { name: 'recoverEpochs' };
 
 /** `disabled`: this node leads the partition, and its topic is not tiered. */
 export type Fate = 'deleted' | 'disabled' | 'kept';
 
 export interface Fates {
-  /** The answers are at least as new as this offset of the cluster's metadata. */
+  /** The results are at least as new as this offset of the cluster's metadata. */
   readonly imageOffset: number;
   readonly fates: readonly Fate[];
 }
 
-/** Any shard answers it for all partitions. */
+/** Any shard serves it for all partitions. */
 export const fatesOf: Service<readonly TieredPartition[], Fates> = { name: 'fatesOf' };
 
 /** From a shard, for `millrace status`. */

@@ -5,14 +5,14 @@ import { type TieredPartition, tieredKey } from './segment-metadata.ts';
 import { fatesOf } from './shard-services.ts';
 import { graceMs, type TierParts } from './tier-parts.ts';
 
-/** Segments that were in the catalogue when the metadata log of the controller was at `imageOffset`. */
+/** Segments that were in the catalog when the metadata log of the controller was at `imageOffset`. */
 interface Sighting {
   readonly segmentIds: ReadonlySet<Uuid>;
   readonly imageOffset: number;
 }
 
 /**
- * Deletes the segments of topics that were deleted, or whose tiering was turned off. It works from the catalogue, so it
+ * Deletes the segments of topics that were deleted, or whose tiering was turned off. It works from the catalog, so it
  * does not matter which brokers were running at that time. The partition's last leader does it; for a deleted topic the
  * leader of its partition of `__remote_log_metadata` steps in after a while.
  */
@@ -41,7 +41,7 @@ export class Sweeper {
     }
   }
 
-  /** The partitions that this node has to empty now. `others`: those in the catalogue without a tiered replica here. */
+  /** The partitions that this node has to empty now. `others`: those in the catalog without a tiered replica here. */
   async find(
     link: Link,
     others: readonly TieredPartition[],

@@ -16,7 +16,7 @@ import { provenLogStart } from './missing-offsets.ts';
 import type { PartitionCatalog } from './partition-catalogue.ts';
 import type { TieredPartition } from './segment-metadata.ts';
 
-/** The catalogue is not loaded, or is behind. Trying again later helps. */
+/** A retriable error: the catalog is not loaded, or is lagging. */
 class TierNotReady extends Error {}
 
 export interface TierMetadataOptions {
@@ -38,14 +38,14 @@ const startGraceMs = 30_000;
 type PartitionName = Omit<TieredPartition, 'topic'>;
 
 /**
- * The copy of the catalogue on this broker.
+ * The copy of the catalog on this broker.
  *
  *     not started -> loading <-> loaded
  *
  * It loads again if records were deleted before it had read them, or if the topic was recreated. It can be closed in
  * any state. Invariants:
- * - The catalogue changes only by events that are read from the topic, including those that this broker wrote.
- * - The catalogue is available only while it is loaded, so a segment never seems to be missing because it was not read
+ * - The catalog changes only by events that are read from the topic, including those that this broker wrote.
+ * - The catalog is available only while it is loaded, so a segment never seems to be missing because it was not read
  *   yet.
  */
 export class TierMetadata {
@@ -104,14 +104,14 @@ export class TierMetadata {
     this.isClosed = true;
   }
 
-  /** Resolves when the catalogue has all that was written about the partition before the call. */
+  /** Resolves when the catalog has all that was written about the partition before the call. */
   async catchUp(partition: PartitionName): Promise<void> {
     const home = this.homeOf(partition);
     const [endOffset] = await this.options.topic.offsets([home], 'latest');
     await this.reach(home, endOffset);
   }
 
-  /** Resolves when the events are durable and in the catalogue. After a rejection some of them may still arrive. */
+  /** Resolves when the events are durable and in the catalog. After a rejection some of them may still arrive. */
   async publish(partition: PartitionName, events: readonly RemoteEvent[]): Promise<void> {
     if (events.length === 0) return;
     const home = this.homeOf(partition);

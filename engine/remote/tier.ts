@@ -33,7 +33,7 @@ export class Tier {
   private dynamicText = '';
   private brokerCount = 1;
   private tasks = new Map<string, ReplicaTask>();
-  /** Partitions for which work is under way. There is never more than one piece of work for each. */
+  /** Partitions for which work is in progress. There is never more than one task for each. */
   private readonly busy = new Set<string>();
   private timer: Timer | undefined;
   private dueMs = Number.POSITIVE_INFINITY;

@@ -27,7 +27,7 @@ interface Usage {
 export class Trimmer {
   private readonly parts: TierParts;
   private usage = new Map<number, Usage>();
-  /** What may be deleted at the next trim. Readers that are a little behind have got past it by then. */
+  /** What may be deleted at the next trim. Readers that lag a little have got past it by then. */
   private planned = new Map<number, number>();
   private readonly deleted = new Map<number, number>();
   private trimmedMs = Number.NEGATIVE_INFINITY;
@@ -66,7 +66,7 @@ export class Trimmer {
     if (usage === undefined) return;
     const oldOffset = metadata.position(home) - slack.records - slack.perSegment * usage.segmentCount;
     if (usage.firstNeededOffset >= oldOffset) return;
-    // In Apache Kafka's cache a segment of another history would take the place of the one that replaced it.
+    // In Apache Kafka's cache a segment of another history would displace the one that replaced it.
     const old = (metadata.partition(view.term)?.segments ?? []).filter(
       (each) =>
         each.recordOffset < oldOffset &&

@@ -62,7 +62,7 @@ function moveTo(
   else if (moves.directoryOf(partition) === directory) done(0);
   else {
     moves.cancel(partition, () => {
-      // An offline directory may hold a copy that is not found now, and it may come back.
+      // An offline directory may hold a future log that cannot be found now, and the directory may come back.
       const areAllOnline = directories.every(({ disk }) => disk.isOnline());
       if (partition.logDirectory === directory) done(0);
       else if (!partition.isOnline || !areAllOnline) done(errorCode.KAFKA_STORAGE_ERROR);

@@ -38,7 +38,7 @@ export interface AppendTarget {
   readonly validation: ValidationConfig;
   /** Null or absent unless records may wait in this partition. */
   readonly delays?: { admit(count: number): string | null } | null;
-  /** 0 if a batch may be appended now, otherwise the error code of the answer. */
+  /** 0 if a batch may be appended now, otherwise the error code of the response. */
   appendError(append: Append): number;
   /** A batch was staged. */
   countAppended(bytes: number, records: number): void;
@@ -58,8 +58,8 @@ const result = new ValidationResult();
 let inflatedBytes = 0;
 
 /**
- * The batches of one partition that are being appended, in the order in which they came. While the first is processed
- * in the background (its records are inflated, recompressed or compared with schemas), the others wait; other partitions
+ * The batches of one partition that are being appended, in arrival order. While the first is processed in the
+ * background (its records are inflated, recompressed or compared with schemas), the others wait; other partitions
  * continue.
  */
 export class AppendQueue {
@@ -120,7 +120,7 @@ export class AppendQueue {
       this.refuse(append, refused);
       return;
     }
-    // A delay must not be counted from before its record came.
+    // A delay must not start before its record arrived.
     if (this.staged.length === 0 || this.target.validation.delays !== undefined)
       this.stagedMs = this.host.clock.wallMs();
     const nowMs = this.stagedMs;
@@ -219,9 +219,9 @@ export class AppendQueue {
   }
 
   /**
-   * The first batch of a transaction in this partition must have been verified since the last one ended. While another
-   * node led, its markers were copied, and the time when they were written is unknown. Then the batch must be verified
-   * again.
+   * The first batch of a transaction in this partition must have been verified after the previous transaction ended.
+   * Markers that were replicated from another leader have no known write time, so in that case the batch must be
+   * verified again.
    */
   private transactionError({ bytes, from, verifiedAtMs }: Append): number {
     const entry = this.target.log.producers.entryOf(readProducerKey(bytes, from + batchLayout.producerId));
@@ -236,8 +236,8 @@ export class AppendQueue {
   }
 
   /**
-   * Answers for a batch that is already in the log or staged. If its first copy is still being written, the answer
-   * waits for that.
+   * Responds to a duplicate of a batch that is already in the log or staged. If the original is still being written,
+   * the response waits for it.
    */
   private respondToDuplicate(append: Append): void {
     const { producers } = this.target.log;
@@ -280,7 +280,7 @@ function isMarker({ origin, bytes, from }: Append): boolean {
   return origin === 'coordinator' && batchIsControl(bytes, from);
 }
 
-/** This node has made it, so it is as it should be. */
+/** This node built the batch, so it needs no validation. */
 function acceptOwn({ bytes, from }: Append): ValidationStatus {
   result.begin();
   result.batchBytes = batchSizeBytes(bytes, from);

@@ -8,7 +8,7 @@ import { emptyBytes } from '../protocol/types.ts';
  */
 export interface AppendSink {
   /**
-   * The batch is in the log and waits for the replicas in sync, which may take long. Its memory is not needed any more.
+   * The batch is in the log and waits for the in-sync replicas, which may take long. Its memory is not needed any more.
    */
   written(tag: number, baseOffset: number, logAppendTimeMs: number): void;
   /**
@@ -41,17 +41,18 @@ export class Append {
   endOffset = -1;
   logAppendTimeMs = -1;
   recordCount = 0;
-  /** How long the batch, once written, may wait for the replicas in sync. */
+  /** How long the batch, once written, may wait for the in-sync replicas. */
   readonly timeoutMs: number;
   /** Monotonic: the end of that wait. */
   deadlineMs = Number.POSITIVE_INFINITY;
-  /** A coordinator's batches are neither checked like a client's nor by sequence numbers. */
+  /** A coordinator's batches skip client validation and the sequence number check. */
   origin: AppendOrigin = 'client';
   /**
-   * For transactional batches: when it began to be verified that the partition is part of the transaction, on the clock
-   * that all threads share. If a marker has ended the transaction since, the batch would begin one that nobody ends. For
-   * markers: the present time. A negative number is an error code, negated: the coordinator could not admit the batch
-   * yet. The partition refuses it, and so knows that later ones of its producer have to wait for it.
+   * For transactional batches: when the verification that the partition is part of the transaction began, on the clock
+   * that all threads share. If a marker has ended the transaction since then, the batch would start a hanging
+   * transaction. For markers: the current time. A negative value is a negated error code: the coordinator could not
+   * admit the batch yet. The partition rejects the batch, and so knows that the producer's later batches must wait for
+   * its retry.
    */
   verifiedAtMs = 0;
   /** Of transactional batches and markers: see `ProducerState.check`. */

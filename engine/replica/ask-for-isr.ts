@@ -2,7 +2,7 @@ import { errorCode } from '../protocol/errors.ts';
 import type { IsrChange, ReplicaHost } from './host.ts';
 import type { AlterPartitionResult, Leadership } from './leadership.ts';
 
-/** A partition, as far as changes of its ISR concern it. */
+/** The part of a partition that ISR changes need. */
 export interface IsrHolder {
   readonly name: string;
   readonly identity: Pick<IsrChange, 'topicId' | 'partition'>;
@@ -11,7 +11,7 @@ export interface IsrHolder {
 }
 
 /**
- * Asks the controller for the ISR change that the partition's leadership proposes. Calls `changed` when the ISR has
+ * Sends the proposed ISR shrink or expansion to the controller (AlterPartition). Calls `changed` when the ISR has
  * changed.
  */
 export function askForIsr(partition: IsrHolder, host: ReplicaHost, changed: () => void): void {
@@ -42,12 +42,12 @@ function onResponse(
   if (result.errorCode === 0) {
     if (!leadership.altered(asked, result)) return;
     replication.countIsrChange(result.isr.length < before.length ? 'shrinks' : 'expands');
-    replication.lines.info(name, { from: before, to: result.isr }, 'the replicas in sync have changed');
+    replication.lines.info(name, { from: before, to: result.isr }, 'the ISR has changed');
     changed();
     return;
   }
   replication.countIsrChange('failedUpdates');
-  replication.lines.info(name, { errorCode: result.errorCode }, 'the replicas in sync could not be changed');
+  replication.lines.info(name, { errorCode: result.errorCode }, 'the ISR could not be changed');
   // Only these two codes say for certain that nothing was changed. After others, the next image shows the ISR.
   const isVoid =
     result.errorCode === errorCode.INELIGIBLE_REPLICA || result.errorCode === errorCode.OPERATION_NOT_ATTEMPTED;

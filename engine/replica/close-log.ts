@@ -5,7 +5,7 @@ import type { Partition } from './partition.ts';
 /** After these errors nothing in a directory can be relied on. */
 const fatalCodes: readonly DiskErrorCode[] = ['EIO', 'ENOSPC', 'EROFS', 'ESHORT'];
 
-/** Flushes and closes the partition's log, and the copy of it that is being made in another directory. */
+/** Flushes and closes the partition's log, and its future log if it has one. */
 export function flushAndClose(partition: Partition, moves: LogMoves, closed: (failed: boolean) => void): void {
   if (!partition.hasLog) {
     closed(false);

@@ -21,9 +21,9 @@ export function isSoundBatch(log: PartitionLog, checksum: Checksum, bytes: Uint8
 }
 
 /**
- * The log that is copied may begin within a batch. An empty copy then begins with that batch. Returns the offset at
- * which the batch begins; -1: the log does not begin within a batch. A batch in an old format is accepted as it is,
- * because it does not tell where it begins.
+ * The source log may start in the middle of a batch. An empty replica then starts with that batch. Returns the base
+ * offset of the batch, or -1 if the log does not start inside one. A batch in an old format is accepted as it is,
+ * because it does not state its base offset.
  */
 export function beginsBefore(log: PartitionLog, records: Uint8Array): number {
   if (log.logEndOffset !== log.logStartOffset || !hasBatchHeader(records, 0, records.length)) return -1;
@@ -34,8 +34,8 @@ export function beginsBefore(log: PartitionLog, records: Uint8Array): number {
 }
 
 /**
- * Where a copy has to be cut, as far as it can tell, when the original answers that its epochs up to `epoch` end at
- * `endOffset`. If the copy does not know that epoch, everything after the epoch before it is cut.
+ * The truncation offset of a replica whose source reports that its epochs up to `epoch` end at `endOffset`. If the
+ * replica does not know that epoch, it truncates to the end of its own previous epoch.
  */
 export function agreedEnd(copy: PartitionLog, epoch: number, endOffset: number): number {
   const own = copy.endOffsetFor(epoch);

@@ -1,11 +1,11 @@
 /**
  * Replicas whose files lack records that they once held: a directory or segment was removed, or a file was truncated.
  *
- *     intact --(found short)--> offline --(another broker leads, and the ISR is without it)--> set aside --> intact
+ *     intact --(records missing)--> offline --(another broker leads, and it has left the ISR)--> marked as stray --> intact
  *
  * An offline replica neither leads nor fetches, and is reported to the controller as lost. Its row keeps the offsets
  * from before the damage, so a restart finds the damage again. No file is deleted: the damaged log is renamed to
- * `-stray`, and the replica is refilled from its leader.
+ * `-stray`, and the replica is replicated again from its leader.
  */
 import { assert } from '../base/assert.ts';
 import type { NodeId, PartitionRow } from '../base/brands.ts';
@@ -58,8 +58,8 @@ export class DamagedLogs {
   private whatIsMissing(row: PartitionRow, log: PartitionLog, isClosedWell: boolean): string | null {
     const { runtime } = this.options.metadata;
     const sizeBytes = runtime.sizeBytes(row);
-    // A follower may have truncated records beyond the high watermark. After an unclean shutdown, a power cut may
-    // have taken those beyond the recovery point.
+    // A follower may have truncated records beyond the high watermark. After an unclean shutdown, a power failure may
+    // have lost those beyond the recovery point.
     const durable = sizeBytes === unknownSize && !isClosedWell ? runtime.recoveryPoint(row) : Number.POSITIVE_INFINITY;
     const endOffset = Math.min(runtime.highWatermark(row), durable);
     if (log.logEndOffset < endOffset) return `it ends at offset ${log.logEndOffset} instead of ${endOffset}`;
@@ -77,7 +77,7 @@ export class DamagedLogs {
 
   /** Renames the closed log of a damaged replica, so that it opens empty. The caller holds the lock of its name. */
   setAside(partition: Partition, disk: Disk, done: () => void): void {
-    assert(partition.isDamaged, 'damaged logs: only a damaged log is set aside');
+    assert(partition.isDamaged, 'damaged logs: only a damaged log is marked as stray');
     const { metadata, host, retirement } = this.options;
     const { row, topic, partition: index } = partition.identity;
     const stray = strayDirectoryName(topic, index, retirement.randomHex());
@@ -89,7 +89,7 @@ export class DamagedLogs {
       const fields = { partition: partition.name, directory: disk.root, ...(error === null && { stray }) };
       host.logger.warn(
         fields,
-        'a damaged replica is refilled from its leader; remove the stray log when it is in sync',
+        'a damaged replica is replicated again from its leader; remove the stray log when it is in sync',
       );
       if (partition.published.isForgotten) return done();
       const empty = { logStartOffset: 0, logEndOffset: 0, highWatermark: 0, recoveryPoint: 0, sizeBytes: 0 };

@@ -65,7 +65,7 @@ export class DirectoryChoice {
     return assignedDirectoryIndex(metadata.partitions, row, nodeId, this.ids);
   }
 
-  /** Whether the controller was told that the log cannot be opened, and the partition has no leader since then. */
+  /** Whether the controller was told that the log cannot be opened, and the partition has had no leader since. */
   isLost(row: PartitionRow): boolean {
     const { partitions } = this.options.metadata;
     const isWaiting = partitions.leader(row) === noLeader;

@@ -54,7 +54,7 @@ export function evaluateEntry(
   }
   if (reader.replicaId >= 0 && partition.throttle.holdsBack(reader.replicaId, partition.leadership)) return null;
   const bytes = log.bytesBetween(fetchOffset, readBound(partition, reader));
-  // A reader with a limit of 0 bytes still gets the first batch of all, so there is something to read.
+  // A reader with a limit of 0 bytes still gets the first batch of the response, so there is something to read.
   words[at + fetchEntry.readable] = Math.min(bytes, Math.max(words[at + fetchEntry.maxBytes]!, 1));
   return null;
 }

@@ -14,13 +14,13 @@ export function failEntry(words: Int32Array, at: number, code: number): void {
   putWide(words, at + fetchEntry.logStartOffset, -1);
 }
 
-/** Whether there is something to answer besides records. */
+/** Whether there is something to report besides records. */
 export function mustTell(words: Int32Array, at: number): boolean {
   const isElsewhere = words[at + fetchEntry.preferredReplica] !== -1;
   return words[at + fetchEntry.errorCode] !== 0 || words[at + fetchEntry.divergingEpoch] !== -1 || isElsewhere;
 }
 
-/** The reader's last epoch does not match the leader's log: it must truncate (KIP-320, KIP-595). */
+/** Whether the reader's last epoch diverges from the leader's log, so that it must truncate (KIP-320, KIP-595). */
 export function diverges(words: Int32Array, at: number, log: PartitionLog, fetchOffset: number): boolean {
   const lastFetchedEpoch = words[at + fetchEntry.lastFetchedEpoch]!;
   if (lastFetchedEpoch < 0) return false;

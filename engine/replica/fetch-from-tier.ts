@@ -7,8 +7,8 @@ import type { Partition } from './partition.ts';
 import { partOf, type TierPage, tierPage } from './tier.ts';
 
 /**
- * Fills the entry of a fetch below the local start, and returns the page to answer from, if that is here. `skipped`:
- * compaction has left no records at the entry's offset, which was moved on.
+ * Fills the entry of a fetch below the local log start offset, and returns the page to respond from if it is loaded.
+ * `skipped`: compaction left no records at the entry's offset, so the offset was advanced.
  */
 export function evaluateInTier(
   words: Int32Array,

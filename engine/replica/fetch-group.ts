@@ -24,8 +24,8 @@ export interface PartitionSource {
 }
 
 /**
- * The partitions of one Fetch that one thread owns. Its entries lie in `words` (engine/base/fetch-entry.ts), which may be
- * memory of the thread that asks.
+ * The partitions of one Fetch that one thread owns (its part of Kafka's DelayedFetch). Its entries lie in `words`
+ * (engine/base/fetch-entry.ts), which may be memory of the requesting thread.
  */
 export class FetchGroup {
   readonly count: number;
@@ -67,7 +67,7 @@ export class FetchGroup {
     return this.reads.isStarved;
   }
 
-  /** The range of a file that the entry at `at` is sent from. The caller must release it. */
+  /** The file region that the entry at `at` is sent from. The caller must release it. */
   lentFor(at: number): LentRange {
     return this.reads.lentFor(at);
   }
@@ -117,7 +117,7 @@ export class FetchGroup {
       : this.source.findReplica(row, topicGeneration);
   }
 
-  /** A follower's fetch offset shows how far it has copied the log, unless its log diverges from the leader's. */
+  /** A follower's fetch offset shows how far it has replicated the log, unless its log diverges from the leader's. */
   private noteFollower(): void {
     const { words } = this;
     const { replicaId, brokerEpoch } = this.reader;
@@ -135,7 +135,7 @@ export class FetchGroup {
     });
   }
 
-  /** Calls `onMore` whenever there may be more to read, or something else to answer, than at the last look. */
+  /** Calls `onMore` whenever there may be more to read, or something new to report, since the last probe. */
   watch(onMore: () => void): void {
     this.unwatch();
     const watching: Watch[] = [];
@@ -163,7 +163,7 @@ export class FetchGroup {
 
   /**
    * Reads every entry up to its budget, or as much as there is memory for. Calls `done` when everything is in its
-   * chunks. This ends the watch.
+   * chunks. This removes the waiters.
    */
   read(done: () => void): void {
     this.unwatch();

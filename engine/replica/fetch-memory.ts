@@ -1,10 +1,10 @@
-/** The memory that records are read into: an arena, with one count held for the receiver of the answer. */
+/** The memory that records are read into: an arena, with one count held for the receiver of the response. */
 export interface FetchMemory {
   /** A chunk of at least `minBytes`, or -1. Followers do not wait for clients to free memory. */
   allocate(minBytes: number, isOfFollower: boolean): number;
   /**
-   * The most that one answer to a consumer may have taken when it takes another chunk. It is a part of what is free, so
-   * that something is left however many clients are slow, and 0 while other requests find no memory.
+   * Backpressure for consumers: a response that already holds more than this gets no further chunk. It is a fraction of
+   * the free memory, so some is left however many clients are slow, and it is 0 while other requests find no memory.
    */
   readonly shareBytes: number;
   /** The memory that a chunk takes. */

@@ -7,7 +7,9 @@ import { Writer } from '../protocol/writer.ts';
 import type { FetcherSettings, FollowedEntry } from './fetcher.ts';
 import type { FollowerPosition } from './follower.ts';
 
-/** This version has topic ids, diverging epochs in answers, and the follower's state with its registration's epoch. */
+/**
+ * This version has topic ids, diverging epochs in responses, and the follower's state with its registration's epoch.
+ */
 export const fetchVersion = 17;
 
 interface Asked extends FollowerPosition {
@@ -49,7 +51,7 @@ export class FetcherSession {
     for (const entry of entries) {
       const position = entry.followed.log.position();
       const known = this.epoch === 0 ? undefined : this.asked.get(entry.key);
-      // The leader would not repeat the high watermark that it told for the partition's earlier entry.
+      // The leader would not repeat the high watermark that it reported for the partition's earlier entry.
       if (known !== undefined && known.entry !== entry) {
         this.broke();
         return this.request(entries, settings, brokerEpoch);
@@ -112,7 +114,7 @@ export class FetcherSession {
     return asked?.entry === entry && asked.endOffset === endOffset && asked.lastEpoch === lastEpoch;
   }
 
-  /** A leader that has no room for sessions answers with 0. Then each request names everything. */
+  /** A leader that has no room for sessions responds with 0. Then each request names everything. */
   onResponse(sessionId: number): void {
     this.id = sessionId;
     if (sessionId === 0) this.epoch = 0;
@@ -124,7 +126,7 @@ export class FetcherSession {
     this.epoch = 0;
   }
 
-  /** The whole request was refused. True if the reason was the session, and a new one may be begun. */
+  /** The whole request was rejected. True if the reason was the session, and a new one may be started. */
   refused(code: number): boolean {
     this.epoch = 0;
     const isUnknown = code === errorCode.FETCH_SESSION_ID_NOT_FOUND;

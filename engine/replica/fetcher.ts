@@ -19,9 +19,9 @@ import { askWhereToBegin, type ToldStart, toldOfTier } from './tier-start.ts';
 
 /** The connection to the leader's broker. */
 export interface LeaderConnection extends RequestSender {
-  /** Ends the requests under way without an answer. */
+  /** Aborts the requests in flight without waiting for their responses. */
   interrupt(): void;
-  /** Has the leader answer a waiting request at once. False: this leader cannot be asked for that. */
+  /** Makes the leader respond to a waiting request at once. Returns false if this leader does not support that. */
   hurry?(): boolean;
 }
 
@@ -65,7 +65,7 @@ export interface Followed {
 
 /**
  * If the follower's offset is outside the leader's log, the leader is asked where that log ends and, if needed, where
- * it begins. The other states lead to a start behind the tier (tier-start.ts).
+ * it begins. The other states lead to a start after the tiered segments (tier-start.ts).
  */
 type FollowedState = 'fetching' | 'needsEnd' | 'needsStart' | 'needsLocalStart' | 'needsTierEnd' | 'needsEpoch';
 
@@ -76,7 +76,7 @@ export class FollowedEntry {
   state: FollowedState = 'fetching';
   /** Monotonic: the partition is not fetched before this time. */
   delayedUntilMs = Number.NEGATIVE_INFINITY;
-  /** Whether no committed record was missing when the leader last answered; false before the first answer. */
+  /** Whether no committed record was missing when the leader last responded; false before the first response. */
   isInSync = false;
   tierStart: ToldStart | undefined;
 
@@ -92,20 +92,20 @@ export function failureDelayMs(earlierFailures: number, backoffMs: number): numb
 }
 
 /**
- * Copies partitions from one broker that leads them, one request after the other over one connection (KIP-227,
- * KIP-595). Records are in the logs before the next request tells the leader so.
+ * Replicates partitions from one leader broker (Kafka's ReplicaFetcherThread), one request at a time over one
+ * connection (KIP-227, KIP-595). Records are in the logs before the next request reports them to the leader.
  */
 export class Fetcher {
   private readonly options: FetcherOptions;
   private readonly entries = new Map<PartitionRow, FollowedEntry>();
   private readonly session: FetcherSession;
-  /** Grows with each request; an answer to any but the last one is ignored. */
+  /** Grows with each request; a response to any but the last one is ignored. */
   private requestNumber = 0;
   private inFlight: 'nothing' | 'fetch' | 'offsets' | 'copying' = 'nothing';
   private failures = 0;
   private nextKeepAliveMs = Number.NEGATIVE_INFINITY;
   private timer: Timer | undefined;
-  /** A request was answered, or has failed, since the last interruption. */
+  /** A request has completed or failed since the last interruption. */
   private mayInterrupt = true;
   private isClosed = false;
   private readonly lines: PartitionLines;
@@ -129,9 +129,10 @@ export class Fetcher {
   }
 
   /**
-   * Partitions were added or removed. A fetch that waits for the earlier partitions is hurried. Where that is not possible
-   * it is interrupted, but only if one was answered since the last interruption: otherwise there would be no answer while
-   * very many partitions are added. The next fetch asks for the new partitions in any case.
+   * Partitions were added or removed, so a fetch that is waiting for the earlier partitions is made to return early. If
+   * the leader does not support that, the fetch is interrupted, but only if one has completed since the last
+   * interruption: otherwise no response would arrive while very many partitions are being added. The next fetch
+   * includes the new partitions in any case.
    */
   changed(): void {
     if (this.inFlight === 'fetch' && this.hasUnasked()) {
@@ -165,7 +166,10 @@ export class Fetcher {
     return false;
   }
 
-  /** Replicas that are out of sync are left out of the fetch while the quota is exceeded. */
+  /**
+   * Replication throttling, as during a reassignment: out-of-sync replicas are left out of the fetch while the quota is
+   * exceeded.
+   */
   private isHeldBack({ isInSync, state, followed }: FollowedEntry): boolean {
     return !isInSync && state === 'fetching' && followed.log.isThrottled && this.options.quota.isExceeded();
   }
@@ -178,7 +182,7 @@ export class Fetcher {
     this.options.connection.interrupt();
   }
 
-  /** Sends the next request if nothing is under way and there is something to send; otherwise sleeps until there is. */
+  /** Sends the next request if nothing is in flight and there is something to send; otherwise sleeps until there is. */
   pump(): void {
     if (this.isClosed || this.inFlight !== 'nothing') return;
     this.timer?.cancel();
@@ -237,12 +241,12 @@ export class Fetcher {
     });
   }
 
-  /** There was no answer, or a broken one: the session's state at the leader is unknown. */
+  /** There was no response, or a malformed one: the session's state at the leader is unknown. */
   private failed(): void {
     this.session.broke();
     const { clock, logger, leader } = this.options;
     const { backoffMs } = this.options.settings();
-    if (this.failures === 0) logger.info({ leader }, 'a leader could not be fetched from');
+    if (this.failures === 0) logger.info({ leader }, 'a replica fetch from a leader failed');
     const delayMs = failureDelayMs(this.failures, backoffMs);
     this.failures += 1;
     const untilMs = clock.monotonicMs() + delayMs;
@@ -271,7 +275,7 @@ export class Fetcher {
     copies.ended();
   }
 
-  /** Partitions of an answer are copied side by side. The next request follows when all have `ended`. */
+  /** The partitions of a response are appended concurrently. The next request is sent when all have `ended`. */
   private beginCopies(): { left: number; readonly ended: () => void } {
     this.inFlight = 'copying';
     const copies = {
@@ -293,8 +297,7 @@ export class Fetcher {
       this.copied(entry, outcome);
       done();
     };
-    // The answer belongs to the offset that was asked for. The log may have been cut since because of an earlier
-    // answer.
+    // The response belongs to the requested offset, but an earlier response may have truncated the log since then.
     if (!this.session.isAsAsked(entry)) {
       done();
     } else if (data.errorCode === errorCode.OFFSET_MOVED_TO_TIERED_STORAGE) {
@@ -313,7 +316,7 @@ export class Fetcher {
           epoch,
           endOffset: Number(endOffset),
         },
-        'a log diverges from its leader and is cut',
+        'a log diverges from its leader and is truncated',
       );
       log.truncateTo(epoch, Number(endOffset), copied);
     } else {
@@ -344,10 +347,10 @@ export class Fetcher {
       return;
     }
     this.delay(entry);
-    // A leader that has not heard of its leaderships yet may refuse thousands.
+    // A new leader whose metadata lags may reject thousands of partitions at once.
     const { topic, partition } = entry.followed;
     const { leader } = this.options;
-    this.lines.info(`${topic}-${partition}`, { leader, errorCode: code }, 'a leader refuses fetches of partitions');
+    this.lines.info(`${topic}-${partition}`, { leader, errorCode: code }, 'a leader rejects fetches of partitions');
   }
 
   private delay(entry: FollowedEntry): void {
@@ -360,7 +363,7 @@ export class Fetcher {
     this.send('offsets', asked.key, asked.version, asked.body, timeoutMs, (response) => {
       const offsets = response === null ? null : asked.read(response);
       if (offsets === null) {
-        // A leader before Apache Kafka 4.2 closes the connection at this question.
+        // A leader before Apache Kafka 4.2 closes the connection on this request.
         if (state === 'needsTierEnd') for (const entry of entries) entry.state = 'needsLocalStart';
         this.failed();
         return;

@@ -3,7 +3,7 @@ import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 
 /**
  * The size of the first batch of a read from `offset` on. 0: there is none, or it cannot be read now; the read that
- * follows tells why.
+ * follows reports why.
  */
 export function firstBatchBytes(
   log: PartitionLog,

@@ -8,10 +8,13 @@ import { walkStored } from '../protocol/records/split-batches.ts';
 import { agreedEnd, beginsBefore, isSoundBatch } from './copied-batches.ts';
 import type { Partition } from './partition.ts';
 
-/** The result of copying. gone: this node is no longer a follower in this epoch. later: it is to be tried again. */
+/**
+ * The outcome of a replication step. `gone`: this node is no longer a follower in this epoch. `later`: the step must be
+ * retried.
+ */
 export type CopyOutcome = 'ok' | 'corrupt' | 'later' | 'failed' | 'gone';
 
-/** The position of a follower's log, as it tells its leader. */
+/** The position of a follower's log, as it reports it to its leader. */
 export interface FollowerPosition {
   readonly endOffset: number;
   /** The epoch of the last record, -1 if there is none. */
@@ -19,7 +22,7 @@ export interface FollowerPosition {
   readonly logStartOffset: number;
 }
 
-/** Where a follower begins behind the tier. */
+/** Where a follower begins after the tiered segments. */
 export interface TierStart {
   readonly logStartOffset: number;
   /** The first offset that need not come from the tier. */
@@ -31,7 +34,7 @@ export interface TierStart {
 /** The log of one partition as its fetcher sees it, in one epoch of the leader. */
 export interface FollowedLog {
   position(): FollowerPosition;
-  /** False: its directory has failed. The leader must hear no more of it, and not take it for a replica in sync. */
+  /** False if its directory has failed. It must then stop fetching, so that the leader does not consider it in sync. */
   readonly isOnline: boolean;
   /** Whether the topic's configuration throttles it (KIP-73). */
   readonly isThrottled: boolean;
@@ -45,15 +48,18 @@ export interface FollowedLog {
     logStartOffset: number,
     done: (outcome: CopyOutcome) => void,
   ): void;
-  /** This log diverges from the leader's: everything after the point where they last agreed is cut off. */
+  /** This log diverges from the leader's, so it is truncated to the last offset on which they agree. */
   truncateTo(leaderEpoch: number, endOffset: number, done: (outcome: CopyOutcome) => void): void;
   /** The leader has none of this log's records any more: the log starts again, empty. */
   beginAt(offset: number, done: (outcome: CopyOutcome) => void): void;
-  /** The log is empty, and is to copy only what the tier does not have yet (KIP-1023). */
+  /** The log is empty, and replicates only what the tier does not have yet (KIP-1023). */
   readonly skipsTieredRecords: boolean;
-  /** The log starts again, empty, behind a segment of the tier, if the fetcher still `isWanted` when that is read. */
+  /**
+   * Restarts the log, empty, after a tiered segment, if the fetcher `isWanted` still when the segment's state has been
+   * read.
+   */
   beginBehindTier(start: TierStart, isWanted: () => boolean, done: (outcome: CopyOutcome) => void): void;
-  /** The log is longer than the leader's. */
+  /** Truncates a log that is longer than the leader's. */
   cutTo(offset: number, done: (outcome: CopyOutcome) => void): void;
 }
 
@@ -67,7 +73,10 @@ export interface FollowedLeader {
   readonly mustHaveCommitted: boolean;
 }
 
-/** A partition's log while another node leads it in one epoch. Calls that come after that epoch change nothing. */
+/**
+ * A partition's log while another node leads it in one epoch. The leader epoch provides fencing: calls after it has
+ * ended change nothing.
+ */
 export class FollowedPartition implements FollowedLog {
   readonly partition: Partition;
   readonly leaderEpoch: number;
@@ -85,8 +94,8 @@ export class FollowedPartition implements FollowedLog {
   }
 
   /**
-   * Calls `ready` when nothing changes the log any more: no append from a time as leader is being written, and no
-   * copying or cutting for an earlier leader is under way.
+   * Calls `ready` when nothing changes the log any more: no append from this node's time as leader is being written,
+   * and no replication or truncation for an earlier leader is in flight.
    */
   begin(ready: () => void): void {
     this.partition.whenCopied(() => {
@@ -94,8 +103,7 @@ export class FollowedPartition implements FollowedLog {
       this.partition.log.submit(() => {
         if (!this.isCurrent) return;
         if (this.partition.log.latestEpoch >= 0) ready();
-        // Without epochs the records cannot show where they diverge from the leader's, so everything that is not known
-        // to be committed is cut.
+        // Without leader epochs the point of divergence cannot be found, so the log is truncated to the high watermark.
         else this.cutTo(this.partition.log.highWatermark, (outcome) => (outcome === 'ok' ? ready() : undefined));
       });
     });
@@ -158,7 +166,7 @@ export class FollowedPartition implements FollowedLog {
     });
   }
 
-  /** Stages whole batches up to the first that is not sound. False: one was not. */
+  /** Stages whole batches up to the first invalid one. Returns false if there was one. */
   private stage(records: Uint8Array): boolean {
     const { log } = this.partition;
     const walk = walkStored(records);
@@ -212,10 +220,10 @@ export class FollowedPartition implements FollowedLog {
     const { partition } = this;
     const { tier, replication } = partition.host;
     const later = (reason: string): void => {
-      replication.lines.info(partition.name, { reason }, 'followers cannot begin behind the tier yet');
+      replication.lines.info(partition.name, { reason }, 'followers cannot start after the tiered segments yet');
       done('later');
     };
-    // The leader has deleted more since it told its start.
+    // The leader has deleted more records since it reported its log start offset.
     if (offset <= logStartOffset) this.beginAt(offset, done);
     else if (tier === undefined) later('remote.log.storage.system.enable is false on this node');
     else {
@@ -226,7 +234,7 @@ export class FollowedPartition implements FollowedLog {
         else {
           const beginning = { ...found, logStartOffset };
           const fields = { partition: partition.name, logStartOffset, offset: found.localLogStartOffset };
-          partition.host.logger.info(fields, 'a log begins behind the tier');
+          partition.host.logger.info(fields, 'a log starts after the tiered segments');
           this.change(found.localLogStartOffset, (finished) => partition.log.beginWith(beginning, finished), done);
         }
       });
@@ -268,7 +276,7 @@ export class FollowedPartition implements FollowedLog {
 function afterTruncation(partition: Partition, fromOffset: number, done: () => void): void {
   const { log, host } = partition;
   const fields = { partition: partition.name, from: fromOffset, to: log.logEndOffset };
-  host.logger.info(fields, 'a log was cut to the point where it agrees with its leader');
+  host.logger.info(fields, 'a log was truncated to the point where it agrees with its leader');
   const isBelowCheckpoint = partition.published.isRecoveryPointStale;
   partition.logChanged('truncated');
   partition.watches.tell();

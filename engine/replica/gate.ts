@@ -1,14 +1,14 @@
 import { assert } from '../base/assert.ts';
 
 /**
- * Requests to a partition wait here while it is closed: until its log is open, while the log is held, and while a new
- * role waits for copies that are still being written. They pass in the order in which they came.
+ * Requests to a partition wait here while the gate is closed: until the log is open, while the log is held, and while a
+ * new role waits for replicated batches that are still being written. They pass in arrival order.
  */
 export class Gate {
   /** What waits; undefined while the gate is open. */
   private waiting: (() => void)[] | undefined = [];
   isHeld = false;
-  /** How many writes and truncations of a follower are under way. */
+  /** How many writes and truncations of a follower are in flight. */
   private copies = 0;
 
   get isOpen(): boolean {
@@ -25,7 +25,7 @@ export class Gate {
     else this.waiting.push(action);
   }
 
-  /** Opens the gate, unless the log is held or being copied to; the end of that calls this again. */
+  /** Opens the gate, unless the log is held or replication is in flight; this is called again when that ends. */
   open(): void {
     const { waiting } = this;
     if (waiting === undefined || this.isHeld || this.copies > 0) return;
@@ -44,17 +44,17 @@ export class Gate {
     this.open();
   }
 
-  /** Copying alone does not close the gate: followers serve consumers meanwhile. */
+  /** Replication alone does not close the gate: followers serve consumers meanwhile. */
   copyBegan(): void {
     this.copies += 1;
   }
 
   copyEnded(): void {
-    assert(this.copies > 0, 'partition: a copy must begin before it ends');
+    assert(this.copies > 0, 'partition: replication must begin before it ends');
     this.copies -= 1;
   }
 
-  /** Closes the gate if copying is under way, until it has ended. */
+  /** Closes the gate until the replication in flight, if any, has ended. */
   closeForCopies(): void {
     if (this.copies > 0) this.waiting ??= [];
   }

@@ -2,8 +2,8 @@ import type { Clock } from '../base/clock.ts';
 import type { Partition } from './partition.ts';
 
 /**
- * Holds a partition until nothing changes its log any more, and then for the caller. `done(false)`: that took longer
- * than `maxMs`, and the partition continues.
+ * Quiesces a partition: holds it until nothing changes its log any more, and keeps it held for the caller.
+ * `done(false)` means that this took longer than `maxMs`, and the partition was released.
  */
 export function holdStill(partition: Partition, clock: Clock, maxMs: number, done: (isStill: boolean) => void): void {
   const untilMs = clock.monotonicMs() + maxMs;

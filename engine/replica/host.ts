@@ -20,15 +20,12 @@ export interface TopicSettings {
   readonly minInsyncReplicas: number;
   /** Absent or empty unless the topic is being restored. */
   readonly restoreSource?: string;
-  /**
-   * Partitions whose followers together get no more than the leader's quota, and partitions that copy no more than the
-   * follower's quota.
-   */
+  /** The partitions to which the leader's and the follower's replication quotas apply. */
   readonly leaderThrottled: ThrottledPartitions;
   readonly followerThrottled: ThrottledPartitions;
 }
 
-/** A limit on what the throttled replicas of a node send, or copy, in a second (KIP-73). */
+/** A limit on the bytes per second that a node's throttled replicas send or fetch (KIP-73). */
 export interface ReplicationQuota {
   isExceeded(): boolean;
   record(bytes: number): void;
@@ -45,7 +42,7 @@ export interface BatchJobs {
 
 /** Writes to dead-letter topics, on whichever broker. */
 export interface DeadLetterSink {
-  /** `problem` is null when all letters are committed. Otherwise it says why not; some may be written all the same. */
+  /** `problem` is null when all dead letters are committed. Otherwise it says why not; some may be written anyway. */
   write(
     topic: string,
     sourcePartition: number,
@@ -69,11 +66,11 @@ export interface ReplicationHost {
   /** replica.lag.time.max.ms */
   lagTimeMaxMs(): number;
   /**
-   * Asks for a change of the ISR. `done` is called once, with the controller's answer. `current` is called whenever the
-   * request is made (again). If it returns null, no change is wanted any more, and `done` is not called.
+   * Requests a change of the ISR. `done` is called once, with the controller's response. `current` is called whenever
+   * the request is made (again). If it returns null, no change is wanted any more, and `done` is not called.
    */
   alterPartition(current: () => IsrChange | null, done: (asked: IsrChange, result: AlterPartitionResult) => void): void;
-  /** Counts what was copied from leaders. */
+  /** Counts bytes replicated from leaders. */
   countCopied(bytes: number): void;
   countIsrChange(what: 'shrinks' | 'expands' | 'failedUpdates'): void;
   /** Counts a log that has lost records, or a leader's demand to truncate committed records. */
@@ -84,7 +81,7 @@ export interface ReplicationHost {
 
 export type CheckpointFiles = 'all' | 'log-starts';
 
-/** The limits on moves of logs between directories. */
+/** The limits on log directory moves. */
 export interface MoveBounds {
   /** How many moves of this shard may copy at once. */
   atOnce(): number;
@@ -126,7 +123,9 @@ export interface ReplicaHost {
    * contain what the runtime columns say now, or something newer.
    */
   writeCheckpoints(which: CheckpointFiles, done: () => void): void;
-  /** A log is of no use although its directory works: the controller is told soon, so that another replica leads. */
+  /**
+   * A log is unusable although its directory works. The controller is notified soon, so that it elects another leader.
+   */
   logLost(row: PartitionRow): void;
   /** Whether a log directory takes no new logs (cordoned.log.dirs). */
   isCordoned(root: string): boolean;

@@ -22,7 +22,7 @@ export interface IsrChangesOptions {
   readonly nodeId: NodeId;
   readonly clock: Clock;
   brokerEpoch(): number;
-  /** Sends an AlterPartition to the active controller; null: no answer came. */
+  /** Sends an AlterPartition to the active controller; null: there was no response. */
   send(version: number, body: Uint8Array, onResponse: (response: Uint8Array | null) => void): void;
 }
 
@@ -33,10 +33,13 @@ interface Wish {
 
 const alterPartitionVersion = 3;
 const retryMs = 50;
-/** The most partitions in one request: each takes some 30 bytes, and a request must fit a chunk between threads. */
+/**
+ * The maximum number of partitions in one request: each takes some 30 bytes, and a request must fit a chunk between
+ * threads.
+ */
 const maxConcurrent = 4096;
 
-/** After these codes the controller's decision is final; after any other the change is asked for again. */
+/** After these codes the controller's decision is final; after any other the change is retried. */
 const finalCodes: ReadonlySet<number> = new Set([
   0,
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -65,7 +68,7 @@ export class IsrChanges {
     this.plan(0);
   }
 
-  /** Not within the call, because more changes may come with the event that caused this one. */
+  /** The request is deferred, because the event that caused this change may cause more. */
   private plan(delayMs: number): void {
     if (this.isBusy || this.isPlanned) return;
     this.isPlanned = true;
@@ -90,7 +93,7 @@ export class IsrChanges {
     encodeAlterPartitionRequest(writer, this.requestOf(asked.map(({ change }) => change)), alterPartitionVersion);
     this.options.send(alterPartitionVersion, writer.toBytes(), (result) => {
       this.isBusy = false;
-      // A broken answer counts as none: the changes are asked for again.
+      // A malformed response is treated as a lost one: the changes are retried.
       const response =
         result === null
           ? null

@@ -22,13 +22,13 @@ export interface OffsetsRequest {
   readonly key: number;
   readonly version: number;
   readonly body: Uint8Array;
-  /** Null: the answer is broken. A partition may be missing in it. */
+  /** Returns null if the response is malformed. A partition may be missing from it. */
   read(response: Uint8Array): Map<FollowedEntry, LeaderOffset> | null;
 }
 
 /**
- * Asks where the leader's logs end or begin (ListOffsets as a follower: it gets the log's end, not the high watermark),
- * or where the epoch before that of a start in the tier ends.
+ * Builds the request for the leader's log end or start offsets (ListOffsets as a follower returns the log end offset,
+ * not the high watermark), or for the end of the previous epoch when starting after the tiered segments.
  */
 export function askForOffsets(
   nodeId: NodeId,
@@ -49,7 +49,7 @@ export function askForOffsets(
     const read = (response: Uint8Array) => readEpochEnds(response, byName);
     return { key: apiKey.OffsetForLeaderEpoch, version: epochEndVersion, body: writer.toBytes(), read };
   }
-  // Older leaders do not have the later version, and it is needed only for this question.
+  // Older leaders do not have the later version, and it is needed only for this request.
   const version = what === 'needsTierEnd' ? 11 : 9;
   const topics = byTopic.map(([name, some]) => ({
     name,

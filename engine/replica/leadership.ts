@@ -28,11 +28,11 @@ export interface FollowerState {
   lastFetchLeaderEndOffset: number;
   lastFetchMs: number;
   lastCaughtUpMs: number;
-  /** -1: the follower did not tell. */
+  /** -1 if the follower did not send it. */
   brokerEpoch: number;
 }
 
-/** A change of the ISR that was asked for and is not answered yet: it may already be in force. */
+/** An ISR change that was requested and has no response yet, so it may already be in effect. */
 interface ProposedIsr {
   readonly isr: readonly NodeId[];
   readonly isExpansion: boolean;
@@ -57,7 +57,7 @@ export interface AlterPartitionResult {
   readonly partitionEpoch: number;
 }
 
-/** The state between two threads. */
+/** The leader's state in the form in which it is transferred between threads. */
 export interface LeadershipData
   extends Pick<Leadership, 'leaderEpoch' | 'partitionEpoch' | 'epochStartOffset' | 'isr'> {
   readonly followers: readonly FollowerState[];
@@ -66,9 +66,9 @@ export interface LeadershipData
 const longAgo = Number.NEGATIVE_INFINITY;
 
 /**
- * What a leader knows about its followers: their positions, which are in sync, and which ISR change was asked for.
- * Pure: time is an argument. While a change is under way, every replica that may be in the ISR holds back the high
- * watermark.
+ * What a leader knows about its followers: their positions, the ISR, and the pending ISR change. A follower that lags
+ * for too long leaves the ISR, which makes the partition under-replicated. The class is pure: time is an argument.
+ * While a change is in flight, every replica that may be in the ISR holds back the high watermark.
  */
 export class Leadership {
   readonly nodeId: NodeId;
@@ -89,7 +89,7 @@ export class Leadership {
     this.lagTimeMaxMs = lagTimeMaxMs;
   }
 
-  /** A change of the ISR is under way. */
+  /** A change of the ISR is in flight. */
   get isChanging(): boolean {
     return this.proposed !== null;
   }
@@ -112,15 +112,18 @@ export class Leadership {
     for (const follower of followers) this.followers.set(follower.id, shifted(follower, shiftMs));
   }
 
-  /** Takes over a published assignment. False: it is older than what is known. */
+  /**
+   * Applies a published assignment, as after an election or a reassignment. Returns false if it is older than the known
+   * one.
+   */
   assign(assignment: Assignment, endOffset: number, nowMs: number): boolean {
     assert(assignment.replicas.includes(this.nodeId), 'partition: a leader must be one of the replicas');
     if (assignment.partitionEpoch < this.partitionEpoch || assignment.leaderEpoch < this.leaderEpoch) return false;
     const isNewEpoch = assignment.leaderEpoch > this.leaderEpoch;
-    // An answer of the controller has already told this state, which says nothing about later proposals.
+    // A response from the controller has already reported this state, which says nothing about later proposals.
     if (!isNewEpoch && assignment.partitionEpoch === this.partitionEpoch) return true;
-    // Each leader has an epoch of its own. If one is missing here, another node may have led in it, and followers may
-    // have cut their logs for that one.
+    // Each leader has its own epoch. If one was skipped here, another node may have led in it, and followers may have
+    // truncated their logs to match that node.
     const isNewLeader = this.leaderEpoch === -1 || assignment.leaderEpoch > this.leaderEpoch + 1;
     for (const id of this.followers.keys()) if (!assignment.replicas.includes(id)) this.followers.delete(id);
     for (const id of assignment.replicas) {
@@ -133,7 +136,8 @@ export class Leadership {
         beginEpoch(follower, isNewLeader, isInSync ? nowMs : longAgo, endOffset);
       }
     } else {
-      // The controller has removed it, for example because its disk failed. Records do not wait for it to come back.
+      // The controller has removed it from the ISR, for example because its disk failed, so the high watermark does not
+      // wait for it.
       for (const follower of this.followers.values()) {
         if (this.isr.includes(follower.id) && !assignment.isr.includes(follower.id)) follower.lastCaughtUpMs = longAgo;
       }
@@ -162,7 +166,7 @@ export class Leadership {
     if (offset >= endOffset) {
       follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, nowMs);
     } else if (offset >= follower.lastFetchLeaderEndOffset) {
-      // The follower has everything that there was at its last fetch.
+      // The follower has everything that the log contained at its previous fetch.
       follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, follower.lastFetchMs);
     }
     follower.endOffset = offset;
@@ -174,8 +178,8 @@ export class Leadership {
   }
 
   /**
-   * The followers in sync were not asked to fetch for a while. Each was caught up when it was last heard of, and its
-   * time to fetch begins there.
+   * The partition was asleep, so its in-sync followers did not have to fetch. Each was caught up when it was last heard
+   * from, and its lag time counts from then.
    */
   endRest(heardMs: (id: NodeId) => number): void {
     for (const follower of this.followers.values()) {
@@ -191,7 +195,7 @@ export class Leadership {
   }
 
   /**
-   * The highest offset up to which all replicas in sync have the log, including those that may be in sync or are about
+   * The highest offset up to which all in-sync replicas have the log, including those that may be in sync or are about
    * to join. Returns `current` if that is less, or while too few replicas are in sync to make records visible
    * (KIP-966).
    */
@@ -227,8 +231,8 @@ export class Leadership {
   }
 
   /**
-   * A broker that is fenced, shutting down, or has registered again since its last fetch may not be in sync (KIP-841,
-   * KIP-903).
+   * Broker fencing: a broker that is fenced, shutting down, or has registered again since its last fetch may not join
+   * the ISR (KIP-841, KIP-903).
    */
   private isEligible({ id, brokerEpoch }: FollowerState): boolean {
     const current = this.brokers.activeEpoch(id);
@@ -264,7 +268,7 @@ export class Leadership {
     return this.propose([...this.isr, id], true);
   }
 
-  /** The ISR without the replicas that have been behind for too long. */
+  /** The ISR without the replicas that have lagged for too long. */
   shrinking(endOffset: number, nowMs: number): ProposedChange | null {
     if (this.proposed !== null || this.isr.length < 2) return null;
     const isr = this.isr.filter((id) => {
@@ -280,7 +284,7 @@ export class Leadership {
     return this.proposal()!;
   }
 
-  /** The change that was asked for, to be sent again if the answer was lost; null if none is wanted any more. */
+  /** The pending change, to be sent again if the response was lost; null if none is wanted any more. */
   proposal(): ProposedChange | null {
     if (this.proposed === null) return null;
     const { leaderEpoch, partitionEpoch } = this;
@@ -302,7 +306,7 @@ export class Leadership {
     if (this.isAbout(asked)) this.proposed = null;
   }
 
-  /** The controller tells the state after the change. */
+  /** The controller reports the state after the change. */
   altered(asked: ProposedChange, { isr, leaderEpoch, partitionEpoch }: AlterPartitionResult): boolean {
     if (!this.isAbout(asked) || leaderEpoch !== this.leaderEpoch || partitionEpoch < this.partitionEpoch) return false;
     this.isr = isr;
@@ -311,7 +315,7 @@ export class Leadership {
     return true;
   }
 
-  /** Whether an answer still counts: nothing newer was published or proposed since the request. */
+  /** Whether a response is still valid: nothing newer was published or proposed since the request. */
   isAbout({ leaderEpoch, partitionEpoch }: ProposedChange): boolean {
     return this.proposed !== null && this.leaderEpoch === leaderEpoch && this.partitionEpoch === partitionEpoch;
   }

@@ -10,8 +10,8 @@ export interface LogDirectory {
 }
 
 /**
- * In place of a log directory's index: a directory was offline when the logs were searched for, and may hold the log.
- * The log is not created again elsewhere, because its records would seem to be lost.
+ * Used instead of a log directory's index when a directory that may hold the log was offline during the search for
+ * logs. The log is not created again elsewhere, because its records would seem to be lost.
  */
 export const lostDirectory = -2;
 

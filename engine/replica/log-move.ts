@@ -25,9 +25,9 @@ export type MoveStep = 'more' | 'caught-up' | 'unreadable' | 'source-lost' | 'ta
 export type StepDone = (step: MoveStep, copiedBytes: number) => void;
 
 /**
- * The copy of one partition's log that is made in another directory, the future log, while the current one is in use
- * (KIP-113). The copy is made in steps, one at a time; the caller decides when. What the current log did meanwhile, or
- * what a crash left, is found by comparing the two logs: their starts, ends, and leader epochs.
+ * A log directory move (KIP-113): copies a partition's log to a future log in another directory while the current log
+ * is in use. It runs one step at a time, when the caller decides. Changes to the current log, and whatever a crash
+ * left, are found by comparing the start offsets, end offsets and leader epochs of the two logs.
  */
 export class LogMove implements MovingLog {
   readonly partition: Partition;
@@ -45,7 +45,7 @@ export class LogMove implements MovingLog {
   private readonly wallMs: () => number;
   /** The future log may hold records that the current log does not have. */
   private isUnsure = true;
-  /** How often the current log was cut. Records that were read before a cut are not copied after it. */
+  /** How often the current log was truncated. Records that were read before a truncation are not copied after it. */
   private cuts = 0;
 
   constructor(
@@ -102,7 +102,7 @@ export class LogMove implements MovingLog {
     else this.alignStarts(buffer, done);
   }
 
-  /** Cuts off what the current log does not have, as a follower does by its leader's epochs. */
+  /** Truncates what the current log does not have, as a follower does using its leader's epochs. */
   private agree(done: StepDone): void {
     const { future, cuts } = this;
     const { log } = this.partition;
@@ -110,7 +110,7 @@ export class LogMove implements MovingLog {
     const isEmpty = logEndOffset === future.logStartOffset && latestEpoch < 0;
     const theirs = log.endOffsetFor(latestEpoch);
     if (!isEmpty && theirs.endOffset < 0) {
-      // The current log knows nothing of this epoch, so no record is known to be the same.
+      // The current log does not have this epoch, so no record is known to match.
       this.beginAnew(done);
       return;
     }
@@ -231,7 +231,7 @@ export class LogMove implements MovingLog {
     return !this.isEnded && log.bytesBetween(this.future.logEndOffset, log.logEndOffset) <= nearBytes;
   }
 
-  /** The copy has caught up. Before the controller is told, it must be able to survive a crash. */
+  /** The future log has caught up. It must be durable before the controller is notified. */
   private settle(copiedBytes: number, done: StepDone): void {
     if (this.isPromoting) {
       done('caught-up', copiedBytes);
@@ -268,7 +268,7 @@ export class LogMove implements MovingLog {
   }
 }
 
-/** The copy does not delete or flush records by itself, as the current log does. */
+/** Unlike the current log, the future log does not delete or flush records by itself. */
 function configWhileMoving(config: LogConfig): LogConfig {
   return {
     ...config,

@@ -31,19 +31,19 @@ export interface LogMovesOptions {
 
 interface Tracked {
   readonly move: LogMove;
-  /** A step is under way, or the logs are being switched. */
+  /** A step is in flight, or the logs are being switched. */
   isBusy: boolean;
-  /** There was nothing to do at the last look. */
+  /** There was nothing to do at the last check. */
   isResting: boolean;
   /** Monotonic: the earliest time of the next step. */
   notBeforeMs: number;
 }
 
 /**
- * Moves of this shard's logs to other directories. Each log is copied in steps, a few moves at a time and no faster
- * than `replica.alter.log.dirs.io.max.bytes.per.second`. When a copy has caught up, the controller is told (through the
- * runtime columns); when the controller knows, the copy replaces the log. Copies that the last process left unfinished
- * are continued.
+ * The log directory moves of this shard. Each log is copied in steps, a few moves at a time and no faster than
+ * `replica.alter.log.dirs.io.max.bytes.per.second`. When a future log has caught up, the controller is notified
+ * (through the runtime columns); once the controller knows, the future log replaces the current one. Moves that the
+ * last process left unfinished are resumed.
  */
 export class LogMoves {
   private readonly options: LogMovesOptions;
@@ -66,7 +66,7 @@ export class LogMoves {
   /**
    * Begins to move a partition whose log is open and lies in another directory. The caller holds the lock of its name.
    * The log may have been in the new directory before: after a crash, old lines of the checkpoint files there must not
-   * be applied to the copy.
+   * be applied to the future log.
    */
   begin(partition: Partition, directory: number, begun: (code: number) => void): void {
     this.options.host.writeCheckpoints('all', () => {
@@ -81,9 +81,9 @@ export class LogMoves {
 
   /**
    * Continues a move whose future log was found. The caller holds the lock of its name. `isClosedHere`: this process
-   * closed the log. A log that was not closed is verified as a whole: the crash may have come while it was cut, and may
-   * have left a hole below offsets that had been durable. In a compacted log such a hole would look like a gap from
-   * cleaning, so a compacted log is copied again.
+   * closed the log. A log that was not closed is verified as a whole: the crash may have come while it was being
+   * truncated, and may have left a hole below offsets that had been durable. In a compacted log such a hole would look
+   * like a gap from cleaning, so a compacted log is copied again.
    */
   resume(partition: Partition, isClosedHere: boolean, done: () => void): void {
     const { runtime, directories } = this.options;
@@ -109,8 +109,8 @@ export class LogMoves {
   }
 
   /**
-   * Gives up a move and its copy. The caller holds the lock of its name. Calls `done` when the copy's directory is
-   * renamed.
+   * Cancels a move and retires its future log. The caller holds the lock of its name. Calls `done` when the future
+   * log's directory is renamed.
    */
   cancel(partition: Partition, done: () => void): void {
     const tracked = this.moves.get(partition.identity.row);
@@ -121,7 +121,7 @@ export class LogMoves {
     const { move } = tracked;
     this.end(tracked);
     this.publish(move, true);
-    this.options.host.clientLog.info({ partition: partition.name, directory: move.disk.root }, 'a move was given up');
+    this.options.host.clientLog.info({ partition: partition.name, directory: move.disk.root }, 'a log directory move was canceled');
     move.future.retire(this.options.retirement.randomHex(), (error, renamed) => {
       this.options.retirement.retired(move.future.directory, move.disk, error, renamed);
       done();
@@ -129,7 +129,8 @@ export class LogMoves {
   }
 
   /**
-   * The partition is closed on this shard: its copy is closed too, and found again when the partition is next opened.
+   * The partition is closed on this shard: its future log is closed too, and found again when the partition is next
+   * opened.
    */
   close(partition: Partition, done: (failed: boolean) => void): void {
     const tracked = this.moves.get(partition.identity.row);
@@ -186,7 +187,7 @@ export class LogMoves {
       { disk, environment, config, highWatermark: 0, hasNoGaps: true, ...identity, ...found },
       (error, future) => {
         if (error instanceof LogError && !isAgain) {
-          // The directory there holds no log, or another partition's: the copy is made again.
+          // The directory there holds no log, or another partition's: the future log is created again.
           disk.removeDirectory(name, (removeError) => {
             if (removeError !== null) failed(removeError);
             else this.open(partition, directory, { ...found, cleanShutdown: false, recoveryPoint: 0 }, opened, true);
@@ -217,7 +218,7 @@ export class LogMoves {
     return 0;
   }
 
-  /** Starts steps of moves that have something to do, as many as may be under way. */
+  /** Starts steps of the moves that have work to do, up to the concurrency limit. */
   private pump(): void {
     const { clock, moves } = this.options.host;
     moves.setMoving(this.moves.size > 0);
@@ -281,8 +282,8 @@ export class LogMoves {
   }
 
   /**
-   * One of the two directories is lost. A copy whose source is lost stays, in case an administrator brings the source
-   * back.
+   * One of the two directories is lost. A future log whose source is lost is kept, in case an administrator brings the
+   * source back.
    */
   private lose(tracked: Tracked, step: 'source-lost' | 'target-lost'): void {
     const { move } = tracked;
@@ -290,7 +291,7 @@ export class LogMoves {
     this.end(tracked);
     move.isPromoting = false;
     this.publish(move, step === 'target-lost');
-    this.options.host.clientLog.error({ partition: partition.name, directory: disk.root, step }, 'a move has failed');
+    this.options.host.clientLog.error({ partition: partition.name, directory: disk.root, step }, 'a log directory move has failed');
     // A log that cannot be closed properly is verified when it is opened again.
     move.future.flushForClose(() => move.future.close(() => {}));
   }

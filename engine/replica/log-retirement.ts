@@ -24,7 +24,7 @@ export class LogRetirement {
     });
   }
 
-  /** Retires the copy of a log that was being made in another directory, and is not open. */
+  /** Retires a future log that is not open. */
   retireFuture(disk: Disk, removed: RemovedPartition, done: () => void): void {
     const name = futureDirectoryName(removed.topic, removed.partition, removed.topicId);
     this.retireClosed(disk, name, removed, (error, renamed) => {

@@ -1,6 +1,6 @@
-/** The copy of a partition's log that is made in another directory. */
+/** The future log of a log directory move. */
 export interface MovingLog {
   readonly logStartOffset: number;
-  /** The log that is being copied was cut. */
+  /** The current log was truncated. */
   cut(): void;
 }

@@ -94,8 +94,8 @@ export class PartitionLogOpener {
   }
 
   /**
-   * Has another replica lead if the log cannot be opened although its directory works. A lack of descriptors passes: then
-   * the next request opens the log.
+   * Gives up leadership if the log cannot be opened although its directory works. A lack of file descriptors is
+   * retriable: the next request opens the log.
    */
   failed(directory: LogDirectory, partition: Partition, error: Error): void {
     if (error instanceof LogError && error.reason === 'damaged') partition.markDamaged();
@@ -112,7 +112,8 @@ export class PartitionLogOpener {
         done();
         return;
       }
-      // The topic has lost its key, and the log its last delayed record: it is like any other again.
+      // The topic no longer has the delay config and the log has no delayed records left, so it is an ordinary log
+      // again.
       log.removeDelayFile((error) => {
         if (error !== null) host.logger.warn({ err: error, partition: partition.name }, 'a checkpoint was not removed');
         done();
@@ -125,7 +126,7 @@ export class PartitionLogOpener {
     const { topic, partition: index } = partition.identity;
     const stray = strayDirectoryName(topic, index, retirement.randomHex());
     const fields = { directory: disk.root, log: partition.name, stray };
-    host.logger.warn(fields, 'a log belongs to an earlier topic of this name; it is set aside');
+    host.logger.warn(fields, 'a log belongs to an earlier topic of this name; it is marked as stray');
     disk.rename(partition.name, stray, done);
   }
 }

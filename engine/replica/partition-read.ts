@@ -13,16 +13,16 @@ import type { FetchMemory } from './fetch-memory.ts';
 import type { Partition } from './partition.ts';
 import { copyVisible, partOf, type TierPage } from './tier.ts';
 
-/** How often a look-up is repeated because a segment was replaced before the read. */
+/** How often a lookup is repeated because a segment was replaced before the read. */
 const maxAttempts = 4;
 
-/** In place of a chunk: the records are sent from their file. */
+/** Used instead of a chunk when the records are sent with sendfile. */
 export const lentChunk = -0x80000000;
 
-/** Who can send records from their files. */
+/** Which threads can send the records with sendfile. */
 export type FileSender = 'none' | 'thisThread' | 'otherThread';
 
-/** Reads the records for the entries of one `FetchGroup`, partition by partition, into chunks or as ranges of files. */
+/** Reads the records for the entries of one `FetchGroup`, partition by partition, into chunks or as file regions. */
 export class PartitionReads {
   /** Something was not read because there was no memory. */
   isStarved = false;
@@ -35,7 +35,7 @@ export class PartitionReads {
   private readonly isOfFollower: boolean;
   /** The memory that was taken since `begin`. */
   private takenBytes = 0;
-  /** Ranges of files that are sent directly, by entry; undefined if the connection cannot do that. */
+  /** The file regions that are sent with sendfile, by entry; undefined if the connection does not support it. */
   private readonly lent: Map<number, LentRange> | undefined;
   private readonly sharesFiles: boolean;
 
@@ -57,7 +57,7 @@ export class PartitionReads {
   /** Reads the entry at `at` up to its budget. */
   readOne(at: number, partition: Partition, finished: () => void, tries = maxAttempts): void {
     const { words, memory } = this;
-    // Budgets come from an earlier look; the answer contains the state at the time of the read.
+    // Budgets come from an earlier probe; the response contains the state at the time of the read.
     const page = evaluateEntry(this.words, at, partition, this.reader);
     const dealt = words[at + fetchEntry.budget]!;
     const minOneBatch = (dealt & atLeastOneBatch) !== 0;
@@ -75,8 +75,8 @@ export class PartitionReads {
     }
     const { log } = partition;
     const bound = readBound(partition, this.reader);
-    // Records that are not committed may be cut away and replaced while their pages wait in a socket, so they are not
-    // sent from files.
+    // Uncommitted records may be truncated and replaced while their pages wait in a socket, so they are not sent with
+    // sendfile.
     const committed = Math.min(bound, log.highWatermark);
     const isCommitted = committed === bound || log.bytesBetween(fetchOffset, committed) >= Math.max(wanted, 1);
     const mayLend = this.lent !== undefined && isCommitted && partition.delays === null;
@@ -86,11 +86,11 @@ export class PartitionReads {
       } else if (error !== null) {
         this.failRead(at, partition, error, finished);
       } else if (location.status !== 'found') {
-        // Retention has passed the offset since the look above. The records may still be in the tier.
+        // Retention has passed the offset since the check above. The records may still be in the tier.
         if (location.status === 'out-of-range') evaluateEntry(this.words, at, partition, this.reader);
         finished();
       } else {
-        // If the segment was replaced or deleted since the look-up, the records are looked up again.
+        // If the segment was replaced or deleted since the lookup, the records are looked up again.
         const again = tries > 1 ? () => this.readOne(at, partition, finished, tries - 1) : undefined;
         const read = () =>
           this.readLocated(at, partition, location, location.lengthBytes, minOneBatch, finished, again);
@@ -197,7 +197,7 @@ export class PartitionReads {
     return true;
   }
 
-  /** Gives back what was read for the entry at `at`, because it will not be answered. */
+  /** Releases what was read for the entry at `at`, because it will not be sent. */
   private giveBack(at: number): void {
     const chunk = this.words[at + fetchEntry.chunk]!;
     if (chunk === lentChunk) this.lentFor(at).giveBack();
@@ -206,7 +206,7 @@ export class PartitionReads {
     this.words[at + fetchEntry.length] = 0;
   }
 
-  /** The range lent for the entry at `at`. The caller must give it back. */
+  /** The file region pinned for the entry at `at`. The caller must release it. */
   lentFor(at: number): LentRange {
     return this.lent!.get(at)!;
   }

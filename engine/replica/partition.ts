@@ -114,7 +114,7 @@ export class Partition implements AppendTarget {
     return this.logDisk;
   }
 
-  /** The move of the log to another directory, if one is under way. */
+  /** The log directory move in progress, if any. */
   get move(): MovingLog | null {
     return this.futureLog;
   }
@@ -141,22 +141,24 @@ export class Partition implements AppendTarget {
     return this.openLog !== undefined && this.errorCode === 0;
   }
 
-  /** This node was just elected and may not know all that was committed before: consumers are not told the end. */
+  /**
+   * This node was just elected and its high watermark may still lag, so the end offset is not reported to consumers.
+   */
   get isEndUncertain(): boolean {
     return this.leadership !== null && this.log.highWatermark < this.leadership.epochStartOffset;
   }
 
-  /** The restore that fills the log; empty if none is under way. */
+  /** The restore that fills the log; empty if none is in progress. */
   get restoreSource(): string {
     return this.settings.restoreSource ?? '';
   }
 
-  /** This node will lead as soon as everything that it copied is in its log. */
+  /** This node will lead as soon as everything that it replicated is in its log. */
   get isToLead(): boolean {
     return this.nextAssignment !== null;
   }
 
-  /** Nothing waits for it or is under way: its log could be closed and opened again unnoticed. */
+  /** Nothing is waiting or in flight, so its log could be closed and reopened unnoticed. */
   get isIdle(): boolean {
     if (!this.gate.isOpen || !this.watches.isEmpty || this.replication.hasWaitingRequests) return false;
     if (this.move !== null || this.delays?.isIdle === false) return false;
@@ -202,7 +204,7 @@ export class Partition implements AppendTarget {
     return this.openLog;
   }
 
-  /** The log is open, or could not be opened: then every request gets the code `refusal`. */
+  /** Called when the log is open, or could not be opened; in that case every request gets the error code. */
   opened(log: PartitionLog | undefined, errorCode: number, disk?: Disk): void {
     this.openLog = log;
     this.logDisk = disk;
@@ -229,7 +231,7 @@ export class Partition implements AppendTarget {
     this.gate.hold();
   }
 
-  /** Whether nothing that changes the log is under way. */
+  /** Whether nothing that changes the log is in flight. */
   get isStill(): boolean {
     return this.queue.isIdle && !this.gate.isCopying && this.log.isIdle;
   }
@@ -238,10 +240,10 @@ export class Partition implements AppendTarget {
     this.gate.release();
   }
 
-  /** Replaces the log by a copy of it. Only while the partition is held. */
+  /** Replaces the log with its future log. Allowed only while the partition is held. */
   switchTo(log: PartitionLog, disk: Disk): void {
     assert(this.gate.isHeld, 'partition: its log is in use');
-    assert(log.logEndOffset === this.log.logEndOffset, 'partition: a log must be replaced by its whole copy');
+    assert(log.logEndOffset === this.log.logEndOffset, 'partition: only a complete future log may replace a log');
     log.keepUpWith(this.log);
     this.openLog = log;
     this.logDisk = disk;
@@ -265,7 +267,7 @@ export class Partition implements AppendTarget {
     if (this.leadership !== null && this.rest.isResting) this.rest.look();
   }
 
-  /** Records may wait in this log. Without a `state` none has so far. */
+  /** This log may have delayed records. Without a `state`, it has had none so far. */
   expectDelays(state?: DelayState): void {
     this.delayedRecords ??= new PartitionDelays(this, this.queue, this.host, state);
   }
@@ -282,7 +284,7 @@ export class Partition implements AppendTarget {
   }
 
   /**
-   * The same, but first waits for copies and cuts that are under way, perhaps for an earlier leader. Nothing else
+   * The same, but first waits for replication and truncation in flight, perhaps for an earlier leader. Nothing else
    * starts until then.
    */
   whenCopied(action: () => void): void {
@@ -308,8 +310,8 @@ export class Partition implements AppendTarget {
   }
 
   /**
-   * 0, or why a reader that expects the epoch `currentLeaderEpoch` (-1: it expects none) gets nothing. Consumers may
-   * read from a follower (KIP-392); others read from the leader.
+   * Leader epoch fencing: returns 0, or the error code for a reader that expects `currentLeaderEpoch` (-1 for any
+   * epoch). Consumers may read from a follower (KIP-392); others read from the leader.
    */
   readError(currentLeaderEpoch: number, onlyOfLeader = true): number {
     const refused = this.refused();
@@ -325,7 +327,7 @@ export class Partition implements AppendTarget {
     return this.errorCode;
   }
 
-  /** Checks whether the directory went offline, so that waiting requests are answered at once. */
+  /** Checks whether the directory went offline, so that waiting requests fail at once. */
   checkDirectory(): void {
     this.refused();
   }
@@ -388,7 +390,7 @@ export class Partition implements AppendTarget {
 
   /** A follower writes or truncates: until `copyEnded` nothing else changes the log. */
   copyBegan(): void {
-    assert(this.role === 'follower', 'partition: only a follower copies');
+    assert(this.role === 'follower', 'partition: only a follower replicates');
     this.gate.copyBegan();
   }
 
@@ -402,7 +404,7 @@ export class Partition implements AppendTarget {
   }
 
   copyFailed(error: Error): void {
-    this.host.logger.error({ err: error, partition: this.name }, 'a log could not be cut');
+    this.host.logger.error({ err: error, partition: this.name }, 'a log could not be truncated');
     this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
     if (error instanceof DiskError && this.disk?.isOnline() === true) this.reportLost();
   }
@@ -416,12 +418,12 @@ export class Partition implements AppendTarget {
     this.futureLog = move;
   }
 
-  /** The log is of no use although its directory works: the controller is told, so that another replica leads. */
+  /** The log is unusable although its directory works. The controller is notified, so that it elects another leader. */
   reportLost(): void {
     if (this.published.lost()) this.host.logLost(this.identity.row);
   }
 
-  /** From now on every request is answered with `code`. */
+  /** From now on every request fails with `code`. */
   goOffline(code: number): void {
     if (this.errorCode !== 0) return;
     this.errorCode = code;

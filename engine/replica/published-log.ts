@@ -4,13 +4,13 @@ import type { PartitionLog } from '../log/partition-log.ts';
 import type { PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import type { LogChange } from './partition.ts';
 
-/** What a partition tells all threads about its log, in the shared runtime columns. */
+/** What a partition publishes about its log to all threads, in the shared runtime columns. */
 export class PublishedLog {
   private ownsRow = true;
   private readonly row: PartitionRow;
   private readonly runtime: PartitionRuntime;
   private current: PartitionLog | undefined;
-  /** Size of the log when retention last looked. */
+  /** The size of the log at the last retention check. */
   private retentionSeenBytes = -1;
   /** The recovery point as it was last published. */
   private toldRecoveryPoint = -1;
@@ -61,7 +61,7 @@ export class PublishedLog {
   private start(): void {
     if (this.isForgotten) return;
     this.runtime.setStart(this.row, this.log.logStartOffset, this.log.sizeBytes);
-    // Segments below the start are deleted when retention looks next.
+    // Segments below the log start offset are deleted at the next retention check.
     this.runtime.setNextRetentionMs(this.row, 0);
   }
 
@@ -72,7 +72,10 @@ export class PublishedLog {
     this.runtime.setRecoveryPoint(this.row, recoveryPoint);
   }
 
-  /** The checkpoint files may call offsets durable that the log has lost. Valid until the truncation is published. */
+  /**
+   * Whether the checkpointed recovery point may be beyond what the log still has. Valid until the truncation is
+   * published.
+   */
   get isRecoveryPointStale(): boolean {
     return !this.isForgotten && this.log.recoveryPoint < this.runtime.recoveryPoint(this.row);
   }
@@ -91,13 +94,15 @@ export class PublishedLog {
     });
   }
 
-  /** The log cannot be used until it is opened again. False: that concerns nobody any more. */
+  /**
+   * Marks the log as unusable until it is opened again. Returns false if the row no longer belongs to this partition.
+   */
   lost(): boolean {
     if (!this.isForgotten) this.runtime.setUnusable(this.row, true);
     return !this.isForgotten;
   }
 
-  /** Publishes when retention by time must look again; 0, at once, while the log grows. */
+  /** Publishes when time-based retention must check the log again; 0 (at once) while the log grows. */
   retention(): void {
     if (this.isForgotten) return;
     const { log } = this;
@@ -105,7 +110,7 @@ export class PublishedLog {
     this.runtime.setNextRetentionMs(this.row, log.nextRetentionMs);
   }
 
-  /** The log is about to be closed. It may have grown beyond its size limit since retention last looked. */
+  /** The log is about to be closed. It may have grown beyond its size limit since the last retention check. */
   closing(): void {
     if (this.isForgotten || this.current === undefined) return;
     if (this.current.sizeBytes !== this.retentionSeenBytes) this.runtime.setNextRetentionMs(this.row, 0);

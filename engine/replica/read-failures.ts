@@ -18,7 +18,7 @@ export class ReadFailures {
 
   /**
    * Returns the error code for a failure that is not the reader's fault. Only this read fails: the bytes may be intact
-   * when they are read again. A leader that meets damage twice gives way to a replica that is in sync.
+   * when they are read again. A leader that finds corruption twice yields leadership to an in-sync replica.
    */
   codeOf(error: Error): number {
     const isBroken = error instanceof LogError && error.reason === 'corrupt';
@@ -39,7 +39,7 @@ export class ReadFailures {
     const isRepeated = this.hasSeenDamage;
     this.hasSeenDamage = true;
     if (!isRepeated || !partition.isOnline || leadership === null || !host.moves.areDirectoriesAssigned()) return;
-    // The last replica in sync keeps serving the records that it can read.
+    // The last in-sync replica keeps serving the records that it can read.
     if (leadership.isr.length < 2 || leadership.isChanging) return;
     host.logger.error({ partition: name }, 'the log of a leader is damaged; a replica that is in sync takes over');
     host.replication.countLoss('damagedLogs');

@@ -18,9 +18,9 @@ interface RefusedBatch {
 const sequenceModulus = 0x8000_0000;
 
 /**
- * New producers of a partition whose first batch was refused, and will be sent again. The log takes any sequence number
- * as the first of a producer that it does not know. Without this memory it would accept a later batch that was already
- * on its way, and then call the first one out of order: clients count that as delivered, and the records would be lost.
+ * New producers of a partition whose first batch was rejected and will be retried. The log accepts any sequence number
+ * from an unknown producer. Without this class it would accept a later batch that was already in flight, and then
+ * reject the retried one as out of order. Clients treat that as delivered, so the records would be lost.
  */
 export class RefusedProducers {
   /** By producer id, the one that was refused longest ago first. */

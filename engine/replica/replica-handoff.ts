@@ -11,10 +11,10 @@ import { Partition } from './partition.ts';
 import { identityOf } from './partition-identity.ts';
 import type { ShardReplicas, ShardReplicasOptions } from './shard-replicas.ts';
 
-/** `busy`: something is under way that ends soon. `pinned`: the replica has state that cannot leave its shard. */
+/** `busy`: something is in flight that ends soon. `pinned`: the replica has state that cannot leave its shard. */
 export type Readiness = 'ready' | 'busy' | 'pinned';
 
-/** An open replica between two shards. */
+/** An open replica in the form in which it is transferred between shards. */
 interface OpenReplica {
   readonly row: PartitionRow;
   readonly log: LogData;
@@ -56,7 +56,7 @@ export class ReplicaHandoff {
   readinessOf(row: PartitionRow): Readiness {
     const { replicas } = this;
     const { topics, partitions, runtime } = replicas.metadata;
-    // Coordinators keep their state beside the logs of internal topics.
+    // Coordinators keep their state with the logs of internal topics.
     if (topics.isInternal(partitions.topicRow(row)) || !replicas.hasStarted(row)) return 'pinned';
     if (replicas.needsRecovery(row) || runtime.futureDirectory(row) >= 0 || runtime.isUnusable(row)) return 'pinned';
     if (replicas.sleepers?.isJoining(row) === true) return 'busy';

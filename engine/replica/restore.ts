@@ -18,17 +18,20 @@ import type { Partition } from './partition.ts';
 
 type Done = (response: RestoreBatchesResponse) => void;
 
-/** How long an empty log may take to end what it is doing. */
+/** How long to wait for an empty log to become quiescent. */
 const holdMs = 1000;
 /** zstd. */
 const lastCodec = 4;
 
-/** Consumers wait for the end of a restore: they would take a part of the log for all, and reset their offsets. */
+/**
+ * Consumers wait until a restore has ended, because they would mistake the partial log for the whole and reset their
+ * offsets.
+ */
 export function consumerError({ restoreSource }: Partition): number {
   return restoreSource === '' ? 0 : errorCode.OFFSET_NOT_AVAILABLE;
 }
 
-/** Answers when the replicas in sync have the whole log, whether this step has added to it or not. */
+/** Responds when the in-sync replicas have the whole log, whether this step has added to it or not. */
 export function restoreStep(partition: Partition, step: RestoreBatchesRequest, done: Done): void {
   const completed = (_tag: number, code: number): void =>
     done(code === 0 ? responseOf(partition, wait.endOffset) : restoreError(code));
@@ -118,7 +121,7 @@ function begin(partition: Partition, step: RestoreBatchesRequest, done: Done): v
   });
 }
 
-/** The leader's own epoch always begins at the end of the log, so that followers find where they agree with it. */
+/** The leader's own epoch always begins at the end of the log, so that followers find their truncation point. */
 function stage(partition: Partition, batches: Uint8Array): void {
   if (batches.length === 0) return;
   const { log } = partition;
@@ -131,7 +134,7 @@ function stage(partition: Partition, batches: Uint8Array): void {
   log.assignEpoch(partition.leaderEpoch);
 }
 
-/** What is wrong with the first batch that is not sound; null if all are. */
+/** What is wrong with the first invalid batch; null if all are valid. */
 function faultOf(batches: Uint8Array, fromOffset: number, { leaderEpoch }: Partition, checksum: Checksum) {
   const header = new StoredHeader();
   const walk = walkStored(batches);

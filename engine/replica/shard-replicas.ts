@@ -32,13 +32,13 @@ export interface ShardReplicasOptions {
   readonly environment: LogEnvironment;
   /** The node's log directories, in the order of `log.dirs`. */
   readonly directories: readonly LogDirectory[];
-  /** Copies partitions from the nodes that lead them. */
+  /** Replicates partitions from the nodes that lead them. */
   readonly followers?: Followers;
   /** Without it, partitions with other replicas are always open. */
   readonly sleep?: SleepOptions;
 }
 
-/** Copies partitions that other nodes lead. */
+/** Replicates partitions that other nodes lead. */
 export interface Followers {
   /** `leader` -1: there is none now. Called again when the leader, its epoch or the ISR changed. */
   follow(partition: Partition, leader: NodeId, isInIsr: boolean): void;
@@ -47,7 +47,10 @@ export interface Followers {
   refusesTruncation?(row: PartitionRow): boolean;
 }
 
-/** The partitions of one shard. A partition without traffic is only a row of the shared tables. */
+/**
+ * The partitions of one shard (its part of Kafka's ReplicaManager). It opens, closes and removes replicas as elections
+ * and reassignments require. A partition without traffic is only a row of the shared tables.
+ */
 export class ShardReplicas implements PartitionSource {
   /** The monotonic time by which idle partitions are found; set about once a second. */
   nowMs = 0;
@@ -72,7 +75,7 @@ export class ShardReplicas implements PartitionSource {
   /** Directories in which a dropped partition's log could not be closed. */
   private readonly failedClosings = new Set<number>();
   private isClosing = false;
-  /** The logs of rows below this one were found and looked at. `start` will come to the others. */
+  /** The logs of rows below this one were found and checked. `start` will reach the others. */
   private startedRows = 0;
 
   constructor(options: ShardReplicasOptions) {
@@ -140,7 +143,7 @@ export class ShardReplicas implements PartitionSource {
     return directory !== undefined && !directory.isClean && !this.closedHere.has(row) && !this.partitions.has(row);
   }
 
-  /** The partition, if this shard leads it, or the error code of the answer. */
+  /** The partition, if this shard leads it, or the error code of the response. */
   find(row: PartitionRow, topicGeneration: number, isForClient = true): Partition | number {
     const found = this.findReplica(row, topicGeneration, isForClient);
     if (!isForClient && typeof found !== 'number') found.rest.fetched(this.nowMs);
@@ -148,7 +151,7 @@ export class ShardReplicas implements PartitionSource {
     return errorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
-  /** The partition, if this shard has a replica of it, or the error code of the answer. */
+  /** The partition, if this shard has a replica of it, or the error code of the response. */
   findReplica(row: PartitionRow, topicGeneration: number, isForClient = true): Partition | number {
     const known = this.partitions.get(row);
     if (known !== undefined && known.identity.topicGeneration === topicGeneration && known.usage.isRequested) {
@@ -163,7 +166,7 @@ export class ShardReplicas implements PartitionSource {
     return found;
   }
 
-  /** Like `find`, but for upkeep: it does not count as use, and works on any replica. */
+  /** Like `find`, but for maintenance: it does not count as use, and works on any replica. */
   open(row: PartitionRow, topicGeneration: number): Partition | number {
     const known = this.partitions.get(row);
     if (known !== undefined && known.identity.topicGeneration === topicGeneration) return known;
@@ -177,7 +180,7 @@ export class ShardReplicas implements PartitionSource {
   }
 
   append(row: PartitionRow, topicGeneration: number, append: Append): void {
-    // A partition that does not lead refuses the batch itself, and remembers that, because it may lead a moment later.
+    // A partition that does not lead rejects the batch itself, and remembers that, because it may lead a moment later.
     const partition = this.findReplica(row, topicGeneration);
     if (typeof partition === 'number') append.fail(partition);
     else partition.append(append);
@@ -209,12 +212,12 @@ export class ShardReplicas implements PartitionSource {
 
   private startOne(row: PartitionRow): void {
     const { partitions, runtime } = this.options.metadata;
-    // Most partitions of a large node take this way, because they have nothing to open.
+    // Most partitions of a large node take this path, because they have nothing to open.
     const hasNoLog = runtime.logDirectory(row) < 0 && runtime.futureDirectory(row) < 0;
     if (hasNoLog && partitions.replicaCount(row) === 1 && !this.partitions.has(row)) return;
     if (!this.owns(row)) return;
     if (!hasNoLog && !partitions.hasReplica(row, this.options.nodeId)) {
-      // The image that took the replica away was sent to a thread that has died.
+      // The metadata image that removed the replica was sent to a thread that has died.
       this.remove({ ...identityOf(this.options.metadata, row), topicDeleted: false });
       return;
     }
@@ -230,8 +233,8 @@ export class ShardReplicas implements PartitionSource {
   }
 
   /**
-   * A published image changed the leader or the replicas. A partition without an object sees that when the object is
-   * made. `isFirstLook`: the thread has just started.
+   * A published image changed the leader or the replicas, as in an election or a reassignment. A partition without an
+   * object sees that when the object is created. `isFirstLook`: the thread has just started.
    */
   update(row: PartitionRow, isFirstLook = false): void {
     this.moves.imageChanged(row);
@@ -294,10 +297,10 @@ export class ShardReplicas implements PartitionSource {
     } else this.drop(row, errorCode.NOT_LEADER_OR_FOLLOWER, () => {});
   }
 
-  /** Drops the object: waiting requests are answered with `code`, and the log is closed. */
+  /** Drops the object: waiting requests fail with `code`, and the log is closed. */
   drop(row: PartitionRow, code: number, done: () => void): void {
     const partition = this.partitions.get(row);
-    // Partitions that are open only for upkeep are closed by upkeep, and recovered whichever node leads.
+    // Partitions that are open only for maintenance are closed by maintenance, and recovered whichever node leads.
     if (partition === undefined || !partition.usage.isRequested || this.isClosing) {
       done();
       return;
@@ -340,13 +343,16 @@ export class ShardReplicas implements PartitionSource {
     });
   }
 
-  /** This node no longer has the partition: its directory is renamed, and deleted after `file.delete.delay.ms`. */
+  /**
+   * The partition was deleted or reassigned away from this node: its directory is renamed, and deleted after
+   * `file.delete.delay.ms`.
+   */
   remove(removed: RemovedPartition): void {
     const { metadata, directories } = this.options;
     const partition = this.partitions.get(removed.row);
     const directory = directories[metadata.runtime.logDirectory(removed.row)];
     const futureDirectory = directories[metadata.runtime.futureDirectory(removed.row)];
-    // The topic still exists and may bring the partition back, then with a new log.
+    // The topic still exists, and a later reassignment may bring the partition back with a new log.
     if (!removed.topicDeleted) {
       metadata.runtime.setLogDirectory(removed.row, -1);
       // If a shard dies while it creates the new log, its successor must not expect the old records in it.

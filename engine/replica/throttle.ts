@@ -12,7 +12,7 @@ export function throttledPartitions(list: readonly string[], nodeId: NodeId): Th
   return new Set(pairs.filter(([, broker]) => broker === nodeId).map(([partition]) => partition!));
 }
 
-/** How replication of one partition is throttled here. */
+/** The replication throttle of one partition, which limits the traffic of a reassignment (KIP-73). */
 export class ReplicationThrottle {
   private readonly partition: number;
   private readonly host: ReplicationHost;

@@ -1,25 +1,28 @@
 /**
- * A follower whose next record lies only in the tier does not copy it. It asks its leader where to begin, and takes
- * epochs and producers from the segment before that (KIP-405, KIP-1023).
+ * A follower whose next record lies only in the tier does not replicate it. It asks its leader where to begin, and
+ * takes epochs and producers from the segment before that (KIP-405, KIP-1023).
  */
 import type { FollowedEntry } from './fetcher.ts';
 import type { LeaderOffset } from './leader-offsets.ts';
 
-/** What the leader has told so far. */
+/** What the leader has reported so far. */
 export interface ToldStart {
   logStartOffset: number;
-  /** The first offset to copy, and its epoch. */
+  /** The first offset to replicate, and its epoch. */
   offset: number;
   epoch: number;
 }
 
-/** The leader has answered OFFSET_MOVED_TO_TIERED_STORAGE, or the follower may skip what the tier has. */
+/** The leader has returned OFFSET_MOVED_TO_TIERED_STORAGE, or the follower may skip what the tier has. */
 export function askWhereToBegin(entry: FollowedEntry, logStartOffset: number): void {
   entry.tierStart = { logStartOffset: Math.max(logStartOffset, 0), offset: -1, epoch: -1 };
   entry.state = entry.followed.log.skipsTieredRecords ? 'needsTierEnd' : 'needsLocalStart';
 }
 
-/** Takes an answer of the leader. Returns the epoch of the record before the first to copy, once that is known. */
+/**
+ * Handles a response from the leader. Returns the epoch of the record before the first one to replicate, once that is
+ * known.
+ */
 export function toldOfTier(entry: FollowedEntry, told: LeaderOffset): number | null {
   const start = entry.tierStart!;
   if (entry.state === 'needsEpoch') return told.offset >= start.offset ? told.leaderEpoch : start.epoch;

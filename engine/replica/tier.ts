@@ -22,22 +22,25 @@ export interface TierPage {
   readonly aborted: readonly AbortedTransaction[] | null;
 }
 
-/** A number in place of an answer is an error code. */
+/** A number instead of a result is an error code. */
 export interface ReplicaTier {
   /**
-   * The page with this offset, which is committed. Null: it is being read, and the partition's watches are told when
-   * there is another answer.
+   * The page with this committed offset. Null if it is being read; the partition's waiters are notified when there is a
+   * result.
    */
   page(partition: Partition, offset: number, maxBytes: number, readsCommitted: boolean): TierPage | number | null;
   /** A reader has got the page up to `nextOffset`. */
   served(partition: Partition, page: TierPage, nextOffset: number): void;
-  /** The log was cut, so other records may get these offsets. */
+  /** The log was truncated, so other records may get these offsets. */
   forget(partition: Partition): void;
   /** ListOffsets for a time, the greatest time, or the end of the tier. `timeoutMs` 0: the broker's limit. */
   lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: OffsetOrError) => void): void;
   /** The greatest timestamp of the segment with this offset; -1 if it is not known. */
   timeAround(partition: Partition, offset: number, done: (timestampMs: number) => void): void;
-  /** How a log begins after the segment in which `offset` has this epoch. A text says why that is not known. */
+  /**
+   * The state with which a log starts after the segment in which `offset` has this epoch. A string says why it is not
+   * known.
+   */
   beginning(
     partition: Partition,
     offset: number,

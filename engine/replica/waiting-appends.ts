@@ -9,8 +9,7 @@ export class WaitingAppends {
   private head = 0;
   private timer: Timer | undefined;
   /**
-   * When the timer fires: not later than the first deadline. Batches that are answered in time leave the timer as it
-   * is.
+   * When the timer fires: not later than the first deadline. Batches that complete in time leave the timer as it is.
    */
   private dueMs = Number.POSITIVE_INFINITY;
 
@@ -30,7 +29,7 @@ export class WaitingAppends {
     if (append.deadlineMs < this.dueMs) this.arm(append.deadlineMs);
   }
 
-  /** The place is nearly always at the end; only a batch that was sent again has the offsets of its first copy. */
+  /** The position is nearly always at the end; only a retried batch has the offsets of its original. */
   private insert(append: Append): void {
     const { appends, head } = this;
     let at = appends.length;

@@ -8,15 +8,15 @@ export type DeletionDone = (errorCode: number, lowWatermark: number) => void;
 interface WaitingDeletion {
   readonly offset: number;
   readonly deadlineMs: number;
-  /** The low watermark when the wait began, for the answer to a wait that timed out. */
+  /** The low watermark when the wait began, for the response to a wait that timed out. */
   readonly lowWatermark: number;
   readonly done: DeletionDone;
 }
 
 /**
  * DeleteRecords requests that wait until no live replica of the partition has a record below their offset (KIP-107).
- * The condition is checked when a follower fetches, and also now and then, because brokers may die and copies may be
- * made elsewhere.
+ * The condition is checked when a follower fetches, and also now and then, because brokers may die and future logs
+ * count too.
  */
 export class WaitingDeletions {
   private readonly clock: Clock;

@@ -1,6 +1,6 @@
 import { type Listed, Roster } from '../base/roster.ts';
 
-/** Waits for a partition to have more records, or something else to answer. */
+/** A delayed fetch that waits for a partition to have more records, or something else to report. */
 export class Watch implements Listed {
   place = -1;
   readonly moved: () => void;
@@ -16,7 +16,7 @@ export class Watch implements Listed {
   }
 }
 
-/** The watches of one partition. */
+/** The fetch waiters of one partition (its part of Kafka's fetch purgatory). */
 export class Watches {
   readonly #watches = new Roster<Watch>();
 
@@ -24,7 +24,7 @@ export class Watches {
     return this.#watches.size === 0;
   }
 
-  /** Calls `moved` for each change, until the watch is ended. */
+  /** Calls `moved` for each change, until the waiter is ended. */
   begin(moved: () => void): Watch {
     const watch = new Watch(this.#watches, moved);
     this.#watches.add(watch);

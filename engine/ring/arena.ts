@@ -6,14 +6,14 @@ import { SlabLists } from './slab-lists.ts';
 
 /**
  * What a chunk is for. `replication` and `control` have slabs that the client classes can never take. `lists` are lists
- * of partitions that are fetched. They are small and held as long as the fetch waits, and would otherwise cut up the
+ * of partitions that are fetched. They are small and held as long as the fetch waits, and would otherwise fragment the
  * last slab for records.
  */
 export const arenaClass = { ingress: 0, fetch: 1, replication: 2, control: 3, lists: 4 } as const;
 export type ArenaClass = (typeof arenaClass)[keyof typeof arenaClass];
 const classCount = 5;
 
-/** `generation << 20 | index`, never negative; -1 stands for none. */
+/** `generation << 20 | index`, never negative; -1 means none. */
 export type ChunkRef = number;
 
 /** What other threads need to read this arena. */
@@ -56,7 +56,7 @@ export function allocateArena(limits: ArenaLimits): ArenaDescription {
 
 /**
  * The memory of one thread, which all threads may read, and write to if they are told to. Only the owner calls this
- * class. Others have an ArenaView, and give counts back by descriptor. A slab belongs to one class and is cut into
+ * class. Others have an ArenaView, and give counts back by descriptor. A slab belongs to one class and is split into
  * chunks of one size; it returns to the pool when its last chunk is free. Everything is reused last in, first out, so
  * that few pages are ever touched.
  */
@@ -171,7 +171,7 @@ export class Arena {
     return this.counts.totalOf(ref);
   }
 
-  /** How many bytes the class could still get, in chunks of whatever size its slabs are cut into. */
+  /** How many bytes the class could still get, in chunks of whatever size its slabs are split into. */
   availableBytes(klass: ArenaClass): number {
     const slabBytes = this.options.largestBytes;
     return (this.grantableSlabs(klass) + this.slabsOf[klass]) * slabBytes - this.usedBytesOf[klass];

@@ -5,10 +5,10 @@ const slotMask = (1 << slotBits) - 1;
 const generationMask = (1 << (31 - slotBits)) - 1;
 
 /**
- * Limits the requests outstanding at one peer to `capacity`. A token (non-negative int32) names a slot and its
- * generation; callers store what they know about a request in arrays indexed by `slotOf(token)`. A credit stands for
- * one descriptor in the ring to the peer and one completion in the ring back, so it is released only when the
- * completion has been read.
+ * Credit-based backpressure between threads: limits the requests outstanding at one peer to `capacity`. A token
+ * (non-negative int32) names a slot and its generation; callers store what they know about a request in arrays indexed
+ * by `slotOf(token)`. A credit represents one descriptor in the ring to the peer and one completion in the ring back,
+ * so it is released only when the completion has been read.
  */
 export class CreditWindow {
   readonly capacity: number;

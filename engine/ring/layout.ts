@@ -1,6 +1,6 @@
 /**
  * Where every word of shared memory lies. Positions are in Int32 words of the buffer that they describe. Words that
- * different threads write are two cache lines apart, because processors fetch lines in pairs.
+ * different threads write are two cache lines apart, because CPUs fetch lines in pairs.
  */
 const apartWords = 32;
 
@@ -54,13 +54,14 @@ export const doorbellState = { awake: 0, asleep: 1 } as const;
 
 /**
  * Arena: slabs of the largest chunk's size from `arenaStartBytes` on, so that a chunk's offset from there is its index
- * times the smallest chunk; behind them one word a slab, the size class it is cut into, or `slabUnused`.
+ * times the smallest chunk; after them one word a slab, the size class it is split into, or `slabUnused`.
  */
 export const slabUnused = -1;
 
 /**
- * Makes chunks start at pages, for the C library has its own 16 bytes before a large block. What is received often starts
- * its page in the kernel, and some processors copy twenty times slower to a place 1 to 31 bytes further in its page.
+ * Aligns chunks to pages, because the C library puts 16 bytes of its own before a large block. Received data is often
+ * page-aligned in the kernel, and some CPUs copy twenty times slower to a destination that is 1 to 31 bytes further
+ * into its page.
  */
 export const arenaStartBytes = 4096 - 16;
 
@@ -68,7 +69,7 @@ export function arenaBytes(slabs: number, slabBytes: number): number {
   return arenaStartBytes + slabs * slabBytes + slabs * 4;
 }
 
-/** What chunks' offsets are positions in: not a Buffer, whose slice() does not copy. */
+/** The bytes that chunk offsets refer to. It is not a Buffer, whose slice() does not copy. */
 export function bytesOfArena(buffer: SharedArrayBuffer): Uint8Array {
   return new Uint8Array(buffer, arenaStartBytes);
 }

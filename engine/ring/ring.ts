@@ -16,7 +16,7 @@ export function createRing(slots: number, firstIndex = 0): SharedArrayBuffer {
   return buffer;
 }
 
-/** Descriptors that a consumer has read and not yet given back are at most this many, less one. */
+/** A consumer always holds fewer than this many descriptors that it has read and not yet released. */
 export function releaseEvery(slots: number): number {
   return Math.max(1, slots >> 3);
 }
@@ -76,7 +76,7 @@ export class RingProducer {
     return this.seenHead;
   }
 
-  /** Looks again at what the consumer has given back. */
+  /** Reads again how far the consumer has released slots. */
   refresh(): void {
     const head = Atomics.load(this.words, ringWord.head);
     const used = (this.tail - head) | 0;

@@ -3,8 +3,8 @@ import { assert } from '../base/assert.ts';
 const none = -1;
 
 /**
- * How each slab is cut, and which of its chunks are free. Chunks are identified by the index of their first smallest
- * unit. Chunks that were never used lie after a mark (`fresh`), and not on the slab's free list, so cutting a slab
+ * How each slab is split, and which of its chunks are free. Chunks are identified by the index of their first smallest
+ * unit. Chunks that were never used lie after a mark (`fresh`), and not on the slab's free list, so splitting a slab
  * touches no memory.
  */
 export class SlabLists {

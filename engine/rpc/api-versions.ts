@@ -18,7 +18,7 @@ export type ServedRanges = ReadonlyMap<number, VersionRange>;
 /** The first version that names the client's software; every node of a KRaft cluster serves it. */
 export const namedSoftwareVersion = 3;
 
-/** Asks a node which versions it serves; null if it does not answer, or its answer is broken. */
+/** Asks a node which versions it serves; null if it does not respond, or its response is malformed. */
 export function askApiVersions(
   node: RequestSender,
   version: number,

@@ -18,16 +18,16 @@ export interface RpcClientOptions {
   /** A larger response ends the connection. */
   readonly maxResponseBytes: number;
   /**
-   * Answers up to this size share one buffer, and each is valid until the next one comes. This is for callers that send
-   * a request only when they are done with the last answer. Default 0: each answer has a buffer of its own.
+   * Responses up to this size share one buffer, and each is valid until the next one comes. This is for callers that
+   * send a request only when they are done with the last response. Default 0: each response has a buffer of its own.
    */
   readonly keptResponseBytes?: number;
-  /** For nodes that ask for a log-in with SASL. */
+  /** For nodes that require SASL authentication. */
   readonly authentication?: RpcAuthentication | undefined;
 }
 
 /**
- * The response's body without header. Null: there was no answer, and the peer may or may not have carried out the
+ * The response's body without header. Null: there was no response, and the peer may or may not have carried out the
  * request.
  */
 export type OnResponse = (response: Uint8Array | null) => void;
@@ -38,14 +38,14 @@ interface Call {
   readonly body: Uint8Array;
   readonly onResponse: OnResponse;
   readonly timer: Timer;
-  /** The call is part of a log-in, so its answer does not mean that the connection is ready. */
+  /** The call is part of the authentication, so its response does not mean that the connection is ready. */
   readonly isAuthenticationRequest?: boolean;
 }
 
 /**
  * Sends requests to one node over one connection. The connection is made with the first request, and again with the
- * first one after it was lost, but not at once after a failure. Requests are sent one behind the other and answered in
- * order. Callers must know which versions the node serves.
+ * first one after it was lost, but not at once after a failure. Requests are pipelined, and responses arrive in order.
+ * Callers must know which versions the node serves.
  */
 export class RpcClient implements RequestSender {
   readonly #options: RpcClientOptions;
@@ -53,9 +53,7 @@ export class RpcClient implements RequestSender {
   /** Requests that are not on a connection yet: one is being made, or it is too early to try again. */
   #queue = new Set<Call>();
   #retry: Timer | null = null;
-  /**
-   * A machine that is gone does not answer, and the kernel would go on trying for minutes, at ever longer intervals.
-   */
+  /** An unreachable host does not respond, and the kernel would go on trying for minutes, at ever longer intervals. */
   #setUpLimit: Timer | null = null;
   #failures = 0;
   #isClosed = false;
@@ -65,9 +63,9 @@ export class RpcClient implements RequestSender {
   }
 
   /**
-   * Sends `body` with a header. `answered` is called once, and never within this call. It gets null if the connection
-   * drops or is refused, the response is too large or belongs to another request, or `timeoutMs` passes. A time-out
-   * ends the connection and all requests behind this one, because answers come in order.
+   * Sends `body` with a header. The callback is called once, and never within this call. It gets null if the connection
+   * drops or is refused, the response is too large or belongs to another request, or `timeoutMs` passes. A timeout ends
+   * the connection and all requests after this one, because responses come in order.
    */
   send(apiKey: number, version: number, body: Uint8Array, timeoutMs: number, onResponse: OnResponse): void {
     const { clock } = this.#options;
@@ -86,7 +84,7 @@ export class RpcClient implements RequestSender {
     if (this.#connection === null && this.#retry === null) this.#connect();
   }
 
-  /** Requests under way are answered with null. */
+  /** Requests in flight complete with null. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -130,7 +128,7 @@ export class RpcClient implements RequestSender {
     this.#giveUp(connection.isOpen ? pending : [...pending, ...this.#takeQueue()]);
   }
 
-  /** If the peer has answered since the last failure, the next try is made at once. */
+  /** If the peer has responded since the last failure, the next try is made at once. */
   #backOff(): void {
     const { reconnectBackoffMs, reconnectBackoffMaxMs } = rpcLimits;
     const delayMs = this.#failures === 0 ? 0 : reconnectBackoffMs * 2 ** Math.min(10, this.#failures - 1);
@@ -173,7 +171,7 @@ interface ConnectionEvents {
   lost(): void;
 }
 
-/** The life of one connection: what was sent on it and is not answered yet. */
+/** One connection and its requests in flight. */
 class Connection implements TransportEvents {
   readonly #options: RpcClientOptions;
   readonly #events: ConnectionEvents;
@@ -183,7 +181,7 @@ class Connection implements TransportEvents {
   readonly #pending = new Map<number, Call>();
   #transport: Transport | null = null;
   #correlation = 0;
-  /** Requests may be sent: the connection is made, and this node has logged in if it must. */
+  /** Requests may be sent: the connection is made, and this node has authenticated if it must. */
   isOpen = false;
   #isOver = false;
   #renewal: Timer | null = null;
@@ -193,7 +191,7 @@ class Connection implements TransportEvents {
     this.#events = events;
     this.#frames = new FrameAssembler(options.maxResponseBytes, (frame) => this.#received(frame), {
       keptBytes: options.keptResponseBytes,
-      // Without an open request incoming bytes are no answer, and the last answer may still be in use.
+      // Without a request in flight, incoming bytes are not a response, and the last response may still be in use.
       isExpected: () => this.#pending.size > 0,
     });
   }
@@ -213,7 +211,7 @@ class Connection implements TransportEvents {
     });
   }
 
-  /** Logs in, or renews the session. No other request is sent meanwhile. */
+  /** Authenticates or re-authenticates. No other request is sent meanwhile. */
   #authenticate(): void {
     const begun = this.#options.authentication?.begin((apiKey, version, body) => this.#ask(apiKey, version, body));
     if (begun === undefined) {
@@ -236,7 +234,7 @@ class Connection implements TransportEvents {
     });
   }
 
-  /** Sends a request of the log-in. Rejects with LostConnection. */
+  /** Sends an authentication request. Rejects with LostConnection. */
   #ask(apiKey: number, version: number, body: Uint8Array): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       if (this.#isOver) {
@@ -307,7 +305,7 @@ class Connection implements TransportEvents {
 
   // Calls of the transport
 
-  /** A large answer is received in its final buffer; everything else in the connection's own. */
+  /** A large response is received in its final buffer; everything else in the connection's own. */
   landing(): Uint8Array {
     const inFrame = this.#frames.landing(rpcLimits.landingBytes);
     this.#landsInFrame = inFrame !== null;

@@ -5,16 +5,16 @@ import { type AskBroker, authenticate, renewalMs } from '../security/sasl/log-in
 import { type NodeClientsOptions, nodeClients } from '../security/sasl/node-clients.ts';
 import type { SaslConfig } from '../security/sasl/sasl-listeners.ts';
 
-/** How this node logs in at the nodes behind one listener. */
+/** How this node authenticates to the other nodes of one listener. */
 export interface RpcAuthentication {
   /**
-   * Logs in on a connection. Resolves to the time until the session must be renewed; null if the log-in failed.
-   * Undefined if the listener asks for no log-in.
+   * Authenticates a connection. Resolves to the time until re-authentication is due, or null if authentication failed.
+   * Undefined if the listener requires no authentication.
    */
   begin(ask: AskBroker): Promise<number | null> | undefined;
 }
 
-/** The connection was lost before an answer came. */
+/** The connection was lost before a response arrived. */
 export class LostConnection extends Error {}
 
 export interface NodeAuthenticationOptions extends Omit<NodeClientsOptions, 'config' | 'wasRefused'> {
@@ -34,7 +34,7 @@ export function nodeAuthentication({
     wasRefused ||= error instanceof SaslRejection;
     if (!(error instanceof LostConnection)) {
       const { listenerName: listener } = others;
-      logger.warn({ listener, reason: error.message }, 'this node could not log in at another node');
+      logger.warn({ listener, reason: error.message }, 'authentication failed: this node could not authenticate to another node');
     }
     return null;
   };

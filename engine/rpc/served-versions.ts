@@ -8,7 +8,7 @@ export interface SpokenVersions {
   readonly highestVersion: number;
 }
 
-/** Gets the version to use: null if the peer did not answer, -1 if no version is known to both. */
+/** Gets the version to use: null if the peer did not respond, -1 if no version is known to both. */
 export type Chosen = (version: number | null) => void;
 
 /** The versions that the node at the other end serves: asked when first needed, and again after `forget`. */

@@ -1,21 +1,21 @@
 import type { AclOperation, AclResource } from './acl-codes.ts';
 
 /**
- * Which answers to a check the audit log has. A refusal counts as an attempt only if the client asked for just that. A
- * check that chooses between ways to answer, or filters the answer, is `ifAllowed`, and one that only tells a client its
- * permissions is `never`: the marks of Apache Kafka's `Action`.
+ * Which results of an authorization check go to the audit log. A denial counts as an attempt only if the client asked
+ * for exactly that. A check that chooses between forms of the response, or filters it, is `ifAllowed`, and one that
+ * only reports a client's permissions is `never`. These are the flags of Apache Kafka's `Action`.
  */
 export type Audited = 'always' | 'ifAllowed' | 'never';
 
-/** The permissions of a request's sender. Get them anew for each request, because the rules may change. */
+/** The permissions of a request's sender. Get them again for each request, because the ACLs may change. */
 export interface Access {
   /** No authorizer is configured, so everything is allowed without a check. */
   readonly isFree: boolean;
   /** `audited` is `always` by default. */
   allows(operation: AclOperation, resource: AclResource, name: string, audited?: Audited): boolean;
   /**
-   * Whether the operation is allowed on at least one resource of the type. That resource need not exist. A refusal is not
-   * audited.
+   * Whether the operation is allowed on at least one resource of the type. That resource need not exist. A denial is
+   * not audited.
    */
   allowsSome(operation: AclOperation, resource: AclResource): boolean;
 }

@@ -1,6 +1,6 @@
 /** The codes of access control lists, on the wire and in metadata records. */
 
-/** AclOperation. In a rule, `All` stands for every operation. No request needs it. */
+/** AclOperation. In an ACL, `All` stands for every operation. No request needs it. */
 export const aclOperation = {
   All: 2,
   Read: 3,
@@ -32,7 +32,7 @@ export const aclResource = {
 
 export type AclResource = keyof typeof aclResource;
 
-/** The operations that rules can name, besides `All`, by the code of the resource's type. */
+/** The operations that ACLs can name, besides `All`, by the code of the resource's type. */
 export const operationsOn: Readonly<Record<number, readonly AclOperation[]>> = {
   [aclResource.Topic]: ['Read', 'Write', 'Create', 'Describe', 'Delete', 'Alter', 'DescribeConfigs', 'AlterConfigs'],
   [aclResource.Group]: ['Read', 'Describe', 'Delete', 'DescribeConfigs', 'AlterConfigs'],
@@ -50,7 +50,7 @@ export const operationsOn: Readonly<Record<number, readonly AclOperation[]>> = {
   [aclResource.User]: ['CreateTokens', 'DescribeTokens'],
 };
 
-/** PatternType of a rule. */
+/** PatternType of an ACL. */
 export const aclPattern = { literal: 3, prefixed: 4 } as const;
 
 /** AclPermissionType. */

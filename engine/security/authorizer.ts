@@ -9,7 +9,7 @@ import { type Asker, askerAt, RuleIndex } from './rule-index.ts';
 export interface AuthorizerSettings {
   /** `User:name`. These users may do everything. */
   readonly superUsers: ReadonlySet<string>;
-  /** Whether every client may use resources without rules. */
+  /** Whether every client may use resources without ACLs. */
   readonly allowsWithoutRule: boolean;
 }
 
@@ -24,9 +24,8 @@ export interface AuditedDecision {
 }
 
 /**
- * Decides what clients may do, by the rules of Apache Kafka's StandardAuthorizer: a rule that denies comes before all
- * rules that allow, and an operation without a rule that allows it is denied. Decisions are kept until the rules
- * change.
+ * Decides what clients may do, as Apache Kafka's StandardAuthorizer does: a deny ACL takes precedence over all allow
+ * ACLs, and an operation without an allow ACL is denied. Decisions are cached until the ACLs change.
  */
 export class Authorizer {
   readonly settings: AuthorizerSettings;
@@ -45,7 +44,7 @@ export class Authorizer {
     this.audit = audit;
   }
 
-  /** False until the rules have been read from the metadata. Until then, only super users may do anything. */
+  /** False until the ACLs have been read from the metadata. Until then, only super users may do anything. */
   get isLoaded(): boolean {
     return this.loaded;
   }
@@ -66,7 +65,7 @@ export class Authorizer {
     this.forget();
   }
 
-  /** The permissions of a client. They follow changes of the rules. */
+  /** The permissions of a client. They follow ACL changes. */
   accessOf(identity: Identity): Access {
     let access = this.identities.get(identity);
     if (access === undefined) {
@@ -95,12 +94,12 @@ export class Authorizer {
   }
 
   decideSome(asker: Asker, operation: AclOperation, resource: AclResource): boolean {
-    // As in Apache Kafka, a made-up name stands for all resources without rules.
+    // As in Apache Kafka, a made-up name stands for all resources without ACLs.
     if (this.decide(asker, operation, resource, 'hardcode')) return true;
     return this.loaded && this.rules.mayAllowSome(asker, aclOperation[operation], aclResource[resource]);
   }
 
-  /** Keeps a decision until the rules change, or until too many are kept. */
+  /** Caches a decision until the ACLs change, or until the cache is full. */
   keep(client: ClientAccess, code: number, name: string, isAllowed: boolean): void {
     if (name.length > limits.nameLength) return;
     if (this.keptCount >= limits.decisions) this.forget();

@@ -7,7 +7,7 @@ export interface Network {
   readonly prefixBits: number;
 }
 
-/** Whether the host of an access rule is meant as a network, as in `10.0.0.0/8` (KIP-1276), rather than an address. */
+/** Whether the host of an ACL is meant as a network, as in `10.0.0.0/8` (KIP-1276), rather than an address. */
 export function isNetworkText(host: string): boolean {
   return host.includes('/');
 }

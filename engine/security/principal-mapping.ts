@@ -8,7 +8,7 @@ export interface PrincipalRules {
   nameOf(subject: string): MappedName;
 }
 
-/** With a refusal, the client is disconnected. */
+/** If the name is rejected, the client is disconnected. */
 export type MappedName = { readonly name: string } | { readonly error: string };
 
 /** Null: the rule is not for this subject. */

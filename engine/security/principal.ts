@@ -3,7 +3,7 @@ export interface Principal {
   /** `User`, except for principals of other software. */
   readonly type: string;
   readonly name: string;
-  /** The client logged in with a delegation token, so it cannot get further tokens. */
+  /** The client authenticated with a delegation token, so it cannot get further tokens. */
   readonly fromToken: boolean;
 }
 

@@ -69,7 +69,7 @@ export function protocolWarnings(config: BrokerConfig): string[] {
     .filter(({ key }) => !originals.has(key))
     .map(
       ({ listener, key }) =>
-        `${clientAuth}=${asked} is not for ${listener}, where clients log in: set ${key} if they also need certificates`,
+        `${clientAuth}=${asked} is not for ${listener}, where clients authenticate with SASL: set ${key} if they also need certificates`,
     );
   const lost = [...originals.keys()].filter((name) => isLost(name, config.protocolMap));
   if (lost.length === 0) return warnings;

@@ -12,7 +12,7 @@ export class Quotas {
   /** Limits that were looked up, until the quotas change. */
   private readonly known = new Map<string, QuotaLimit | null>();
 
-  /** Without `lookUp`, limits of hosts that are named, and not by an address, limit nobody. */
+  /** Without `lookUp`, quotas of hosts that are given by name rather than by address have no effect. */
   constructor(cells: QuotaCells, lookUp?: HostLookup) {
     this.cells = cells;
     this.table = new QuotaTable(lookUp);
@@ -59,7 +59,7 @@ export class Quotas {
     return limit === null ? 0 : this.cells.use(limit.sharedBy, 1, limit.perSecond);
   }
 
-  /** The most that a client may use at once: a whole number of at least 1, or Infinity without a quota. */
+  /** The maximum that a client may use at once: a whole number of at least 1, or Infinity without a quota. */
   burst(key: QuotaKey, client: QuotaClient): number {
     const limit = this.table.has(key) ? this.limitOf(key, client) : null;
     if (limit === null) return Number.POSITIVE_INFINITY;

@@ -3,7 +3,7 @@ import { aclAny, aclMatch, aclOperation, aclPattern, aclPermission, aclResource,
 
 export type { RuleContent };
 
-/** A filter for rules, as in AclBindingFilter. Null and `aclAny` match every value. */
+/** A filter for ACLs, as in AclBindingFilter. Null and `aclAny` match every value. */
 export interface RuleFilter {
   readonly resourceTypeFilter: number;
   readonly resourceNameFilter: string | null;
@@ -46,7 +46,7 @@ export function matches(filter: RuleFilter, rule: AccessRule): boolean {
   );
 }
 
-/** The content of the only rule that a filter can match; null if it can match several. */
+/** The content of the only ACL that a filter can match; null if it can match several. */
 export function onlyMatch(filter: RuleFilter): RuleContent | null {
   const { resourceTypeFilter: resourceType, patternTypeFilter: patternType, operation, permissionType } = filter;
   const { resourceNameFilter: resourceName, principalFilter: principal, hostFilter: host } = filter;
@@ -65,7 +65,7 @@ function matchesPattern(filter: RuleFilter, rule: AccessRule): boolean {
   return name === rule.resourceName || rule.resourceName === wildcard;
 }
 
-/** The reason why a rule is invalid; null if it is valid but for a network that it may name. */
+/** The reason why an ACL is invalid; null if it is valid but for a network that it may name. */
 export function ruleProblem(rule: RuleContent): string | null {
   if (!resources.has(rule.resourceType)) return `Invalid resourceType ${rule.resourceType}`;
   if (!patterns.has(rule.patternType)) return `Invalid patternType ${rule.patternType}`;

@@ -17,26 +17,26 @@ export function askerAt(principal: string, host: string): Asker {
   return { principal, host, address: addressBytes(host) };
 }
 
-/** Rules by principal, each with the network that its host names; null if that is an address or the wildcard. */
+/** ACLs by principal, each with the network that its host names; null if that is an address or the wildcard. */
 type Rules = Map<string, Map<AccessRule, Network | null>>;
 
-/** The rules for one type of resource. */
+/** The ACLs for one type of resource. */
 class RulesOfType {
   readonly literal = new Map<string, Rules>();
   readonly prefixed = new Map<string, Rules>();
-  /** The number of prefixes of each length. A look-up tries only lengths that exist. */
+  /** The number of prefixes of each length. A lookup tries only lengths that exist. */
   readonly prefixLengths = new Map<number, number>();
 }
 
-/** Operations that are also allowed by a rule for another operation. Rules that deny have no such effect. */
+/** Operations that are also allowed by an ACL for another operation. Deny ACLs have no such effect. */
 const alsoAllowedBy: Readonly<Record<number, ReadonlySet<number>>> = {
   [aclOperation.Describe]: new Set([aclOperation.Read, aclOperation.Write, aclOperation.Delete, aclOperation.Alter]),
   [aclOperation.DescribeConfigs]: new Set([aclOperation.AlterConfigs]),
 };
 
 /**
- * Finds access rules by resource. A decision takes one look-up for each length of prefix in the rules, however many
- * rules there are.
+ * Finds ACLs by resource. A decision takes one lookup for each length of prefix in the ACLs, however many ACLs there
+ * are.
  */
 export class RuleIndex {
   private readonly rules = new Map<Uuid, AccessRule>();
@@ -87,7 +87,7 @@ export class RuleIndex {
     this.types.clear();
   }
 
-  /** Null if there is no rule for the resource, for any user. */
+  /** Null if there is no ACL for the resource, for any user. */
   decide(asker: Asker, operation: number, resourceType: number, name: string): boolean | null {
     const type = this.types.get(resourceType);
     if (type === undefined) return null;
@@ -97,7 +97,7 @@ export class RuleIndex {
       verdict ??= false;
       const response = verdictOf(found, asker, operation);
       if (response !== null) verdict = response;
-      // A rule that denies comes before all rules that allow.
+      // A deny ACL takes precedence over all allow ACLs.
       return response !== false;
     };
     if (!look(type.literal.get(name)) || !look(type.literal.get(wildcard))) return false;
@@ -107,7 +107,7 @@ export class RuleIndex {
     return verdict;
   }
 
-  /** Whether the rules may allow the operation on some resource of the type. */
+  /** Whether the ACLs may allow the operation on some resource of the type. */
   mayAllowSome(asker: Asker, operation: number, resourceType: number): boolean {
     const type = this.types.get(resourceType);
     if (type === undefined) return false;
@@ -139,7 +139,7 @@ function countLength({ prefixLengths }: RulesOfType, length: number, by: number)
   else prefixLengths.set(length, count);
 }
 
-/** False if a rule denies the operation; null if no rule applies. */
+/** False if an ACL denies the operation; null if no ACL applies. */
 function verdictOf(found: Rules, asker: Asker, operation: number): boolean | null {
   let isAllowed = false;
   for (const rule of rulesFor(found, asker)) {
@@ -163,13 +163,13 @@ function* rulesFor(found: Rules, { principal, host, address }: Asker): Generator
   }
 }
 
-/** As in Apache Kafka, a rule with an impossible network holds for nobody. */
+/** As in Apache Kafka, an ACL with an invalid network matches no client. */
 function networkOf({ host }: AccessRule): Network | null {
   const network = isNetworkText(host) ? parseNetwork(host) : null;
   return typeof network === 'string' ? null : network;
 }
 
-/** The resource names of rules with this permission for exactly this operation, or for all. */
+/** The resource names of ACLs with this permission for exactly this operation, or for all. */
 function namesWith(
   patterns: ReadonlyMap<string, Rules>,
   asker: Asker,

@@ -14,13 +14,13 @@ import type { Connect } from './partitions/broker-connection.ts';
 
 export interface BrokerCallsOptions {
   readonly nodeId: NodeId;
-  /** The end of the client id. */
+  /** The suffix of the client id. */
   readonly purpose?: string;
   readonly softwareVersion: string;
   readonly clock: Clock;
   readonly connect: Connect;
   readonly authentication?: RpcAuthentication | undefined;
-  /** The listener by which brokers talk to each other. */
+  /** The inter-broker listener. */
   readonly listener: string;
   cluster(): ClusterView;
 }
@@ -43,7 +43,9 @@ export class BrokerCalls {
     this.options = options;
   }
 
-  /** `answered` gets null if the broker cannot be reached or does not answer; it may have carried out the request. */
+  /**
+   * `onResponse` gets null if the broker cannot be reached or does not respond; it may have carried out the request.
+   */
   call<Req, Res>(
     node: NodeId,
     codecs: CallCodecs<Req, Res>,

@@ -26,7 +26,7 @@ export interface ReplicaParts {
   /** It is made after the replicas. */
   readonly tier: () => ReplicaTier | undefined;
   readonly cluster: () => ClusterView;
-  /** Has appends submitted at the end of this turn. */
+  /** Schedules the appends to be submitted at the end of this turn. */
   readonly needsSubmit: (submittable: { submit(): void }) => void;
 }
 

@@ -28,7 +28,7 @@ export class ShardAccess {
     if (quotas !== null) this.quotas.apply(quotas);
   }
 
-  /** How long a new connection waits for its turn. -1: too long. */
+  /** How long a new connection is throttled. -1: too long, so it is closed. */
   delayMs(address: string): number {
     const turnMs = this.turnMs();
     return turnMs < 0 ? turnMs : Math.max(turnMs, this.quotas.connect(address));

@@ -27,7 +27,7 @@ const codecOf: Readonly<Record<TopicConfig['compressionType'], number | null>> =
 };
 
 /**
- * The configuration as one shard has it: the broker's, static and dynamic, and that of each topic that was asked for.
+ * The configuration as seen by one shard: the broker's, static and dynamic, and that of each topic that was asked for.
  */
 export class ShardConfig {
   readonly fixed: BrokerConfig;

@@ -30,7 +30,7 @@ export interface FollowingParts {
   readonly credentials: CredentialTable;
   readonly access: ShardAccess;
   readonly producerIds: ProducerIds | undefined;
-  /** The delta is applied now: takes over what it says about the cluster. */
+  /** Called when the delta starts to be applied, to take over its cluster view. */
   begin(delta: ShardDelta): void;
 }
 
@@ -74,7 +74,7 @@ export class ShardDeltas {
   }
 }
 
-/** Access rules and configuration come first, so that they hold when partitions start to lead or follow. */
+/** ACLs and configs come first, so that they are in effect when partitions become leaders or followers. */
 function* applyDelta(parts: FollowingParts, delta: ShardDelta): Generator<void> {
   const { config, resourceConfigs, replicas } = parts;
   parts.begin(delta);
@@ -121,7 +121,7 @@ function* applyRows({ replicas, groups, groupTopics, transactions, shareState }:
   }
   for (const row of delta.lead) {
     replicas.update(row);
-    // A machine of an earlier leadership must not write in this one, so it goes before the next event.
+    // A state machine of an earlier leader epoch must not write in this one, so it is unloaded before the next event.
     groups.lead(row);
     machines.lead(row);
     shareState.machines.lead(row);

@@ -9,8 +9,8 @@ import type { Waiters } from '../threads/waiters.ts';
 import type { ShardStats } from './shard-stats.ts';
 
 /**
- * Request bytes outside the arenas, for all threads of the process, in one shared word (KiB). Each shard's part is
- * counted too, and is given back when the shard dies.
+ * The budget for request bytes outside the arenas, for all threads of the process, in one shared word (KiB). Each
+ * shard's part is counted too, and is released when the shard dies.
  */
 export class HeapBudget {
   private readonly words: Int32Array;
@@ -47,7 +47,7 @@ export class HeapBudget {
   /** Grants memory while anything is left, so that one request larger than the budget can still pass. */
   reserve(bytes: number): boolean {
     const kib = Math.ceil(bytes / budgetUnitBytes);
-    // A refused request must not count even for a moment: another shard could be refused because of it.
+    // A refused request must not be counted even briefly: another shard could be refused because of it.
     for (let taken = Atomics.load(this.words, 0); taken < this.limitKib; ) {
       const found = Atomics.compareExchange(this.words, 0, taken, taken + kib);
       if (found === taken) {
@@ -67,7 +67,7 @@ export class HeapBudget {
   }
 }
 
-/** The arena of a shard as its connections receive into it. */
+/** A shard's arena as the receive memory of its connections. When it is exhausted, they stop reading (backpressure). */
 export class ShardIngress implements IngressMemory {
   readonly bytes: Uint8Array;
   readonly landingStart: number;
@@ -101,8 +101,8 @@ export class ShardIngress implements IngressMemory {
   }
 
   release(chunk: number): void {
-    // Asks for a turn only if the chunk is free now. A request that still waits takes a count on its chunk and gives it
-    // back with each retry: if that asked for a turn, turns would follow each other without end.
+    // Requests a turn only if the chunk is now free. A waiting request retains and releases its chunk on each retry: if
+    // that requested a turn, the thread would spin.
     if (this.arena.release(chunk, this.self)) this.waiters.freed();
   }
 

@@ -32,7 +32,7 @@ import type { OverridesDecoder } from './shard-config.ts';
 /** What a shard is given at its start, as plain data and shared memory. */
 export interface ShardStart {
   readonly nodeId: NodeId;
-  /** The most shards that the node may have. */
+  /** The maximum number of shards of the node. */
   readonly shards: number;
   readonly memory: ThreadMemory;
   readonly metadata: MetadataDescription;
@@ -65,7 +65,7 @@ export interface ShardEnvironment {
   readonly clientLog: Logger;
   readonly checksum: Checksum;
   readonly compression: Compression;
-  /** The native implementation, or its twin in JavaScript. */
+  /** The native implementation, or its equivalent in JavaScript. */
   readonly recordWalk: RecordWalk | undefined;
   readonly codec: ControlCodec;
   readonly decodeOverrides: OverridesDecoder;
@@ -81,11 +81,11 @@ export interface ShardEnvironment {
   /** Gives a connection to another shard; absent if connections stay on the shard that accepted them. */
   readonly giveConnection?: ConnectionMoves['give'];
   readonly volumeSpace?: AskVolumeSpace;
-  /** As other brokers are told. */
+  /** The version reported to other brokers. */
   readonly softwareVersion?: string;
   /** Without it, every regular expression of a client is refused. */
   readonly patterns?: Patterns;
-  /** Without it, stores that are set at run time are accepted unread. */
+  /** Without it, key stores and trust stores that are set dynamically are accepted without being read. */
   readonly checkStores?: CheckStores | undefined;
   /** Computes assignments of large consumer groups on a background thread. Without it, the shard does that itself. */
   readonly assignPartitions?: (
@@ -99,11 +99,11 @@ export interface ShardEnvironment {
   /** Connects to other brokers; without it nothing is replicated from them. */
   readonly connect?: Connect;
   /**
-   * Asks for the checkpoint files to be written; `Shard.checkpointed` is the answer. Without it no checkpoint files are
-   * written.
+   * Asks for the checkpoint files to be written; `Shard.checkpointed` reports completion. Without it no checkpoint
+   * files are written.
    */
   readonly askForCheckpoints?: (which: CheckpointFiles) => void;
-  /** Has the controller told soon that a log cannot be opened. */
+  /** Schedules a report to the controller that a log cannot be opened. */
   readonly logLost?: (row: PartitionRow) => void;
   /** Passes the metrics of a client to the thread that serves metrics. */
   readonly clientPushed?: (push: ClientPush) => void;
@@ -125,7 +125,7 @@ export interface WakeUps {
   /** Calls `woken` whenever a thread wakes this one with the returned token. */
   readonly onWake: (woken: () => void) => number;
   readonly wake: (token: number) => void;
-  /** Runs a turn after the events at hand. */
+  /** Runs a turn after the pending events. */
   readonly deferTurn: (run: () => void) => void;
 }
 

@@ -15,14 +15,14 @@ export interface ShardStats {
   readonly connections: number;
   /** Connections for which there is no room yet. */
   readonly waitingConnections: number;
-  /** Requests started and not answered. */
+  /** Requests that have started and have no response yet. */
   readonly requestsUnderWay: number;
   /** Fetches of connections here, and parts of other threads' fetches. */
   readonly fetchCalls: number;
   readonly fetchGuests: number;
   /** Requests that wait for a credit, for memory, or for their turn. */
   readonly waiting: number;
-  /** Request and answer bytes outside the arena. */
+  /** Request and response bytes outside the arena. */
   readonly heapBytes: number;
   /** The same for all shards, at that moment. */
   readonly heapBytesOfAll: number;

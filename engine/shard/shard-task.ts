@@ -9,7 +9,7 @@ import type { ShardStats } from './shard-stats.ts';
 
 /** The part of a message port that a shard needs. */
 export interface ShardPort {
-  /** `transfer`: parts of the message that this thread loses. */
+  /** `transfer`: parts of the message whose ownership passes to the receiver. */
   postMessage(message: ShardReport, transfer?: readonly PassedSocket[]): void;
   on(event: 'message', listener: (command: ShardCommand) => void): unknown;
   close(): void;
@@ -80,8 +80,8 @@ export type ShardCommand =
   /** The checkpoint files now contain what the shared columns said when the write was asked for. */
   | { readonly kind: 'checkpointed'; readonly which: CheckpointFiles }
   /**
-   * Every log's place is in the shared columns now. `directoryIds`: the ids of the log directories, as far as they are
-   * known.
+   * Every log's location is in the shared columns now. `directoryIds`: the ids of the log directories, as far as they
+   * are known.
    */
   | { readonly kind: 'recover'; readonly directoryIds: readonly (string | undefined)[] }
   | { readonly kind: 'close' };
@@ -93,7 +93,7 @@ export type ShardReport =
   | { readonly kind: 'stats'; readonly number: number; readonly stats: ShardStats }
   | { readonly kind: 'segmentsAdded'; readonly number: number }
   | { readonly kind: 'deltaApplied'; readonly imageOffset: number }
-  /** The checkpoint files are to be written; answered by `checkpointed`. One of each kind at a time. */
+  /** Asks for the checkpoint files to be written; `checkpointed` confirms it. At most one of each kind is in flight. */
   | { readonly kind: 'checkpoint'; readonly which: CheckpointFiles }
   /** The log of this row cannot be opened, although its directory works. */
   | { readonly kind: 'logLost'; readonly row: PartitionRow }

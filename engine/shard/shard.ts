@@ -56,7 +56,7 @@ import type { ShardShareState } from './share-state/shard-share-state.ts';
 import type { ShardTransactions } from './transactions/shard-transactions.ts';
 import { ShardWatch } from './watch/shard-watch.ts';
 
-/** One shard: connections, partitions, and its end of the rings, in the rhythm of its turns. */
+/** One shard: its connections, its partitions and its end of the rings, driven by turns of the event loop. */
 export class Shard {
   readonly replicas: ShardReplicas;
   readonly replication: ShardReplication;
@@ -177,14 +177,14 @@ export class Shard {
     return this.connections.accept(transport, this.config.listeners.of(listenerName), 'served', moved);
   }
 
-  /** Adds memory for more rows; no message names them before this was acknowledged. */
+  /** Adds memory for more rows; no message refers to them until this is acknowledged. */
   addSegments(segments: readonly SegmentMessage[]): void {
     for (const segment of segments) this.metadata.addSegment(segment);
   }
 
   /**
-   * A peer died and was started again: it has new rings and a new arena, and everything that was under way with it is
-   * lost.
+   * A peer died and was started again: it has new rings and a new arena, and everything that was in flight to or from
+   * it is lost.
    */
   renewLink(description: LinkDescription): void {
     const dead = this.mesh.renew(description);
@@ -195,7 +195,7 @@ export class Shard {
     this.turn.request();
   }
 
-  /** A sign of life, with or without work; to be called every `limits.pulseIntervalMs`. */
+  /** Signals that the shard is alive, whether or not it has work; call it every `limits.pulseIntervalMs`. */
   beat(): void {
     this.pulse.beat();
     const { replicas, connections, waiters, heapBudget } = this;
@@ -228,7 +228,7 @@ export class Shard {
     this.turn.request();
   }
 
-  /** What is due as time passes; called about once a second. */
+  /** Runs periodic work; called about once a second. */
   tick(): void {
     this.shortage.look();
     this.connections.tick();
@@ -253,8 +253,8 @@ export class Shard {
   }
 
   /**
-   * Refuses new requests, answers those under way with an error, and closes every log. Passes on the log directories in
-   * which not all logs were closed properly.
+   * Rejects new requests, fails those in flight, and closes every log. Reports the log directories in which not all
+   * logs were closed properly.
    */
   close(done: (failedDirectories: ReadonlySet<number>) => void): void {
     this.connections.closeAll();
@@ -281,7 +281,7 @@ export class Shard {
     return new Turn(this.mesh, sleeper, wakeUps?.deferTurn ?? defer, () => this.work(), fatal, this.pulse);
   }
 
-  /** Work may free what others wait for, and only a further turn tries them again. */
+  /** Work may free resources that other requests wait for, and those are retried only in another turn. */
   private ensureTurn(): void {
     if (this.waiters.size > 0) this.turn.request();
     else this.turn.ensure();
@@ -433,7 +433,7 @@ export class Shard {
     });
   }
 
-  /** A delta is applied now: takes over what it says about the cluster. */
+  /** Called when a delta starts to be applied, to take over its cluster view. */
   begin({ cluster, imageOffset }: ShardDelta): void {
     // The epoch of the features in ApiVersions is the offset of the image that they are read from.
     this.cluster = cluster ?? { ...this.cluster, featuresEpoch: imageOffset };

@@ -16,21 +16,21 @@ export const kind = {
   produceDone: 18,
   /** A wait that has a name is over. */
   produceCompleted: 19,
-  /** Look at partitions for a fetch and keep watching them; the entries lie in a list chunk. */
+  /** Probe partitions for a fetch and keep waiting for them; the entries lie in a list chunk. */
   fetchProbe: 20,
   /** Read what a probe found, each entry up to its budget. */
   fetchRead: 21,
   /** Tell the size of the first batch in each partition in which a probe found records. */
   fetchSizes: 27,
-  /** Look and read in one step. */
+  /** Probe and read in one step. */
   fetchAtOnce: 25,
   fetchDone: 22,
-  /** A watched partition has more to read than the last message said. */
+  /** A partition with a waiter has more to read than the last message said. */
   fetchMore: 23,
   fetchCancel: 24,
   /** The sender has sent a range of the receiver's file, or no longer needs it. */
   loanReturned: 28,
-  /** The file of a range that the receiver has borrowed is being truncated. */
+  /** The file of a region that is pinned for the receiver is being truncated. */
   loanTruncated: 29,
   /** The receiver has copied the bytes out of the oversize region. */
   oversizeTaken: 26,

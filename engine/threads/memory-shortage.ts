@@ -1,7 +1,7 @@
 import { limits } from '../base/limits.ts';
 
 /**
- * Whether a request or an answer on this node finds no memory, in an arena or in the budget beside the arenas. All
+ * Whether a request or a response on this node finds no memory, in an arena or in the budget outside the arenas. All
  * shards share one word that says when that last happened, because connections of any shard may hold the memory that
  * one shard lacks. A request that waits for memory tries again at least once a second.
  */
@@ -32,7 +32,7 @@ export class MemoryShortage {
     this.isNow = last !== 0 && this.nowSecond - last <= limits.shortageSeconds;
   }
 
-  /** Never 0, which stands for never. */
+  /** Never 0, which means never. */
   private get nowSecond(): number {
     return 1 + Math.floor(this.nowMs() / 1000);
   }

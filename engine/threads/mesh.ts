@@ -76,11 +76,13 @@ export class Link {
   readonly returns: ChunkReturns;
   /** What our outstanding requests are about, by the slot of their token. */
   readonly pending: (unknown | undefined)[];
-  /** Our produces that the peer answered before their wait for replicas was over, by the peer's name for the wait. */
+  /**
+   * Our produces that the peer responded to before their wait for replicas was over, by the peer's name for the wait.
+   */
   readonly written = new FreshMap<number, unknown>();
-  /** How many more of the peer's produces may wait for replicas unanswered. */
+  /** How many more of the peer's produces may wait for replicas without a response. */
   pendingWaitsLeft: number = limits.pendingWaitsPerPeer;
-  /** The name of the last wait that was answered early. */
+  /** The id of the last wait that got an early response. */
   lastWait = 0;
   /** Encoded control messages for which there was no room, oldest first. */
   readonly controlQueue: ControlPiece[] = [];

@@ -23,18 +23,18 @@ export interface ForwardMessage extends ForwardOrigin {
   readonly body: Uint8Array;
 }
 
-/** The answer to a forwarded request: a response body in the request's version. */
+/** The reply to a forwarded request: a response body in the request's version. */
 export interface ForwardReply {
   readonly type: 'forwardReply';
   readonly id: number;
   /**
    * Null: the request could not be read, and its connection is to be closed; or, for a request of the broker's own, no
-   * controller answered.
+   * controller responded.
    */
   readonly body: Uint8Array | null;
 }
 
-/** A question to the thread that owns something; answered by `answer` with the same id. */
+/** A request to the thread that owns something; the response has the same id. */
 export interface AskMessage {
   readonly type: 'ask';
   readonly id: number;
@@ -47,7 +47,7 @@ export interface ResponseMessage {
   readonly response: unknown;
 }
 
-/** The thread that asked no longer waits for the answer. */
+/** The requesting thread no longer waits for the response. */
 export interface CancelMessage {
   readonly type: 'cancel';
   readonly id: number;

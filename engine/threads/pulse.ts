@@ -49,7 +49,7 @@ interface Watched {
   isLate: boolean;
 }
 
-/** Watches the pulses of all shards, for the coordinator. It compares beats, since the clocks of threads differ. */
+/** Monitors the pulses of all shards, for the coordinator. It compares beats, since the clocks of threads differ. */
 export class PulseWatch {
   private readonly words: Int32Array;
   private readonly shards: Watched[];

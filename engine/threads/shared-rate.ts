@@ -17,7 +17,7 @@ export interface RateDescription {
 export interface ReplicationRates {
   /** Bytes sent to throttled replicas on other brokers. */
   readonly leader: RateDescription;
-  /** Bytes that throttled replicas on this broker copy. */
+  /** Bytes that throttled replicas on this broker fetch. */
   readonly follower: RateDescription;
 }
 
@@ -25,8 +25,8 @@ export interface ReplicationRates {
 const windowCells = 2;
 
 /**
- * Bytes a second that all shards of a node move together (Kafka's SimpleRate). Each shard counts in cells of its own,
- * so that no two write the same cell; a reader adds them up. A restarted shard continues in the cells of its
+ * Bytes per second that all shards of a node transfer together (Kafka's SimpleRate). Each shard counts in cells of its
+ * own, so that no two write the same cell; a reader adds them up. A restarted shard continues in the cells of its
  * predecessor.
  */
 export class SharedRate {

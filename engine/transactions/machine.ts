@@ -27,7 +27,7 @@ export interface TransactionMachineOptions {
 interface Pending {
   readonly entry: TransactionEntry;
   readonly next: Transaction | null;
-  /** Answers the call that led to the record. */
+  /** Responds to the call that led to the record. */
   concluded(code: number): void;
 }
 
@@ -309,7 +309,7 @@ export class TransactionMachine implements Machine {
     return { errorCode: 0, codes };
   }
 
-  /** The end is recorded and will not change any more: the partitions are told. */
+  /** The decision is committed and final, so the markers are sent to the partitions. */
   private end(entry: TransactionEntry): void {
     if (entry.transaction.partitions.size === 0) this.complete(entry);
     else this.effects.push({ kind: 'send', message: markersOf(entry) });

@@ -45,7 +45,7 @@ export function markersOf({ id, transaction }: TransactionEntry): TransactionMar
   };
 }
 
-/** A client whose epochs are used up gets the next producer id already with the answer to its last end. */
+/** A client whose epochs are used up gets the next producer id already with the response to its last end. */
 function clientsId({ producerId, nextProducerId }: Transaction): bigint {
   return nextProducerId === noProducerId ? producerId : nextProducerId;
 }

@@ -1,6 +1,6 @@
 /**
- * What the coordinator decides on a request, by the rules of Apache Kafka's (KIP-98, KIP-360, KIP-890). All functions are
- * pure: they answer the next value of the transaction, which counts when its record is committed, or an error code.
+ * What the coordinator decides on a request, by the rules of Apache Kafka's (KIP-98, KIP-360, KIP-890). All functions
+ * are pure: they return the next value of the transaction, which counts when its record is committed, or an error code.
  * While a transaction is being ended, requests that change it wait, so `decide…` functions never see it in that state.
  */
 import { errorCode } from '../protocol/errors.ts';
@@ -43,7 +43,7 @@ const next = (transaction: Transaction): TransactionDecision => ({ kind: 'next',
 const refuse = (code: number): TransactionDecision => ({ kind: 'answer', errorCode: code });
 const needsProducerId: TransactionDecision = { kind: 'needs-producer-id' };
 
-/** A transactional id that nobody used before, or whose record has expired. */
+/** A transactional id that has never been used, or whose record has expired. */
 export function newTransaction(producerId: bigint, timeoutMs: number, nowMs: number): Transaction {
   return {
     producerId,
@@ -84,7 +84,8 @@ export function decideInit(
   }
   if (expected === null) return begin({ epoch: epoch + 1, lastEpoch: noEpoch });
   if (epoch === noEpoch || expected.epoch === epoch) return begin({ epoch: epoch + 1, lastEpoch: epoch });
-  // The answer to an earlier request was lost. No other client has begun since: that would have cleared the last epoch.
+  // The response to an earlier request was lost. No other client has begun since: that would have cleared the last
+  // epoch.
   if (expected.epoch === lastEpoch) return begin({});
   return refuse(errorCode.PRODUCER_FENCED);
 }

@@ -7,7 +7,7 @@ export function callerRoutes({ caller }: ConsoleServices): Route[] {
     {
       method: 'GET',
       path: '/console/api/user',
-      summary: 'The name with which the caller is logged in, and whether the gateway takes changes from it',
+      summary: 'The name with which the caller is authenticated, and whether the gateway takes changes from it',
       handle: () => {
         const { user, ...rest } = caller();
         return { name: user, ...rest };

@@ -13,7 +13,7 @@ import type { ConsoleServices } from './services.ts';
 
 const maxRecords = 500;
 const defaultRecords = 50;
-/** Of keys and values in one answer, which ends behind the record that exceeds it. */
+/** Of keys and values in one response, which ends after the record that exceeds it. */
 const maxBytes = 8 * 1024 * 1024;
 
 /** Records of a topic from any place, without those that do not match the filter. */
@@ -90,7 +90,7 @@ async function wholePartitions({ admin }: Client, places: readonly TopicPartitio
 
 /**
  * The partitions from there to their ends. `from` is `last`, `earliest`, an offset, a time, or `P:OFFSET,…` from the
- * field `next` or `before` of an answer. Throws HttpError.
+ * field `next` or `before` of a response. Throws HttpError.
  */
 async function stretchesFrom(
   { admin }: Client,

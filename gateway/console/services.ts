@@ -16,7 +16,7 @@ export interface ConsoleServices {
 
 /** The caller of the current request. */
 export interface CurrentCaller {
-  /** Null if callers do not log in. */
+  /** Null if callers do not authenticate. */
   readonly user: string | null;
   /** False: the gateway refuses every change of this caller. */
   readonly mayChange: boolean;

@@ -8,7 +8,7 @@ export interface ReplicaSize {
   readonly bytes: number;
 }
 
-/** The disk space of replicas on all brokers, without brokers that do not answer. */
+/** The disk space of replicas on all brokers, without brokers that do not respond. */
 export async function replicaSizes(
   client: Client,
   topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[] | null = null,

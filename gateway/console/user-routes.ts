@@ -10,7 +10,7 @@ import { filledText } from './shapes.ts';
 
 const path = '/console/api/users';
 
-/** A refusal does not repeat it. */
+/** A rejection does not repeat it. */
 const secret: Shape<string> = {
   schema: { type: 'string', minLength: 1 },
   read: (value) => {
@@ -27,15 +27,15 @@ const newUser = object({
 });
 
 /**
- * Users that log in with SCRAM. Names are not parts of paths, because a user may be called `..`. No answer, error or log
- * line has a password.
+ * Users that authenticate with SCRAM. Names are not parts of paths, because a user may be called `..`. No response,
+ * error or log line has a password.
  */
 export function userRoutes({ client }: ConsoleServices): Route[] {
   return [
     {
       method: 'GET',
       path,
-      summary: 'Users that log in with SCRAM',
+      summary: 'Users that authenticate with SCRAM',
       handle: async () => {
         const users = await describeCredentials(await client(), undefined, { controller: true });
         return users.map(({ name, credentials }) => {
@@ -46,7 +46,7 @@ export function userRoutes({ client }: ConsoleServices): Route[] {
     withBody(newUser, {
       method: 'PUT',
       path,
-      summary: 'Creates a user that logs in with SCRAM',
+      summary: 'Creates a user that authenticates with SCRAM',
       handle: async (call) => {
         const user = await call.body();
         const connected = await client();
@@ -72,7 +72,7 @@ export function userRoutes({ client }: ConsoleServices): Route[] {
     {
       method: 'DELETE',
       path,
-      summary: 'Deletes a user that logs in with SCRAM',
+      summary: 'Deletes a user that authenticates with SCRAM',
       query: { name: 'string' },
       handle: async (call) => {
         const name = neededText(call, 'name');

@@ -10,7 +10,7 @@ import { type BodySource, type Call, Reply, type Route } from './route.ts';
 
 export interface RouteGroup {
   readonly routes: readonly Route[];
-  /** The content type of JSON answers. */
+  /** The content type of JSON responses. */
   readonly contentType: string;
   /** Translates an error of a library; undefined if the caller cannot have caused it. */
   readonly errorOf?: (error: unknown) => HttpError | undefined;
@@ -18,13 +18,13 @@ export interface RouteGroup {
 
 /** Knows callers, and decides which of them may use a route. */
 export interface Door {
-  /** The `Authorization` header of the caller, or what stands for it; null without a log-in. */
+  /** The `Authorization` header of the caller, or what stands for it; null without credentials. */
   authorizationOf(request: Request): Promise<string | null>;
   /** Rejects with an HttpError if the current caller may not use the route. */
   admit(route: Route): Promise<void>;
   /** The same again, while a response is streamed. */
   readmit(route: Route, request: Request): Promise<void>;
-  /** How a caller without a log-in learns the way to log in (`WWW-Authenticate`). */
+  /** How a caller without credentials learns the way to authenticate (`WWW-Authenticate`). */
   challenge(request: Request): string;
   /** Called in the name of the caller, after each request. */
   onResponse(facts: ResponseCallback): void;
@@ -49,7 +49,7 @@ type Incoming = AsyncIterable<Uint8Array> & { readonly socket?: { readonly remot
 
 export type HttpHandler = (request: Request, incoming?: Incoming) => Response | Promise<Response>;
 
-/** Answers requests with the handlers of the routes. */
+/** Responds to requests with the handlers of the routes. */
 export function makeApplication({ groups, maxBodyBytes, door = openDoor, failed }: ApplicationOptions): HttpHandler {
   const bodies = new HeldBodies(maxBodies * maxBodyBytes);
   // Some clients put a slash at the end of a path.
@@ -113,7 +113,7 @@ export const openDoor: Door = {
   onResponse: () => undefined,
 };
 
-/** A parsed value counts as this much of a body, until its request is answered. */
+/** A parsed value counts as this much of a body, until its request gets a response. */
 const valueBytes = 48;
 
 /** So many of the longest ones may arrive at the same time. */

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 
 const current = new AsyncLocalStorage<Caller>();
 
-/** The caller of a request, until the request is answered. */
+/** The caller of a request, until the request gets a response. */
 export class Caller {
   /** The `Authorization` header of the request. */
   readonly authorization: string | null;
@@ -34,8 +34,8 @@ export class Caller {
   }
 
   /**
-   * Notes that the request uses `thing`, and returns whether that is new. `free` is called when the request is
-   * answered.
+   * Notes that the request uses `thing`, and returns whether that is new. `free` is called when the request gets a
+   * response.
    */
   uses(thing: object, free: () => void): boolean {
     if (this.#used.has(thing)) return false;

@@ -15,7 +15,7 @@ export class HeldBodies {
     this.#maxBytes = maxBytes;
   }
 
-  /** For the request of one caller. When it is answered, everything is given back. */
+  /** For the request of one caller. When it gets a response, everything is given back. */
   of(caller: Caller): Hold {
     let own = 0;
     let hasResponse = false;

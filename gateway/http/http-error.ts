@@ -1,4 +1,4 @@
-/** An answer other than the one that was asked for, as the registry's and the REST proxy's clients know it. */
+/** A response other than the one that was asked for, as the registry's and the REST proxy's clients know it. */
 export class HttpError extends Error {
   /** Its first three digits are the HTTP status. */
   readonly code: number;

@@ -3,7 +3,7 @@ import type { Route } from './route.ts';
 /** Parts that a caller fills in; a colon within a part belongs to the name of the action, as in `records:batch`. */
 const named = /(?<=\/):([a-z]+)/g;
 
-/** The parameters, bodies and answers of the routes, for tools that read OpenAPI. */
+/** The parameters, bodies and responses of the routes, for tools that read OpenAPI. */
 export function openApiOf(routes: readonly Route[], version: string): object {
   const paths = new Map<string, Record<string, object>>();
   for (const route of routes) {

@@ -10,7 +10,7 @@ interface RouteParts<Body> {
   readonly query?: Readonly<Record<string, 'boolean' | 'integer' | 'string'>>;
   /** Content types of the body, where JSON alone does not say enough. */
   readonly bodyTypes?: readonly string[];
-  /** Callers need no log-in. */
+  /** Callers need no authentication. */
   readonly isPublic?: true;
   /** It changes nothing, although its method is not GET. */
   readonly onlyReads?: true;
@@ -54,7 +54,7 @@ export interface Call<Body = unknown> extends BodySource {
   body(): Promise<Body>;
 }
 
-/** An answer other than JSON with status 200. */
+/** A response other than JSON with status 200. */
 export class Reply {
   readonly status: number;
   readonly body: string | Uint8Array | AsyncGenerator<Uint8Array, void, void> | null;

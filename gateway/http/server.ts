@@ -27,7 +27,7 @@ export interface HttpSettings {
 export interface HostRules {
   /** Besides the names of this machine, for example that of a proxy in front. */
   readonly allowed: readonly string[];
-  /** Callers need no log-in, so the names count on every address, not only on those of this machine alone. */
+  /** Callers need no authentication, so the names count on every address, not only on those of this machine alone. */
   readonly isOpen: boolean;
 }
 
@@ -57,7 +57,7 @@ export async function listen(
   const encryption = isEncrypted === true ? await encryptionOf(certificates) : undefined;
   const server = createAdaptorServer({
     fetch: (request, env) => refusePages(request, isLocal, allowed) ?? respond(request, env.incoming),
-    // Node's own `Response` makes a stream of each text, which takes longer than most answers.
+    // Node's own `Response` makes a stream of each text, which takes longer than most responses.
     overrideGlobalObjects: true,
     ...(encryption !== undefined && { createServer }),
     serverOptions: {
@@ -99,14 +99,14 @@ async function encryptionOf(certificates: CertificateSource | undefined): Promis
 
 /**
  * Programs on this machine may use a loopback address, but web pages of other sites must not: neither pages whose own
- * name resolves to this address, nor pages that send forms to it. On other addresses a page could use the log-in that
- * the browser keeps, so it may not change anything there either.
+ * name resolves to this address, nor pages that send forms to it. On other addresses a page could use the credentials
+ * that the browser keeps, so it may not change anything there either.
  */
 function refusePages({ headers, method }: Request, isLocal: boolean, allowed: readonly string[]): Response | undefined {
   if (isLocal && !namesThisMachine(headers.get('host') ?? undefined, allowed)) {
     return refused(
       421,
-      'this server does not answer for that host name: millrace.http.allowed.hosts in the properties of the node can name it',
+      'this server does not serve that host name: millrace.http.allowed.hosts in the properties of the node can name it',
     );
   }
   const isSafe = method === 'GET' || method === 'HEAD' || method === 'OPTIONS';

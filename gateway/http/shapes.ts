@@ -2,8 +2,9 @@ import { HttpError } from './http-error.ts';
 import { WrittenNumber, writeJson } from './json-text.ts';
 
 /**
- * What a JSON value in a request must be. A route's shape reads its body and describes it in `/openapi.json`, so the two
- * cannot differ. Refusals have the codes of Confluent's servers: 422 for unknown and missing fields, 400 for wrong types.
+ * What a JSON value in a request must be. A route's shape reads its body and describes it in `/openapi.json`, so the
+ * two cannot differ. Rejections have the codes of Confluent's servers: 422 for unknown and missing fields, 400 for
+ * wrong types.
  */
 export interface Shape<Value> {
   /** The same in JSON Schema. */

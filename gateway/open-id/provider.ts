@@ -10,7 +10,7 @@ export interface OpenIdSettings {
   readonly scope: string;
 }
 
-/** What ties the provider's answer to the browser that was sent there. */
+/** What ties the provider's response to the browser that was sent there. */
 export interface AuthenticationChecks {
   readonly state: string;
   readonly nonce: string;
@@ -59,7 +59,7 @@ export class OpenIdProvider {
     });
   }
 
-  /** @param answer the address with which the browser came back. */
+  /** @param response the address with which the browser came back. */
   async tokensFor(response: URL, { state, nonce, verifier }: AuthenticationChecks): Promise<OpenIdTokens> {
     const { authorizationCodeGrant } = await loadClient();
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier, idTokenExpected: true };
@@ -99,7 +99,7 @@ export class OpenIdProvider {
     };
   }
 
-  /** A provider may register each client for one of the two methods, so the other one is tried after a refusal. */
+  /** A provider may register each client for one of the two methods, so the other one is tried after a rejection. */
   private async asClient<Response>(request: () => Promise<Response>): Promise<Response> {
     try {
       return await request();
@@ -130,7 +130,7 @@ export class OpenIdProvider {
   }
 }
 
-/** Loaded with the first log-in, because most gateways have none. */
+/** Loaded with the first login, because most gateways have none. */
 const loadClient = (): Promise<typeof import('openid-client')> => import('openid-client');
 
 function isClientRefused(error: unknown): boolean {
@@ -141,7 +141,7 @@ function isClientRefused(error: unknown): boolean {
 function refused(error: Error & { cause?: unknown; error?: string; error_description?: string }): never {
   const cause = error.cause instanceof Error ? `: ${error.cause.message}` : '';
   const reason = error.error === undefined ? `${error.message}${cause}` : (error.error_description ?? error.error);
-  throw new HttpError(50201, `the log-in at the OpenID provider failed: ${reason}`);
+  throw new HttpError(50201, `the login at the OpenID provider failed: ${reason}`);
 }
 
 interface TokenResponse {

@@ -59,9 +59,9 @@ export class OpenIdSessions {
   }
 
   /**
-   * Throws an HttpError if the answer belongs to no log-in of this browser.
+   * Throws an HttpError if the response belongs to no login of this browser.
    *
-   * @param answer the parameters with which the browser came back.
+   * @param response the parameters with which the browser came back.
    * @param state the state that this browser was sent away with.
    * @param check rejects for a token that must not get a session.
    */
@@ -72,7 +72,7 @@ export class OpenIdSessions {
   ): Promise<{ session: string; next: string }> {
     const login = this.logins.get(response.get('state') ?? '');
     if (login === undefined || login.state !== state || this.now() - login.beganAtMs > loginMs)
-      throw new HttpError(400, 'this log-in has ended, or began in another browser: open the console again');
+      throw new HttpError(400, 'this login has ended, or began in another browser: open the console again');
     this.logins.delete(login.state);
     const address = new URL(login.returnTo);
     address.search = response.toString();

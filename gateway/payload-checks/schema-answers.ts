@@ -8,7 +8,7 @@ import { dependenciesOf } from '../registry/schemas.ts';
 import type { RegistryState } from '../registry/state.ts';
 import type { SchemaVersion } from '../registry/types.ts';
 
-/** A question of a background thread, which gets the answer on its own channel. */
+/** A request from a background thread, which gets the response on its own channel. */
 export interface SchemaRequest {
   readonly replyTo: string;
   readonly number: number;

@@ -25,7 +25,7 @@ export class SchemaRequests implements Disposable {
     this.responses.unref();
   }
 
-  /** Null if no answer comes in time. */
+  /** Null if no response comes in time. */
   ask(request: Pick<SchemaRequest, 'subject' | 'schema' | 'fingerprint'>): Promise<SchemaResponse | null> {
     const number = ++this.number;
     return new Promise((resolve) => {

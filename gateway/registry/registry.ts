@@ -15,7 +15,7 @@ import type { Config, Mode, SchemaContent, SchemaVersion } from './types.ts';
 /** Which versions and subjects to include: all but softly deleted ones, these as well, or only these. */
 export type Deleted = 'without' | 'with' | 'only';
 
-/** The schemas and settings of a cluster. Questions are answered from the state, and changes go through the log. */
+/** The schemas and settings of a cluster. Reads are served from the state, and changes go through the log. */
 export class Registry {
   readonly state: RegistryState;
   readonly settings: Settings;

@@ -1,4 +1,4 @@
-/** A last zero behind the point, an exponent, or more digits than JavaScript's numbers have. Texts may look the same. */
+/** A last zero after the point, an exponent, or more digits than JavaScript's numbers have. Texts may look the same. */
 const changed = /\d\.\d*0(?!\d)|\d[eE]|\d{16}/;
 
 /**

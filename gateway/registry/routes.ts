@@ -164,7 +164,7 @@ function registrationRoute(registry: () => Promise<Registry>): Route {
         await known.register(subjectOf(call, known), wanted),
         call,
       );
-      // Clients that send a compiled file also expect one in the answer.
+      // Clients that send a compiled file also expect one in the response.
       const isAsSent = call.text('format') === undefined && wanted.content.schema.trim() !== '';
       return isAsSent ? { ...response, schema: wanted.content.schema } : response;
     },

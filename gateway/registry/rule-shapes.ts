@@ -69,7 +69,7 @@ function faultOf(
   return undefined;
 }
 
-/** Digests and answers know only fields that are there. */
+/** Digests and responses know only fields that are there. */
 function withoutMissing<Value extends object>(shape: Shape<Value>): Shape<Present<Value>> {
   return {
     schema: shape.schema,

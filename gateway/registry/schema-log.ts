@@ -232,7 +232,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     }
     const partitionData = [{ index: 0, records: batch.build(checksum) }];
     const request = { acks: -1, timeoutMs: writeTimeoutMs, topicData: [{ name: topic, partitionData }] };
-    // Until an answer comes, this sequence may be in use, and brokers would drop other records with it.
+    // Until a response comes, this sequence may be in use, and brokers would drop other records with it.
     this.#writer = null;
     // Brokers drop a batch that arrives twice.
     const response = await client.call(apiKey.Produce, request, {

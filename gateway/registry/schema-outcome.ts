@@ -4,7 +4,7 @@ import { Steps, TooManySteps } from './schema-format.ts';
 import { SchemaReader } from './schema-reader.ts';
 import { carryOut, type SchemaTask } from './schema-tasks.ts';
 
-/** What another process answers to a task: errors lose their class on the way. */
+/** What another process returns to a task: errors lose their class on the way. */
 export type SchemaOutcome = { readonly texts: readonly string[] } | { readonly code: number; readonly message: string };
 
 const reader = new SchemaReader();

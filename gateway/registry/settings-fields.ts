@@ -7,7 +7,7 @@ import { type CompatibilityLevel, compatibilityLevels } from './types.ts';
 /** A field that is null is taken back. */
 export const configShape = openObject({
   compatibility: settable(text),
-  /** So it is called in answers. */
+  /** So it is called in responses. */
   compatibilityLevel: settable(text),
   compatibilityPolicy: settable(text),
   compatibilityGroup: settable(text),

@@ -68,7 +68,7 @@ export class Settings {
     throw refused.notPermitted(`Subject ${name} in context ${context} is in read-only mode`);
   }
 
-  /** Throws HttpError. The answer has the new settings. */
+  /** Throws HttpError. The response has the new settings. */
   change(scope: string, changes: ConfigChanges): Decision<Config> {
     this.refuseReadOnly(scope);
     const given = Object.entries(changes).filter(([, each]) => each !== undefined);

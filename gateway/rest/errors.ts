@@ -18,7 +18,7 @@ const known: ReadonlyMap<number, number> = new Map([
   [errorCode.THROTTLING_QUOTA_EXCEEDED, 42901],
 ]);
 
-/** The proxy's answer to an error of the cluster; undefined for errors of the proxy itself. */
+/** The proxy's response to an error of the cluster; undefined for errors of the proxy itself. */
 export function errorOf(error: unknown): HttpError | undefined {
   if (error instanceof RangeError) return new HttpError(400, error.message);
   if (error instanceof NoResponse) return new HttpError(50003, error.message);
@@ -26,7 +26,7 @@ export function errorOf(error: unknown): HttpError | undefined {
   return new HttpError(known.get(error.code) ?? (error.isRetriable ? 50003 : 40002), error.text);
 }
 
-/** Version 3 answers to a missing field as to one of a wrong type. */
+/** Version 3 responds to a missing field as to one of a wrong type. */
 export function errorOfV3(error: unknown): HttpError | undefined {
   return error instanceof MissingField ? new HttpError(400, error.message) : errorOf(error);
 }

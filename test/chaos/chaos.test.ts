@@ -33,7 +33,7 @@ test('brokers and controllers that are nodes of their own lose nothing under fau
   assertGood(await runChaos({ ...options, seed: 5, directory: tempDirFor(t) }));
 });
 
-test('what acks=1 loses is found: a leader that is cut off goes on answering', { skip: !isLinux }, async (t) => {
+test('what acks=1 loses is found: a leader that is isolated goes on responding', { skip: !isLinux }, async (t) => {
   const options = { ...short, programs: ['millrace'], only: ['depose-leader'], acks: 1 } as const;
   const { findings } = await runChaos({ ...options, seed: 3, directory: tempDirFor(t) });
   const kinds = new Set(findings.map(({ kind }) => kind));

@@ -12,7 +12,7 @@ export interface ChaosClusterOptions {
   /** Brokers, which are controllers too unless there are `controllers`. */
   readonly nodes: number;
   readonly controllers: number;
-  /** What each node is, by its place, controllers behind brokers; the last stands for all behind it. */
+  /** What each node is, by its place, controllers after brokers; the last entry applies to all that follow. */
   readonly programs: readonly Program[];
   readonly directory: string;
   readonly properties?: Readonly<Record<string, string>>;
@@ -109,8 +109,8 @@ export class ChaosCluster {
   }
 
   /**
-   * All brokers at once, as a machine's shutdown does, and then who is only a controller. Answers the nodes that had to
-   * be killed.
+   * All brokers at once, as a machine's shutdown does, and then the controller-only nodes. Returns the nodes that had
+   * to be killed.
    */
   async stop(): Promise<number[]> {
     const killed: number[] = [];

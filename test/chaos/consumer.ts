@@ -40,7 +40,7 @@ export class ChaosConsumer {
     this.#recorder = recorder;
   }
 
-  /** Follows all partitions until the recorder says that it is over. Every `polls` it begins anew. */
+  /** Follows all partitions until the recorder says that it is over. Every `polls` it begins again. */
   async run(polls: number): Promise<void> {
     let positions = new Map<number, number>();
     for (let poll = 0; !this.#recorder.isOver; poll++) {

@@ -17,7 +17,7 @@ export interface FaultContext {
   readonly small: { readonly nodeId: number; readonly path: string } | null;
 }
 
-/** Begins; answers what ends it. */
+/** Begins; returns what ends it. */
 type Fault = (context: FaultContext) => Promise<() => Promise<void>>;
 
 /** Only where the context has a small file system. */
@@ -47,7 +47,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   isolate: (context) => cut(context, minority(context), true, true),
   'isolate-controller': async (context) => cut(context, [await controllerOf(context)], true, true),
   'isolate-leader': async (context) => cut(context, [await leaderOf(context)], true, true),
-  /** The leader is cut off, and answers clients as before, until another leads. */
+  /** The leader is isolated, and responds to clients as before, until another leads. */
   [deposeLeader]: async (context) => {
     const former = await leaderOf(context);
     const heal = await cut(context, [former], true, true);

@@ -24,7 +24,7 @@ export interface SeenRecord {
   readonly value: string;
 }
 
-/** One answer to a consumer. */
+/** One response to a consumer. */
 export interface Poll {
   readonly consumer: string;
   /** Another one after each seek: within a session offsets only go on. */

@@ -20,7 +20,7 @@ export class Recorder {
     return Math.round(performance.now() - this.#originMs);
   }
 
-  /** For who sends before the last has its outcome: the order of sends is that of beginning. Answers what ends it. */
+  /** For who sends before the last has its outcome: the order of sends is that of beginning. Returns what ends it. */
   begin(producer: number, partition: number, values: readonly string[]): (outcome: SendOutcome) => void {
     const startMs = this.nowMs();
     const at = this.sends.length;

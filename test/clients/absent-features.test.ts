@@ -1,4 +1,7 @@
-/** Requests for features that Millrace does not have, or has switched off, get the answers of an Apache Kafka that has them switched off. */
+/**
+ * Requests for features that Millrace does not have, or has switched off, get the responses of an Apache Kafka that has
+ * them switched off.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiKey, apiRow } from '#engine/protocol/api-table.ts';
@@ -11,7 +14,7 @@ import { absentRequests } from '../support/samples/absent-requests.ts';
 /** Transactions, quotas and the share coordinator cannot be switched off. */
 const otherResponses = /Txn|Transactions$|ShareGroupState|AlterClientQuotas|AlterUserScram/;
 
-test('absent features are answered as by Apache Kafka without them', async (t) => {
+test('absent features get the same responses as from Apache Kafka without them', async (t) => {
   if (!requireApacheKafka(t)) return;
   const off = ['group.version', 'share.version', 'streams.version'].flatMap((name) => ['--feature', `${name}=0`]);
   const properties = { 'group.coordinator.rebalance.protocols': 'classic' };

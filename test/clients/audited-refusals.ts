@@ -1,7 +1,7 @@
-/** The refusals in the audit logs of Apache Kafka and of Millrace, as texts like `DESCRIBE TOPIC orders`. */
+/** The rejections in the audit logs of Apache Kafka and of Millrace, as texts like `DESCRIBE TOPIC orders`. */
 import { readFileSync } from 'node:fs';
 
-/** From what a node of Apache Kafka printed; `javaFlags` make it print refusals. */
+/** From what a node of Apache Kafka printed; `javaFlags` make it print rejections. */
 export function errorsOfApache(output: string): string[] {
   const line = / is Denied operation = (\w+) from host = \S+ on resource = (\w+):LITERAL:(.*) for request = /g;
   return Array.from(output.matchAll(line), ([, operation, type, name]) => textOf(operation!, type!, name!));

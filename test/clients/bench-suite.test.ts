@@ -85,7 +85,7 @@ test('one of two directories stalls, a tiny run: who writes there notices, heart
   }
 });
 
-test('the sink that stores what is produced and sends what is fetched from files answers too, and leaves nothing behind', async (t) => {
+test('the sink that stores what is produced and sends what is fetched from files responds too, and leaves nothing behind', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const directory = tempDirFor(t);
   const results = join(directory, 'results.jsonl');

@@ -28,7 +28,7 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
   const leader = await leaderOfQuorum(ports[0]!);
   for (const port of ports) assert.equal(await leaderOfQuorum(port), leader);
 
-  await t.test('a topic that one makes is there when it answers, and soon on all; each leads its share', async () => {
+  await t.test('a topic that one makes is there when it responds, and soon on all; each leads its share', async () => {
     for (const [index, port] of ports.entries()) {
       const name = `made-by-${ids[index]}`;
       await createTopic(port, name, 6);

@@ -109,7 +109,7 @@ async function fillFromModel(log: PartitionLog, clock: ManualClock): Promise<voi
   await model.endTransactions(log);
 }
 
-/** Cleans the log here, and a copy of it with Apache Kafka. Answers the batches that each leaves. */
+/** Cleans the log here, and a copy of it with Apache Kafka. Returns the batches that each leaves. */
 async function cleanedByBoth(t: TestContext, ours: string): Promise<{ ours: Uint8Array[]; apache: Uint8Array[] }> {
   const theirs = join(tempDirFor(t), 'data');
   cpSync(ours, theirs, { recursive: true });

@@ -63,7 +63,7 @@ async function take(page: Page, name: string, place: string, prepare?: () => Pro
   writeFileSync(join(folder, `${name}.webp`), Buffer.from(data, 'base64'));
 }
 
-/** Orders come in waves, one group falls behind, and a node is away for a while. */
+/** Orders come in waves, one group lags, and a node is away for a while. */
 async function load(cluster: Cluster, client: Client): Promise<void> {
   const ended = new AbortController();
   const groups = [read(client, 'billing', 500, ended.signal), read(client, 'analytics', 30, ended.signal)];

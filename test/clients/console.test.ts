@@ -68,7 +68,7 @@ test('from an empty broker to topics, records, groups, schemas and users', async
     await changePermissions(page);
     await changeQuotas(page);
     await workWithQueues({ page, broker, respond, picture, markup });
-    // The refusals that the steps above have caused.
+    // The rejections that the steps above have caused.
     assert.deepEqual(
       problems.filter((each) => !each.includes('status of 4')),
       [],
@@ -84,7 +84,7 @@ function open(page: Page, name: string): Promise<void> {
   return page.getByRole('navigation', { name: 'Pages', exact: true }).getByRole('link', { name }).click();
 }
 
-/** Answers the console's question, and returns its text. */
+/** Responds to the console's request, and returns its text. */
 async function respond(page: Page, button: string): Promise<string> {
   const request = page.getByRole('dialog');
   const text = await request.innerText();

@@ -1,5 +1,5 @@
 /**
- * More courses for groups of the consumer protocol: with delays, regular expressions, transactions or a second
+ * More scenarios for groups of the consumer protocol: with delays, regular expressions, transactions or a second
  * protocol.
  */
 import { setTimeout as delay } from 'node:timers/promises';
@@ -29,7 +29,7 @@ async function pauses(node: Listener): Promise<void> {
   await three.join(['b']);
   await one.beat('one beats in between');
   await described(node, group);
-  // The compared answers come after the pause, however slow the nodes are.
+  // The compared responses come after the pause, however slow the nodes are.
   await delay(3100);
   await one.beat('one gives up');
   await one.owns('one has given up', { a: [0, 1] });

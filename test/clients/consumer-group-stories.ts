@@ -1,4 +1,4 @@
-/** Courses of requests for groups of the consumer protocol (KIP-848). Each is sent to a node from its beginning. */
+/** Scenarios of requests for groups of the consumer protocol (KIP-848). Each is sent to a node from its beginning. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';

@@ -45,5 +45,5 @@ test('without /healthz the health check tries the listener, and says what it has
   await node.stop();
   const { code, stderr } = await check();
   assert.equal(code, 1);
-  assert.match(stderr, new RegExp(`the node does not answer on port ${port}: connect ECONNREFUSED`));
+  assert.match(stderr, new RegExp(`the node does not respond on port ${port}: connect ECONNREFUSED`));
 });

@@ -1,4 +1,4 @@
-/** The stories at a metadata.version from before eligible leaders: other records, and other rules for an ISR. */
+/** The scenarios at a metadata.version from before eligible leaders: other records, and other rules for an ISR. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
@@ -7,7 +7,7 @@ import { type ControllerScenario, runScenario } from '../support/apache/controll
 import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
 import { controllerScenarios } from './controller-stories.ts';
 
-/** No session is over before its story is. */
+/** No session is over before its scenario is. */
 const properties = { 'broker.session.timeout.ms': '600000' };
 const release = ['--release-version', '3.9-IV0'];
 /** What has nothing to do with the version, or asks for features that came later. */

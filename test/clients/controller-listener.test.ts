@@ -57,7 +57,7 @@ test("the controller's listener names every API that Kafka's names, at its versi
   );
 });
 
-test('a version of ApiVersions that is too new is answered in version 0', async () => {
+test('a version of ApiVersions that is too new gets a response in version 0', async () => {
   const client = await TestConnection.connect(node.controllerPort);
   const response = await client.exchange(apiKey.ApiVersions, 77, Buffer.alloc(0));
   client.close();
@@ -116,7 +116,7 @@ test("the controller's listener closes what sends an API, a version or bytes tha
   assert.equal((await ask<ApiVersionsResponse>(apiKey.ApiVersions, 4, software)).errorCode, errorCode.NONE);
 });
 
-/** Registers another broker, for which the test then speaks, and answers its epoch. */
+/** Registers another broker, for which the test then speaks, and returns its epoch. */
 async function registerBroker(brokerId: number, clusterId: string): Promise<bigint> {
   const directoryId = 'c3RyYW5nZXItZGlyLTAwMQ';
   const response = await ask<BrokerRegistrationResponse>(apiKey.BrokerRegistration, 4, {
@@ -131,7 +131,7 @@ async function registerBroker(brokerId: number, clusterId: string): Promise<bigi
   return response.brokerEpoch;
 }
 
-test("every API of the controller's listener answers requests with empty arrays at each level", async () => {
+test("every API of the controller's listener responds to requests with empty arrays at each level", async () => {
   const topics = [{ name: 'sparse', numPartitions: 1, replicationFactor: 1 }];
   const created = await ask<CreateTopicsResponse>(apiKey.CreateTopics, 7, { topics, timeoutMs: 10_000 });
   const { clusterId } = await ask<DescribeClusterResponse>(apiKey.DescribeCluster, 2, { endpointType: 2 });

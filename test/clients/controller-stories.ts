@@ -416,7 +416,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await change(4, '', 0, '2');
     await scenario.heartbeat(21);
     await change(4, '', 0, '1');
-    // Who may lead is forgotten, so nobody does: which epochs are known is told by the refusals.
+    // Who may lead is forgotten, so nobody does: which epochs are known is told by the rejections.
     await scenario.alterPartition(21, [{ ...t, leaderEpoch: 1, partitionEpoch: 4 }]);
     await scenario.alterPartition(21, [{ ...t, leaderEpoch: 1, partitionEpoch: 5 }]);
   },

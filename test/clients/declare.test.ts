@@ -1,4 +1,4 @@
-/** `millrace apply` and `export` on three nodes with log-ins, access control lists and a schema registry. */
+/** `millrace apply` and `export` on three nodes with authentication, access control lists and a schema registry. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

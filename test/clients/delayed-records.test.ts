@@ -150,7 +150,7 @@ test('kcat sends delays in compressed batches, passes many hidden batches, and c
   await send('soon\n'.repeat(3), '-z', 'zstd', '-H', 'millrace.deliver-after=50');
   await until(async () => (await endOf('kcat')) === 7);
   for (let count = 0; count < 20; count++) await producer.send({ topic: 'kcat', value: 'x', headers: afterMs(hourMs) });
-  // One batch in each answer. After ten answers without a record librdkafka would call the next one too large.
+  // One batch in each response. After ten responses without a record librdkafka would call the next one too large.
   const small = ['-X', 'max.partition.fetch.bytes=1', '-X', 'check.crcs=true', '-X', 'auto.offset.reset=earliest'];
   const read = await runKcat(['-b', node.bootstrap, ...small, '-e', '-q', '-f', '%o %s\n', '-G', 'of-kcat', 'kcat']);
   assert.deepEqual([read.code, read.stderr, read.stdout], [0, '', '4 soon\n5 soon\n6 soon\n']);

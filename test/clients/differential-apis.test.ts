@@ -1,6 +1,6 @@
 /**
- * The same requests to Apache Kafka and to a node of ours, both with the same topics and records: their answers agree in
- * every field, apart from ids, ports, paths, times and the wording about refused records.
+ * The same requests to Apache Kafka and to a node of ours, both with the same topics and records: their responses agree
+ * in every field, apart from ids, ports, paths, times and the wording about refused records.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -63,7 +63,7 @@ async function populate(port: number, logDirectory: string): Promise<ComparedNod
   return comparedNode(port, logDirectory, topicIds, true);
 }
 
-/** A leader that is told of by metadata may not have begun yet: asks each partition until it answers. */
+/** A leader that is told of by metadata may not have begun yet: asks each partition until it responds. */
 async function untilServed(client: TestConnection, partitions: ReadonlyMap<string, number>): Promise<void> {
   const topics = [...partitions].map(([name, count]) => ({
     name,
@@ -94,7 +94,7 @@ const byApi = Map.groupBy([...differentialCases, ...severalFaults], ({ key }) =>
 byApi.set('What changes topics, in this order', [...changingCases]);
 
 for (const [name, cases] of byApi) {
-  test(`${name}: the same answers to ${cases.length} requests`, async (t) => {
+  test(`${name}: the same responses to ${cases.length} requests`, async (t) => {
     const both = brokersFor(t);
     if (both === null) return;
     const { theirs, ours } = both;
@@ -197,7 +197,7 @@ const fetchLimits: readonly { order: number[]; ofEach: number; maxBytes: number;
   { order: [0, 1], ofEach: 100_000, maxBytes: 10, minBytes: 100_000 },
 ];
 
-/** How many whole batches there are; Apache Kafka may send half of one behind them. */
+/** How many whole batches there are; Apache Kafka may send half of one after them. */
 function countBatches(records: Uint8Array | null): number {
   let count = 0;
   for (let at = 0; records !== null && at + batchHeaderBytes <= records.length; count++) {

@@ -1,6 +1,6 @@
 /**
- * The same courses of group requests told to Apache Kafka and to a node of ours: their answers agree in every field, apart
- * from ids, ports and wording. Then what both have written: Apache's tool reads ours as it reads its own.
+ * The same scenarios of group requests told to Apache Kafka and to a node of ours: their responses agree in every
+ * field, apart from ids, ports and wording. Then what both have written: Apache's tool reads ours as it reads its own.
  */
 
 import assert from 'node:assert/strict';
@@ -57,7 +57,7 @@ const brokersFor = useBothBrokers(properties, async (port, logDirectory) => ({
   topicIds: await populate(port),
 }));
 
-/** Topics a and b with three partitions each; answers their ids when they have leaders and groups are served. */
+/** Topics a and b with three partitions each; returns their ids when they have leaders and groups are served. */
 async function populate(port: number): Promise<Map<string, string>> {
   const client = await TestConnection.connect(port);
   const ids = await createOrderedTopics(client);
@@ -106,7 +106,7 @@ async function tell(
 
 const scenarios = { ...groupScenarios, ...consumerGroupScenarios, ...consumerScenarioScenarios, ...handOverScenarios };
 for (const [name, scenario] of Object.entries(scenarios)) {
-  test(`${name}: every answer is Apache Kafka's`, async (t) => {
+  test(`${name}: every response is Apache Kafka's`, async (t) => {
     const both = brokersFor(t);
     if (both === null) return;
     const theirs = await tell(scenario, both.theirs.port, both.theirs.topicIds);
@@ -117,7 +117,7 @@ for (const [name, scenario] of Object.entries(scenarios)) {
 }
 
 const randomSeed = Number(process.env.MILLRACE_SEED ?? 1);
-test(`random courses of consumers, MILLRACE_SEED=${randomSeed}: every answer is Apache Kafka's`, async (t) => {
+test(`random scenarios of consumers, MILLRACE_SEED=${randomSeed}: every response is Apache Kafka's`, async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
   for (let seed = randomSeed; seed < randomSeed + byLength(4, 100); seed++) {
@@ -192,7 +192,7 @@ test('the offsets topic holds the records that Apache Kafka writes for the same 
 });
 
 // These come last, because they create further topics.
-test(`streams groups, MILLRACE_SEED=${randomSeed}: answers and records are Apache Kafka's`, async (t) => {
+test(`streams groups, MILLRACE_SEED=${randomSeed}: responses and records are Apache Kafka's`, async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
   const twins = new Twins(await TestConnection.connect(both.theirs.port), await TestConnection.connect(both.ours.port));

@@ -7,7 +7,7 @@ import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apac
 import { type ControllerScenario, runScenario } from '../support/apache/controller-story.ts';
 import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
 
-/** No session is over before its story is. */
+/** No session is over before its scenario is. */
 const properties = { 'broker.session.timeout.ms': '600000' };
 const oldest = ['--release-version', '3.3-IV3'];
 const upgrade = 1;

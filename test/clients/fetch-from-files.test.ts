@@ -34,7 +34,7 @@ function firstSegments({ directory }: Millrace): string[] {
   return Array.from({ length: riverPartitions }, (_, n) => join(directory, `${river}-${n}`, firstSegment));
 }
 
-test('kcat and a Java consumer get what was produced, in large answers', async (t) => {
+test('kcat and a Java consumer get what was produced, in large responses', async (t) => {
   if (!requireKcat(t) || !requireApacheKafka(t)) return;
   const node = await startMillrace({ properties: { ...oneShard, 'num.partitions': '1' } }, t);
   const lines = Array.from({ length: 40_000 }, (_, n) => `${n} ${'abcdefghij'.repeat(20 + (n % 17))}`);

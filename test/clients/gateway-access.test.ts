@@ -66,7 +66,7 @@ async function ask(who: string | null, path: string, method = 'GET', body?: unkn
   return [response.status, text === '' ? null : JSON.parse(text)];
 }
 
-/** The page itself, its description, and what clients ask before they log in. */
+/** The page itself, its description, and what clients ask before they authenticate. */
 const publicRoutes = [
   '/',
   '/assets/{file}',
@@ -284,7 +284,7 @@ test('only the caller that created a consumer can use it', async () => {
   assert.equal((await ask('ada:a:b', '/consumers/own/instances/c/subscription'))[0], 200);
 });
 
-test('failed log-ins close no session of others', async () => {
+test('failed authentications close no session of others', async () => {
   const settings = { bootstrap: `127.0.0.1:${node.port}`, mechanisms: ['PLAIN'] };
   await using clients = new CallerClients(settings, { maxSessions: 2 });
   const login = async (who: string) => {
@@ -297,12 +297,12 @@ test('failed log-ins close no session of others', async () => {
   for (let index = 0; index < 4; index++) await assert.rejects(login(`ada:${index}`), /refuses this name and password/);
   assert.equal(await login('ada:a:b'), ada);
   assert.equal(await login('bob:c'), bob);
-  // One log-in more than there may be sessions closes the oldest.
+  // One authentication more than there may be sessions closes the oldest.
   await login('admin:all');
   assert.notEqual(await login('ada:a:b'), ada);
 });
 
-test('an address that other machines can reach needs callers that log in', async () => {
+test('an address that other machines can reach needs callers that authenticate', async () => {
   await assert.rejects(
     startMillrace({ properties: { 'millrace.http.listeners': 'http://0.0.0.0:0' } }),
     /millrace\.http\.listeners has http:\/\/0\.0\.0\.0:0, which other machines can reach/,

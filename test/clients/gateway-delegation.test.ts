@@ -140,7 +140,7 @@ test('ACLs with a host apply to the address of the caller, and failed logins are
   assert.deepEqual([await statusOf('denied', '127.0.0.1'), await statusOf('denied', elsewhere)], [200, 403]);
   assert.deepEqual([await statusOf('remote', '127.0.0.1'), await statusOf('remote', elsewhere)], [403, 200]);
   await ask(basic('team', 'wrong'), '/topics', { from: '127.0.0.6' });
-  const isLogged = () => node.lines.some((line) => line.includes('could not log in') && line.includes('127.0.0.6'));
+  const isLogged = () => node.lines.some((line) => line.includes('authentication failed') && line.includes('127.0.0.6'));
   await eventually(isLogged, 'the log has the address');
 });
 
@@ -204,7 +204,7 @@ test('a REST consumer belongs to its user, also after its first token has expire
   assert.match((await ask(second, `${consumer}/records?timeout=60000`)).text, /"offset":0/);
 });
 
-test('a REST consumer does not lend the rights of its address to another one', { skip }, async () => {
+test('a REST consumer does not pass the permissions of its address to another one', { skip }, async () => {
   const team = basic('team');
   const records = `${await createConsumer(team, 'team', 'denied')}/records?timeout=60000`;
   assert.equal((await ask(team, records, { from: elsewhere })).status, 403);

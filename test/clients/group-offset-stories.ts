@@ -1,4 +1,4 @@
-/** Courses of requests about offsets and coordinators; see group-stories.ts. */
+/** Scenarios of requests about offsets and coordinators; see group-scenarios.ts. */
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import { commitOf, deletion, type Listener, states } from '../support/apache/group-listener.ts';

@@ -1,4 +1,4 @@
-/** Courses of requests in the middle of rebalances; see group-stories.ts. */
+/** Scenarios of requests in the middle of rebalances; see group-scenarios.ts. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
@@ -17,7 +17,7 @@ import {
 
 const protocols = (...names: string[]) => names.map((name) => ({ name, metadata: subscription(['a']) }));
 
-/** A member that joins by version 3, without an id before; its answer comes when the group has a generation. */
+/** A member that joins by version 3, without an id before; its response comes when the group has a generation. */
 async function joinOld(node: Listener, name: string, groupId: string, more: Joining = {}): Promise<JoinGroupResponse> {
   const { groupInstanceId, ...rest } = joining(groupId, more) as Joining & Record<string, unknown>;
   const version = groupInstanceId === undefined ? 3 : 5;
@@ -99,7 +99,7 @@ function without(message: object): object {
   return rest;
 }
 
-/** An instance starts anew while the others join, while they wait for assignments, and with other protocols. */
+/** An instance restarts while the others join, while they wait for assignments, and with other protocols. */
 export async function instancesInRebalance(node: Listener): Promise<void> {
   const group = 'rebalanced';
   const more = { groupInstanceId: 'i', protocols: protocols('range', 'sticky') };

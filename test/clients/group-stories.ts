@@ -1,4 +1,4 @@
-/** Courses of requests of groups, each told to a node from its beginning; what the node answers is what it tells. */
+/** Scenarios of requests of groups, each told to a node from its beginning; what the node returns is what it tells. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';

@@ -1,4 +1,7 @@
-/** Courses of groups of the consumer protocol in which partitions change hands while a member leaves, returns or commits. */
+/**
+ * Scenarios of groups of the consumer protocol in which partitions change hands while a member leaves, returns or
+ * commits.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { commitOf, type Listener } from '../support/apache/group-listener.ts';

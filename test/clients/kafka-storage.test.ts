@@ -46,7 +46,7 @@ interface Scenario {
   readonly calls: readonly string[];
 }
 
-/** Calls one after the other on the same directories; `-c FILE` is put behind those of `info` and `format`. */
+/** Calls one after the other on the same directories; `-c FILE` is put after those of `info` and `format`. */
 const scenarios: Readonly<Record<string, Scenario>> = {
   'alone, and again': {
     calls: [
@@ -145,7 +145,7 @@ function filesIn(home: string): string[] {
   return names.filter((name) => !/^(server\.properties|log)$|__cluster_metadata-0|\.checkpoint$/.test(name));
 }
 
-test('the storage tool says, answers and leaves what that of Apache Kafka does', async (t) => {
+test('the storage tool says, returns and leaves what that of Apache Kafka does', async (t) => {
   if (!requireApacheKafka(t)) return;
   const tools = new ApacheTools();
   t.after(() => tools.close());

@@ -160,7 +160,7 @@ async function bothFinish(places: readonly Place[], topic: string, home: string)
   const assignments = [{ partitionIndex: 0, brokerIds: [1, 2, 3] }];
   const topics = [{ name: topic, numPartitions: -1, replicationFactor: -1, assignments }];
   await callOnce(first.port, apiKey.CreateTopics, 7, { topics, timeoutMs: 5000 });
-  // Nothing is asked for again before the test is over: only an answer can tell where the leader went.
+  // Nothing is asked for again before the test is over: only a response can tell where the leader went.
   const patient = ['retry.backoff.ms=600000', 'retry.backoff.max.ms=600000', 'metadata.max.age.ms=600000'];
   const file = join(home, 'producer.properties');
   writeFileSync(file, [...patient, 'retries=100', 'delivery.timeout.ms=60000', 'request.timeout.ms=20000'].join('\n'));

@@ -91,7 +91,7 @@ async function knowTopics(nodes: Nodes, names: readonly string[]): Promise<void>
   }
 }
 
-/** Starts them, the first so early that it leads the quorum: Java may take longer than the patience of others lasts. */
+/** Starts them, the first so early that it leads the quorum: Java may take longer than the others' timeouts. */
 async function startFirst(t: TestContext, [first, ...others]: Nodes): Promise<void> {
   t.after(() => Promise.all([first, ...others].map((node) => node.end())));
   const starting = first.start();

@@ -32,7 +32,7 @@ async function place(client: Client, topic: string, replicas: readonly number[])
   }, `${topic} is on ${replicas}`);
 }
 
-/** Apache Kafka answers UNKNOWN_SERVER_ERROR until it has read the topic of the tier. Returns how often it did. */
+/** Apache Kafka returns UNKNOWN_SERVER_ERROR until it has read the topic of the tier. Returns how often it did. */
 async function readAfterStart(topic: TieredTopic, first: number): Promise<number> {
   let errors = 0;
   await until(async () => {
@@ -48,7 +48,7 @@ async function readAfterStart(topic: TieredTopic, first: number): Promise<number
   return errors;
 }
 
-/** Each record is what our codec makes of it, and stands where our partitioner puts it. Answers who wrote them. */
+/** Each record is what our codec makes of it, and stands where our partitioner puts it. Returns who wrote them. */
 async function compareRecords(client: Client): Promise<Set<string>> {
   const ends = await client.admin.offsets(
     [0, 1, 2].map((partition) => ({ topic: remoteMetadataTopic, partition, at: 'latest' })),
@@ -91,7 +91,7 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
   await until(async () => (await client.admin.nodes()).length === 2);
   await client.admin.createTopic({ name: 'shared', partitions: 1, replicationFactor: 2, configs: tieredAtOnce });
   const topic = new TieredTopic(client, 'shared', store);
-  // A broker that gets the partition anew has to begin from what the other has tiered.
+  // A broker that gets the partition again has to begin from what the other has tiered.
   const turns = [[apache, ours], [ours, apache], [ours], [apache, ours], [apache], [ours, apache], [apache, ours]];
   for (const replicas of turns.slice(0, byLength(3, turns.length))) {
     await place(client, 'shared', replicas);

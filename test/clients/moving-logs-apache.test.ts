@@ -1,4 +1,4 @@
-/** Moves between log directories: Apache Kafka's answers and tools, and moves that one begins and the other ends. */
+/** Moves between log directories: Apache Kafka's responses and tools, and moves that one begins and the other ends. */
 import assert from 'node:assert/strict';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ async function fill(client: NodeClient, topic: string, batches: number): Promise
   }
 }
 
-/** What the node answers to moves that can't be. */
+/** The node's responses to invalid moves. */
 async function errors(client: NodeClient, path: string): Promise<number[]> {
   const long = 'x'.repeat(230);
   await client.createTopic(long);
@@ -57,7 +57,7 @@ async function errors(client: NodeClient, path: string): Promise<number[]> {
   ];
 }
 
-/** Partitions that were never used are listed all the same; answers in how many directories, and their sizes. */
+/** Partitions that were never used are listed all the same; returns in how many directories, and their sizes. */
 async function listUnused(client: NodeClient): Promise<[directories: number, sizes: readonly bigint[]]> {
   await client.createTopic('unused', 4);
   return eventually(async () => {

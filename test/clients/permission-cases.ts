@@ -278,7 +278,7 @@ export const lastCases: readonly DifferentialCase[] = [
   })),
   ...cases('DescribeCluster', apiKey.DescribeCluster, 0, 2, () => ({ includeClusterAuthorizedOperations: true })),
   ...cases('CreateTopics', apiKey.CreateTopics, 2, 7, (version) => ({
-    // From version 7 on the answer has a new id.
+    // From version 7 on the response has a new id.
     topics: [...(version < 7 ? ['open-new'] : []), 'secret-new', 'seen-new'].map((name) => ({
       name,
       numPartitions: 1,

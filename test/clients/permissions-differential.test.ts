@@ -1,6 +1,6 @@
 /**
- * Sends the same requests to Apache Kafka and to Millrace, from a client with the same access rules on both. Their
- * answers must agree, as in differential-apis.test.ts.
+ * Sends the same requests to Apache Kafka and to Millrace, from a client with the same ACLs on both. Their responses
+ * must agree, as in differential-apis.test.ts.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -85,15 +85,15 @@ async function compare({ theirs, ours }: BothBrokers<ComparedNode>, cases: reado
   assert.equal(differing.join('\n'), '');
 }
 
-test(`rules for topics, groups and transactional ids: the answers to ${firstCases.length} requests agree`, async (t) => {
+test(`ACLs for topics, groups and transactional ids: the responses to ${firstCases.length} requests agree`, async (t) => {
   const both = brokersFor(t);
   if (both !== null) await compare(both, firstCases);
 });
 
-test('the audit logs agree: they have what the client attempted, and nothing that an answer only leaves out', async (t) => {
+test('the audit logs agree: they have what the client attempted, and nothing that a response only leaves out', async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
-  // Both logs are in order, so all earlier refusals are there when they have the last one.
+  // Both logs are in order, so all earlier rejections are there when they have the last one.
   const last = 'secret-last';
   const request = { topics: [{ name: last }], allowAutoTopicCreation: false };
   for (const node of [both.theirs, both.ours])
@@ -104,12 +104,12 @@ test('the audit logs agree: they have what the client attempted, and nothing tha
   assert.deepEqual(ours.sort(), theirs.sort());
 });
 
-test(`rules and quotas themselves: the answers to ${ruleCases.length} requests agree`, async (t) => {
+test(`ACLs and quotas themselves: the responses to ${ruleCases.length} requests agree`, async (t) => {
   const both = brokersFor(t);
   if (both !== null) await compare(both, ruleCases);
 });
 
-test(`no permissions on the cluster: the answers to ${lastCases.length} requests agree`, async (t) => {
+test(`no permissions on the cluster: the responses to ${lastCases.length} requests agree`, async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
   for (const { port } of [both.theirs, both.ours]) await addRules(port, lastRules);

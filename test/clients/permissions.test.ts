@@ -1,4 +1,4 @@
-/** Rules that Apache Kafka wrote also apply here, to users that log in, and after a restart. */
+/** Acls that Apache Kafka wrote also apply here, to users that authenticate, and after a restart. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -53,7 +53,7 @@ test('users keep exactly the permissions that a data directory of Apache Kafka h
   const mayOnlyRead = async (): Promise<void> => {
     assert.equal(await tools.output(tool.topics, [...asked(node.bootstrap, asAlice), '--list']), 'open\n');
     assert.equal(await consume(node.bootstrap), 'a record\n');
-    // The tool only logs the refusal; the next reader would get the record.
+    // The tool only logs the rejection; the next reader would get the record.
     await produce(node.bootstrap, asAlice, 'not allowed\n');
     const remove = [...asked(node.bootstrap, asAlice), '--delete', '--topic', 'open'];
     assert.match((await tools.run(tool.topics, remove)).stdout, /Topic authorization failed\./);

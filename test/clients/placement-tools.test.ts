@@ -127,7 +127,7 @@ test('kafka-reassign-partitions proposes a move, makes it, and cancels one that 
   await cluster.node(3).start();
 });
 
-test('kafka-leader-election elects a replica that is behind when told to, and the preferred one again', async (t) => {
+test('kafka-leader-election elects a lagging replica when told to, and the preferred one again', async (t) => {
   if (!requireApacheKafka(t)) return;
   const topic = 'unclean';
   await run(tool.topics, '--create', '--topic', topic, '--replica-assignment', '1:2');

@@ -18,7 +18,7 @@ function blocks(language: string): string[] {
   return Array.from(page.matchAll(new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 'gs')), ([, block]) => block!);
 }
 
-/** Runs a worker until its work is done, then presses Ctrl-C. Answers its lines and its exit status. */
+/** Runs a worker until its work is done, then presses Ctrl-C. Returns its lines and its exit status. */
 async function work(program: string, args: readonly string[], isDone: (lines: string[]) => Promise<boolean>) {
   const worker = spawn(program, args);
   dieWithUs(worker);

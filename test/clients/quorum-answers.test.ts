@@ -1,4 +1,4 @@
-/** What replicas of the metadata log are answered when they ask for what cannot be, here and by Apache Kafka. */
+/** What replicas of the metadata log get responses when they ask for what cannot be, here and by Apache Kafka. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -233,7 +233,7 @@ const voters: readonly Case[] = [
   ),
 ];
 
-/** Every error code, leader and epoch of an answer, in order. */
+/** Every error code, leader and epoch of a response, in order. */
 function essence(response: unknown, found: string[] = []): string[] {
   if (Array.isArray(response)) for (const each of response) essence(each, found);
   else if (typeof response === 'object' && response !== null && !(response instanceof Uint8Array)) {
@@ -264,7 +264,7 @@ async function respondsTo(port: number, directory: string, cases: readonly Case[
   return found;
 }
 
-test('a quorum of one answers as that of Apache Kafka does', async (t) => {
+test('a quorum of one responds as that of Apache Kafka does', async (t) => {
   if (!requireApacheKafka(t)) return;
   const apache = await startApacheKafka({ heapMb: 256 });
   t.after(() => apache.stop());
@@ -275,7 +275,7 @@ test('a quorum of one answers as that of Apache Kafka does', async (t) => {
   assert.deepEqual(Object.fromEntries(actual), Object.fromEntries(expected));
 });
 
-/** Apache Kafka answers each of these UNKNOWN_SERVER_ERROR: it means other codes, and fails to write them. */
+/** Apache Kafka responds to each of these with UNKNOWN_SERVER_ERROR: it means other codes, and fails to write them. */
 test('a snapshot that cannot be had is refused with the code that says why', async (t) => {
   const ours = await startMillrace({}, t);
   const found = await respondsTo(ours.controllerPort, ours.directory, snapshots);

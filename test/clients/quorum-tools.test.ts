@@ -81,7 +81,8 @@ test('controllers that join by themselves become voters, and the quorum outlives
   const nodes = await startDynamic(t, { 'controller.quorum.auto.join.enable': 'true' });
   const places = nodes.map(({ place }) => place);
   await eventually(async () => ((await leaderOf(places)).ends.size === 3 ? true : null), 'three voters');
-  // Answered once it is committed, and so is all before it: what made them voters is on more nodes than the first.
+  // The response comes once it is committed, and so is all before it: what made them voters is on more nodes than the
+  // first.
   await eventually(() => isTopicMade(places[0]!.port, 'before'), 'a first topic');
   await nodes[0]!.running.kill();
   await eventually(() => isTopicMade(places[1]!.port, 'after'), 'a topic');

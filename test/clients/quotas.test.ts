@@ -72,7 +72,7 @@ test('producers with one client id share their quota over all shards, and wait b
     const longestMs = Math.max(...waits);
     // Four batches take four seconds, and one second was saved.
     assert.ok(performance.now() - startMs + longestMs >= 3000, waits.join());
-    // The connection with the longest wait gets no answer to its next request before that wait is over.
+    // The connection with the longest wait gets no response to its next request before that wait is over.
     await connections[waits.indexOf(longestMs)]!.call(apiKey.Metadata, 9, { topics: [] });
     assert.ok(performance.now() - startMs >= longestMs);
   } finally {

@@ -1,4 +1,7 @@
-/** A random course of a group of the consumer protocol. Every node is told the same one, and follows its own answers. */
+/**
+ * A random scenario of a group of the consumer protocol. Every node is told the same one, and follows its own
+ * responses.
+ */
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
 import { commitOf, type Listener } from '../support/apache/group-listener.ts';
@@ -60,7 +63,7 @@ export class RandomScenario {
   }
 
   private async join(label: string, place: Place, topics: readonly string[]): Promise<void> {
-    // A further member would have no place behind the others.
+    // A further member would have no place after the others.
     if (this.joins === tablePlaces) return;
     const id = idAtPlace(`${this.places.indexOf(place)}-${this.joins}`, this.joins++);
     place.member = new Member(this.node, this.group, id);

@@ -1,7 +1,7 @@
 /**
- * Partitions that have lost everybody who was in sync or eligible (KIP-966, KIP-704): Apache Kafka's controller and ours
- * bring them back by the same records. All brokers go first, then the controller is started anew: sessions outlast the
- * test, and it would take no other process of a broker before the last one's session is over.
+ * Partitions that have lost everybody who was in sync or eligible (KIP-966, KIP-704): Apache Kafka's controller and
+ * ours bring them back by the same records. All brokers go first, then the controller is restarted: sessions outlast
+ * the test, and it would take no other process of a broker before the last one's session is over.
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

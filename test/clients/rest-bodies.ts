@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Broker } from '../../embed/index.ts';
 
-/** Answers have many shapes; the tests compare single values of them. */
+/** Responses have many shapes; the tests compare single values of them. */
 export interface Body {
   readonly [field: string]: Body;
 }

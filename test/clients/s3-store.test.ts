@@ -141,7 +141,7 @@ withS3('Each failure has its reason, and only those that may pass are tried agai
   proxy.fault = () => ({ until: never });
   await assert.rejects(open({ 's3.api.call.timeout': '100' }).head('k'), {
     reason: 'unreachable',
-    message: /no answer for 100 ms/,
+    message: /no response for 100 ms/,
   });
   proxy.fault = () => ({ status: 200, body: '<html>Please log in</html>' });
   await assert.rejects(keysIn(store), { reason: 'damaged' });

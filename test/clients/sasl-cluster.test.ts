@@ -22,7 +22,7 @@ const ofApache = {
     'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler',
 };
 
-test('nodes of both programs log in with every mechanism, and continue after their sessions have ended', async (t) => {
+test('nodes of both programs authenticate with every mechanism, and continue after their sessions have ended', async (t) => {
   if (!requireApacheKafka(t)) return;
   const oauth = await startOauthProvider(t);
   const urls = `${oauth.keysUrl},${oauth.tokenUrl}`;
@@ -67,7 +67,7 @@ test('nodes of both programs log in with every mechanism, and continue after the
   await eventually(areInSync, 'all replicas are in sync');
   const events = (id: number, event: string): string[] =>
     cluster.node(id).running.lines.filter((line) => line.includes(event));
-  const renewed = 'has renewed its session';
+  const renewed = 'has re-authenticated';
   await eventually(
     async () => (events(1, renewed).length > 3 && events(2, renewed).length > 3 ? true : undefined),
     renewed,
@@ -75,7 +75,7 @@ test('nodes of both programs log in with every mechanism, and continue after the
   await using producer = client.producer({ acks: 'all' });
   for (let partition = 0; partition < 3; partition++) await producer.send({ topic: 'shared', partition, value: 'x' });
   await eventually(areInSync, 'all replicas are still in sync');
-  const logins = [...events(1, 'has logged in'), ...events(2, 'has logged in')].join();
+  const logins = [...events(1, 'has authenticated'), ...events(2, 'has authenticated')].join();
   for (const mechanism of ['PLAIN', 'SCRAM-SHA-256', 'OAUTHBEARER']) assert.match(logins, new RegExp(`"${mechanism}"`));
-  for (const id of [1, 2]) assert.doesNotMatch(cluster.node(id).running.output(), /could not log in|session is over/);
+  for (const id of [1, 2]) assert.doesNotMatch(cluster.node(id).running.output(), /authentication failed|session is over/);
 });

@@ -1,4 +1,4 @@
-/** Clients of other projects log in with each mechanism. */
+/** Clients of other projects authenticate with each mechanism. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -101,7 +101,7 @@ suite('SASL', () => {
       ...certificates.properties(certificates.keyStore('node', ['localhost'])),
       'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT,SECURE:SASL_SSL',
       'listener.name.secure.sasl.enabled.mechanisms': 'SCRAM-SHA-256',
-      // For listeners without log-ins only: no client below has a certificate.
+      // For listeners without authentication only: no client below has a certificate.
       'ssl.client.auth': 'required',
       'delegation.token.secret.key': 'token-secret',
       'millrace.metrics.listener': `http://127.0.0.1:${metricsPort}`,
@@ -125,7 +125,7 @@ suite('SASL', () => {
     return path;
   };
 
-  test('the Java client logs in with PLAIN, SCRAM and OAUTHBEARER, and makes users and tokens', async (t) => {
+  test('the Java client authenticates with PLAIN, SCRAM and OAUTHBEARER, and makes users and tokens', async (t) => {
     if (!requireApacheKafka(t)) return;
     const base = ['--bootstrap-server', node.bootstrap, '--command-config'];
     const asAdmin = settingsFile('admin', saslClient('PLAIN'));
@@ -197,7 +197,7 @@ suite('SASL', () => {
     assert.notEqual((await java.run(tool.topics, [...base, asToken, '--list'])).code, 0);
   });
 
-  test('kcat logs in with PLAIN and SCRAM', async (t) => {
+  test('kcat authenticates with PLAIN and SCRAM', async (t) => {
     if (!requireKcat(t)) return;
     for (const mechanism of ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']) {
       const [username, password] = mechanism === 'PLAIN' ? ['admin', 'admin-secret'] : ['bob', 'bob-secret'];
@@ -210,7 +210,7 @@ suite('SASL', () => {
     }
   });
 
-  test('librdkafka logs in with OAUTHBEARER, but not with an unsigned token', async (t) => {
+  test('librdkafka authenticates with OAUTHBEARER, but not with an unsigned token', async (t) => {
     const env = requireConfluentKafka(t);
     if (env === null) return;
     const settings = {
@@ -241,7 +241,7 @@ suite('SASL', () => {
     assert.doesNotMatch(await refused, /^brokers/);
   });
 
-  test('SASL_SSL: the Java client, kcat, kafkajs and our commands log in over TLS', async (t) => {
+  test('SASL_SSL: the Java client, kcat, kafkajs and our commands authenticate over TLS', async (t) => {
     const bob = { username: 'bob', password: 'bob-secret' };
     const properties = { ...certificates.properties(), ...saslClient('SCRAM-SHA-256', bob) };
     const asBob = settingsFile('secure', { ...properties, 'security.protocol': 'SASL_SSL' });
@@ -284,7 +284,7 @@ suite('SASL', () => {
     assert.doesNotMatch(told, /-secret/);
   });
 
-  test('before the log-in only small requests are accepted', async () => {
+  test('before the authentication only small requests are accepted', async () => {
     const client = await OldClient.connect(node.port);
     const large = Buffer.alloc(8);
     large.writeInt32BE(524_289);
@@ -292,7 +292,7 @@ suite('SASL', () => {
     await until(() => node.lines.some((line) => line.includes('sasl.server.max.receive.size = 524288')));
   });
 
-  test('kafkajs and @platformatic/kafka log in with each mechanism', async () => {
+  test('kafkajs and @platformatic/kafka authenticate with each mechanism', async () => {
     const scram = { username: 'bob', password: 'bob-secret' };
     const token = { oauthBearerProvider: async () => ({ value: await oauth.token() }) };
     const methods = [
@@ -326,7 +326,7 @@ suite('SASL', () => {
     }
   });
 
-  test("our commands log in, and show tokens and users as Apache Kafka's do", async (t) => {
+  test("our commands authenticate, and show tokens and users as Apache Kafka's do", async (t) => {
     if (!requireApacheKafka(t)) return;
     const asAdmin = settingsFile('admin', saslClient('PLAIN'));
     const lines = [
@@ -384,7 +384,7 @@ suite('SASL', () => {
     await assert.rejects(refused.ask(framed(Buffer.from('\0admin\0guess'))), /closed/);
   });
 
-  test('ApiVersions between the handshake and the end of the log-in is refused', async () => {
+  test('ApiVersions between the handshake and the end of the authentication is refused', async () => {
     const client = await TestConnection.connect(node.port);
     assert.equal((await client.call<{ errorCode: number }>(apiKey.ApiVersions, 0, {})).errorCode, 0);
     await client.call(apiKey.SaslHandshake, 1, { mechanism: 'PLAIN' });
@@ -420,7 +420,7 @@ suite('SASL', () => {
   });
 
   test('CVE-2026-33558: DEBUG logs print SASL bytes, SCRAM/config/token requests', () => {
-    assert.match(node.output(), /a client has logged in/);
+    assert.match(node.output(), /a client has authenticated/);
     assert.doesNotMatch(node.output(), /-secret|eyJ|storedKey|saltedPassword/);
   });
 });

@@ -71,7 +71,7 @@ async function registerAny(subject: string, request: object): Promise<number> {
   return body.id;
 }
 
-/** Produces one record to each partition; the offsets or the refusal. */
+/** Produces one record to each partition; the offsets or the rejection. */
 async function produce(value: Uint8Array | string | null, settings: ProducerSettings = {}): Promise<void> {
   const producer = client.producer(settings);
   try {
@@ -112,7 +112,7 @@ test('compressed batches are looked through, small and large ones', async () => 
   }
 });
 
-/** Records for a topic that compares values with their schemas, and the broker's answer for each. */
+/** Records for a topic that compares values with their schemas, and the broker's response for each. */
 async function responsesOf(values: readonly (Uint8Array | null)[], settings: ProducerSettings = {}): Promise<string[]> {
   const producer = client.producer(settings);
   const responses: string[] = [];

@@ -1,4 +1,4 @@
-/** The topic of the schemas when answers are lost, readers fail, and the topic is made anew. */
+/** The topic of the schemas when responses are lost, readers fail, and the topic is recreated. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { clientAuthWarnings, schemaWarnings } from '../../cli/millrace/commands/gateway-status.ts';
@@ -69,7 +69,7 @@ function open(name: string, changed: Partial<Pick<Client, 'call' | 'reader'>> = 
   return { problems, state, log, registry, register, [Symbol.asyncDispose]: () => log[Symbol.asyncDispose]() };
 }
 
-test('a schema that is written after a lost answer is there', async () => {
+test('a schema that is written after a lost response is there', async () => {
   let losesResponses = false;
   const call: Client['call'] = async (key, request, options) => {
     const response = await client.call(key, request, options);
@@ -122,7 +122,7 @@ test('after a failure the next reader goes on where the last one was', async () 
   assert.equal(one.state.applied, applied + 1);
 });
 
-test('a topic that is made anew begins without schemas', async () => {
+test('a topic that is recreated begins without schemas', async () => {
   await using one = open('anew');
   await one.register('first');
   await client.admin.deleteTopic('anew');

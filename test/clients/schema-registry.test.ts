@@ -49,7 +49,7 @@ const record = (...fields: string[]) =>
   });
 const needy = JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'new', type: 'string' }] });
 
-test('an empty registry answers without creating its topic', async () => {
+test('an empty registry responds without creating its topic', async () => {
   assert.deepEqual(await ask('GET', '/'), [200, {}]);
   assert.deepEqual(await ask('GET', '/subjects'), [200, []]);
   assert.deepEqual(await ask('GET', '/schemas/types'), [200, ['AVRO', 'JSON', 'PROTOBUF']]);

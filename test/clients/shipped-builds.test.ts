@@ -1,4 +1,4 @@
-/** The builds that take long: the Dockerfile from the sources, and the files for the other processor. */
+/** The builds that take long: the Dockerfile from the sources, and the files for the other architecture. */
 
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, globSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
@@ -17,7 +17,7 @@ import { sharedDist } from './shipped/installation.ts';
 import { makeLocalDebian } from './shipped/local-debian.ts';
 import { StartedProgram } from './shipped/started-program.ts';
 
-/** The field of an ELF header that names the processor, and its value for arm64. */
+/** The field of an ELF header that names the architecture, and its value for arm64. */
 const elfMachineAt = 18;
 const elfAarch64 = 183;
 
@@ -51,7 +51,7 @@ longTest('the Dockerfile builds an image that serves, from the sources alone', a
   assert.equal(await node.stop(), 0);
 });
 
-test('the installation for arm64 has Node and all native code for that processor', (t) => {
+test('the installation for arm64 has Node and all native code for that architecture', (t) => {
   const installation = join(tempDirFor(t), 'installation');
   makeInstallation(installation, 'arm64', sharedDist());
   const programs = [nodeInInstallation, ...globSync('*/**/*.node', { cwd: installation })];

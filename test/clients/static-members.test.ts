@@ -60,7 +60,7 @@ for (const program of ['millrace', 'apache'] as const) {
     const cluster = await TestCluster.start([controller, { id: 2, of: program, roles: 'broker', properties }], t);
     const port = cluster.portOf(2);
 
-    await t.test('the answer to a join is lost, and the member sends it again', async () => {
+    await t.test('the response to a join is lost, and the member sends it again', async () => {
       assert.equal(await joinAsConsumer(port, 'first'), 'NONE');
       assert.equal(await joinAsConsumer(port, 'first'), expected[program].repeated);
       assert.equal(await joinAsConsumer(port, 'second'), 'UNRELEASED_INSTANCE_ID');

@@ -1,4 +1,4 @@
-/** Requests of streams groups, each told to Apache Kafka and to a node of ours, whose answers must be the same. */
+/** Requests of streams groups, each told to Apache Kafka and to a node of ours, whose responses must be the same. */
 
 import assert from 'node:assert/strict';
 import { eachTask, isSameMap, partitionOf, subtopologyOf, type TaskLists } from '#engine/groups/streams/tasks.ts';
@@ -108,7 +108,7 @@ export class Twins {
     return responses;
   }
 
-  /** Gives groups their numbers of standby tasks, and creates the topics of all courses. */
+  /** Gives groups their numbers of standby tasks, and creates the topics of all scenarios. */
   async prepare(seeds: readonly number[]): Promise<void> {
     const resources = seeds.map((seed) => ({
       resourceType: 32,
@@ -224,7 +224,7 @@ export async function randomTopology(twins: Twins, seed: number): Promise<void> 
 /** With these ids, Java's hash tables have members and processes in the order of the alphabet, as our assignor has. */
 const processes = { N: 'abcde', O: 'fghij', '@': 'klmno' };
 
-/** Members come, go, restart, miss answers and commit. */
+/** Members come, go, restart, miss responses and commit. */
 export class StreamsScenario {
   private readonly twins: Twins;
   private readonly random: SeededRandom;
@@ -327,7 +327,7 @@ export class StreamsScenario {
   }
 }
 
-/** The bytes of the courses' records, in hexadecimal. Hashes of topic ids, and times, are left out. */
+/** The bytes of the scenarios' records, in hexadecimal. Hashes of topic ids, and times, are left out. */
 export async function recordsOfScenarios(connection: TestConnection): Promise<string[]> {
   const records = await readKeyed(connection, '__consumer_offsets', 0, 0, 'hex');
   return records.flatMap(({ key, value }) => {

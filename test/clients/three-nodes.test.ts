@@ -25,7 +25,7 @@ interface Host {
   readonly controllerPort: number;
 }
 
-/** The blocks of the page, in order, by the word behind their language. */
+/** The blocks of the page, in order, by the word after their language. */
 function blocks(kind: string): string[] {
   return [...page.matchAll(/```(\w+)(?: (\w+))?\n([\s\S]*?)```/g)]
     .filter((match) => (match[2] ?? match[1]) === kind)

@@ -29,7 +29,7 @@ const plenty = 50_000_000;
 
 before(async () => {
   if (apacheKafkaClasspath() === null) return;
-  // Answers that are small beside what a second allows, and two shards that share the bound.
+  // Responses that are small beside what a second allows, and two shards that share the bound.
   const properties = { 'num.io.threads': '2', 'replica.fetch.max.bytes': '32768', 'replica.fetch.backoff.ms': '100' };
   nodes = await startQuorum({ after: (run) => cleanUp.push(run) }, 3, properties);
   for (const topic of ['free', 'big']) {

@@ -23,7 +23,7 @@ function batchAt(at: number): Uint8Array {
   return testBatch({ count: 5, valueBytes: 200, timestampMs: startMs + 10 * at, timestampStepMs: 1, ...producer });
 }
 
-test('followers begin behind the tier, with Apache Kafka as their leader and as a follower', async (t) => {
+test('followers begin after the tiered offsets, with Apache Kafka as their leader and as a follower', async (t) => {
   const artifacts = ['', ':test-fixtures'].map((kind) => `org.apache.kafka:kafka-storage:4.4.0${kind}`);
   const classpath = requireApacheKafka(t) ? requireJars(t, 'kafka-storage-4.4.0', artifacts) : null;
   if (classpath === null) return;
@@ -64,7 +64,7 @@ test('followers begin behind the tier, with Apache Kafka as their leader and as 
   };
   const responsesOf = ({ wire }: NodeClient) =>
     Promise.all([-2, -3, 0, startMs + 12, startMs + 125, startMs + 9000].map((at) => lookUp(wire, topic, 0, at)));
-  /** `skips`: the new replica copies only what is not in the tier. */
+  /** `skips`: the new replica replicates only what is not in the tier. */
   const handOver = async (from: number, to: number, skips: boolean): Promise<void> => {
     const [earlier, leader] = [clients[from - 1], clients[to - 1]];
     await fill(earlier);

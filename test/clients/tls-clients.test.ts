@@ -39,7 +39,7 @@ describe('a node whose listeners use TLS', () => {
   /** On the second listener, clients must show a certificate. */
   let open: string;
   let closed: string;
-  /** On this listener, clients log in. */
+  /** On this listener, clients authenticate. */
   let login: string;
 
   before(async () => {
@@ -120,7 +120,7 @@ describe('a node whose listeners use TLS', () => {
     assert.equal(response?.baseOffset, '0');
   });
 
-  it('serves clients that log in over TLS', async (t) => {
+  it('serves clients that authenticate over TLS', async (t) => {
     const sasl = { mechanism: 'plain', username: 'bob', password: 'bob-secret' } as const;
     const ssl = { ca: [certificates.authority.certificate] };
     const kafka = new Kafka({ brokers: [login], ssl, sasl, connectionTimeout: patienceMs, logLevel: logLevel.NOTHING });
@@ -142,7 +142,7 @@ describe('a node whose listeners use TLS', () => {
     assert.match(examined.stdout, /over TLS/);
     if (requireApacheKafka(t)) {
       const words = ['--bootstrap-server', login, '--command-config', file, '--list'];
-      assert.match(await tools.output(tool.topics, words), /^log-in$/m);
+      assert.match(await tools.output(tool.topics, words), /^requires authentication$/m);
     }
     if (!requireKcat(t)) return;
     const settings = [

@@ -1,4 +1,4 @@
-/** Courses of transactions, step by step, whose answers two coordinators should agree in. */
+/** Scenarios of transactions, step by step, whose responses two coordinators should agree in. */
 import type { Client } from '../../client/client.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorName } from '../../engine/protocol/errors.ts';
@@ -9,7 +9,7 @@ import { lastEpoch } from '../support/samples/stored-epochs.ts';
 
 export const topic = 'orders';
 
-/** The courses of a transaction, with every answer. */
+/** The scenarios of a transaction, with every response. */
 export async function scenarios(client: Client): Promise<unknown[]> {
   const told: unknown[] = [];
   const tell = <T>(response: T): T => {
@@ -112,14 +112,14 @@ const randomKinds = { new: -1, used: lastEpoch - 9, hasty: lastEpoch - 9 } as co
 
 const stepsPerScenario = 200;
 
-/** An id passes its last epoch only once, so each course has ids of its own. */
+/** An id passes its last epoch only once, so each scenario has ids of its own. */
 function idsOfScenarios(scenarios: number): (readonly [string, number])[][] {
   return Array.from({ length: scenarios }, (_, scenario) =>
     Object.entries(randomKinds).map(([kind, epoch]) => [`${kind} ${scenario}`, epoch] as const),
   );
 }
 
-/** The epochs that transactional ids have before the stories begin. */
+/** The epochs that transactional ids have before the scenarios begin. */
 export function storedEpochs(scenarios: number): Readonly<Record<string, number>> {
   const nearTheEnd = [...lateClients, replacedClient].map((id) => [id, lastEpoch - 1]);
   return Object.fromEntries([...idsOfScenarios(scenarios).flat(), ...nearTheEnd]);
@@ -149,7 +149,7 @@ class RandomClient {
   private readonly random: SeededRandom;
   private readonly isHasty: boolean;
   private readonly identities: Identity[] = [];
-  /** Producer ids in the order in which answers named them: two clusters give out different ones. */
+  /** Producer ids in the order in which responses named them: two clusters give out different ones. */
   private readonly producerIds: bigint[] = [];
   /** Identities that have ended a transaction in the older protocol. */
   private readonly keptEpochs = new Set<string>();

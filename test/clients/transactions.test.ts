@@ -57,7 +57,7 @@ async function recordsOf(client: Client): Promise<ReadonlyMap<string, readonly s
   return byId;
 }
 
-test('the coordinator answers and records what that of Apache Kafka does', async (t) => {
+test('the coordinator responds and records what that of Apache Kafka does', async (t) => {
   if (!requireApacheKafka(t)) return;
   const home = tempDirFor(t);
   const [directory, logDirectory] = [join(home, 'ours'), join(home, 'theirs')];

@@ -31,7 +31,7 @@ export interface PageHost {
 }
 
 export interface PageBlock {
-  /** The words behind the block's language: `every`, or names of hosts. */
+  /** The words after the block's language: `every`, or names of hosts. */
   readonly where: readonly string[];
   readonly text: string;
 }
@@ -68,7 +68,7 @@ export class TypedPage {
       .join(',');
   }
 
-  /** Types the next blocks, each on its hosts, and answers what they printed. */
+  /** Types the next blocks, each on its hosts, and returns what they printed. */
   async next(count = 1): Promise<string> {
     let printed = '';
     for (const { where, text } of this.blocks.splice(0, count)) {

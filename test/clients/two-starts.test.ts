@@ -67,7 +67,7 @@ async function controllerFile(t: TestContext, directory: string): Promise<string
   });
 }
 
-/** Of a node that runs: it writes its checkpoints anew now and then, each to a file beside the old one first. */
+/** Of a node that runs: it writes its checkpoints again now and then, each to a file beside the old one first. */
 function namesIn(directory: string): string[] {
   const names = readdirSync(directory, { recursive: true }).map(String);
   return names.filter((name) => !name.endsWith('.tmp')).sort();
@@ -166,7 +166,7 @@ test('a first start formats every directory and says so in one line', async (t) 
   await node.stop();
 });
 
-test('a node with a configuration file starts on new directories after the command that its refusal names', async (t) => {
+test('a node with a configuration file starts on new directories after the command that its rejection names', async (t) => {
   const directory = join(tempDirFor(t), 'data');
   const options = { directory, without: ['millrace.format.new.directories'] };
   const node = new Millrace(options, await freePorts(2), makeTempDir('millrace-node-'));

@@ -30,7 +30,7 @@ const properties = {
   'replica.lag.time.max.ms': '600000',
 };
 
-/** Sends the same request each time, and returns the error code of its answer. */
+/** Sends the same request each time, and returns the error code of its response. */
 type Request = (port: number) => Promise<number>;
 
 /** Ids of groups (`keyType` 0) or transactions (1) that the first coordinator has. */

@@ -1,4 +1,4 @@
-/** Real nodes on hosts of their own. Sessions outlast the test, so only the watch of hosts can fence a broker. */
+/** Real nodes on hosts of their own. Sessions outlast the test, so only the host monitor can fence a broker. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -11,7 +11,7 @@ import { requireSandbox } from './shipped/sandbox.ts';
 
 const ids = [1, 2, 3, 4, 5];
 const [port, controllerPort] = [9092, 9093];
-const watched = 'the host of a broker answers';
+const watched = 'the host of a broker is reachable';
 
 /** Ends when the kernel drops a connection. With a backlog of one, it takes two for each thread that listens. */
 const fillAcceptQueue = `
@@ -62,7 +62,7 @@ test('a vanished host is replaced, although it ran the active controller, and a 
   process.kill(nodes[stopped - 1].pid, 'SIGSTOP');
   await network.run([process.execPath, '-e', fillAcceptQueue, network.addressOf(stopped)]);
   await network.setCable(gone, 'down');
-  await until(() => said('its host does not answer this controller', gone) > 0, 'the vanished broker is fenced');
+  await until(() => said('its host is unreachable from this controller', gone) > 0, 'the vanished broker is fenced');
   process.kill(nodes[stopped - 1].pid, 'SIGCONT');
 
   const described = () => tool('topics', heir, '--describe --topic t');
@@ -72,7 +72,7 @@ test('a vanished host is replaced, although it ran the active controller, and a 
   assert.equal(read, 'before\nafter\n');
   // The stopped broker fell silent first. Only the host without a cable has missed it.
   for (const node of nodes.filter(({ place }) => place.id !== gone)) {
-    assert.equal(timesSaid(node, 'the host of a broker does not answer', stopped), 0);
+    assert.equal(timesSaid(node, 'the host of a broker is unreachable', stopped), 0);
   }
   for (const id of ids) if (id !== gone) assert.equal(said('fencing a broker', id), 0, `${id} was fenced`);
 

@@ -17,7 +17,7 @@ import { type CrashState, crashStates, RecordingDisk } from '../support/worlds/r
 import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
 
 /**
- * The append path against power cuts: appends, rolls, index writes, flushes, producer snapshots and the recovery
+ * The append path against power failures: appends, rolls, index writes, flushes, producer snapshots and the recovery
  * point's checkpoint are recorded, replayed to every state that a crash could leave, and recovered.
  */
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
@@ -184,7 +184,7 @@ async function checkAppend(log: PartitionLog): Promise<void> {
   assert.ok(Buffer.from(bytes).equals(response.bytes));
 }
 
-it('recovers from every state that a power cut leaves', async (t) => {
+it('recovers from every state that a power failure leaves', async (t) => {
   const random = new SeededRandom(seed);
   const fixture = logFixture();
   const start = { files: {}, directories: [] };

@@ -12,8 +12,9 @@ import { type CrashState, crashStates, type Recorded, RecordingDisk } from '../s
 import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
 
 /**
- * Compaction against power cuts: what cleanings write, rename and remove is recorded, replayed to every state that a crash
- * could leave, and recovered. Each state holds the log as it was before a segment was replaced, or as it was after.
+ * Compaction against power failures: what cleanings write, rename and remove is recorded, replayed to every state that
+ * a crash could leave, and recovered. Each state holds the log as it was before a segment was replaced, or as it was
+ * after.
  */
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
 const deleteRetentionMs = 1000;
@@ -82,7 +83,7 @@ async function filledDisk(fixture: LogFixture, random: SeededRandom): Promise<[S
   return [disk, model];
 }
 
-it('each state that a power cut leaves of a cleaning is the log before it, or after', async (t) => {
+it('each state that a power failure leaves of a cleaning is the log before it, or after', async (t) => {
   const random = new SeededRandom(seed);
   const fixture = logFixture(compression);
   const [filled, model] = await filledDisk(fixture, random);

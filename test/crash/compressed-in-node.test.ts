@@ -105,7 +105,7 @@ test('requests of one connection keep their order while the first is away in the
   const large = { count: 3000, valueBytes: 1000 };
   for (let round = 0; round < 5; round++) {
     const away = client.produce('zstd', 0, large);
-    // Another partition goes on meanwhile, and answers whatever becomes of the first.
+    // Another partition goes on meanwhile, and responds whatever becomes of the first.
     assert.equal((await other.produce('zstd', 1)).errorCode, 0);
     const { errorCode, baseOffset } = await away;
     assert.deepEqual([errorCode, baseOffset], [0, BigInt(round * 3001)]);

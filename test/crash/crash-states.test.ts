@@ -1,6 +1,6 @@
 /**
- * Power cuts in the middle of everything that is kept on disk. A normal run looks at a sample of the states that they
- * leave; `node test/crash/run-crash-states.ts` at all.
+ * Power failures in the middle of everything that is kept on disk. A normal run looks at a sample of the states that
+ * they leave; `node test/crash/run-crash-states.ts` at all.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

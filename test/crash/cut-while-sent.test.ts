@@ -1,4 +1,4 @@
-/** A leader that is deposed cuts its log back to the new leader's, while a consumer is being sent what is cut away. */
+/** A leader that is deposed truncates its log to the new leader's, while a consumer is being sent what is truncated. */
 import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ import { callOnce, wasClosed } from '../support/clients/test-connection.ts';
 import { ClusterNode, freePlaces, reached, startAll } from '../support/nodes/cluster.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 
-test('a consumer that is being sent what a deposed leader cuts away gets all of it, or loses its connection', async (t) => {
+test('a consumer that is being sent what a deposed leader truncates gets all of it, or loses its connection', async (t) => {
   const places = await freePlaces(2);
   const voters = places.slice(0, 1);
   // Nobody is given up for being slow.

@@ -56,7 +56,7 @@ test('what lies in a directory that fails is led by others at once; with the las
 
   const leave = async (partition: number): Promise<void> => {
     await leads(sound, partition);
-    // The shard that answered Metadata may know the new leader before the shard that has the partition.
+    // The shard that served Metadata may know the new leader before the shard that has the partition.
     let code = 0;
     await until(async () => {
       code = (await atSound.produce(topic, partition)).errorCode;
@@ -82,7 +82,7 @@ test('what lies in a directory that fails is led by others at once; with the las
   await loseOneLog(t, cluster, join(placeOf('alone-0'), 'alone-0', 'partition.metadata'));
 });
 
-/** The only log of the topic `alone` cannot be opened, until a file in it is mended and its broker starts again. */
+/** The only log of the topic `alone` cannot be opened, until a file in it is repaired and its broker starts again. */
 async function loseOneLog(t: TestContext, cluster: TestCluster, file: string): Promise<void> {
   const atSound = await NodeClient.connect(cluster.portOf(sound), t);
   const kept = `${file}.kept`;
@@ -180,7 +180,7 @@ test('a broker none of whose log directories can be had does not start', async (
   });
 });
 
-/** Its answer may still come, or not. */
+/** Its response may still come, or not. */
 async function endWithTheLast(node: Millrace, data: readonly string[], fail: () => Promise<unknown>): Promise<void> {
   await Promise.allSettled([fail()]);
   const { code, stdout } = await node.ended;

@@ -120,7 +120,7 @@ test('shards die while offsets are committed: others take no notice, and none th
   assert.deepEqual(node.fatal, []);
 });
 
-/** A connection that went with its shard is made anew, once there is somebody who listens. */
+/** A connection that went with its shard is recreated, once there is somebody who listens. */
 async function commitOnAndOn(
   port: number,
   groupId: string,

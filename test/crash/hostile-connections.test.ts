@@ -131,7 +131,7 @@ test('frames that are cut anywhere by a reset leave nothing behind and append no
   assert.deepEqual(await readAll(node.port, 'cut', 1), []);
 });
 
-test('requests in pieces of every size are answered as if they had come whole', async () => {
+test('requests in pieces of every size get responses as if they had come whole', async () => {
   await createTopic(node.port, 'pieces', 2);
   const sizes = [1, 2, 3, 5, 7, 64, 1000];
   const frames = await Promise.all(

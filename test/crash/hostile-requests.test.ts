@@ -34,7 +34,7 @@ async function checkServes(): Promise<void> {
   assert.equal(response.errorCode, errorCode.NONE);
 }
 
-/** By how many megabytes the most memory that the broker ever had grows meanwhile. */
+/** By how many megabytes the broker's peak memory grows meanwhile. */
 async function growthMb(run: () => Promise<void>): Promise<number> {
   const before = residentMb(node.pid).peak;
   await run();
@@ -45,7 +45,7 @@ async function growthMb(run: () => Promise<void>): Promise<number> {
 async function batchOfZeros(valueMb: number): Promise<Uint8Array> {
   const valueBytes = valueMb * mib;
   const head = new Writer();
-  // Attributes, timestamp and offset of the record, and no key; behind the value no headers.
+  // Attributes, timestamp and offset of the record, and no key; after the value no headers.
   const fields = Buffer.from([0, 0, 0, 1]);
   const value = new Writer();
   value.varint(valueBytes);
@@ -81,7 +81,7 @@ test('a small batch that inflates to more than a gigabyte is refused before it d
   assert.ok(grownMb < inflatedMb / 4, `${grownMb} MB for ${records.length} bytes`);
 });
 
-/** The body of a FindCoordinator request that claims so many keys; each byte behind the claim is an empty key. */
+/** The body of a FindCoordinator request that claims so many keys; each byte after the claim is an empty key. */
 function claiming(keys: number): Uint8Array {
   const head = new Writer();
   head.int8(0);
@@ -104,7 +104,7 @@ test('three requests at once that claim huge arrays take memory for their bytes,
   await checkServes();
 });
 
-/** Whether an ApiVersions request is answered that has so many unknown tagged fields in its header. */
+/** Whether an ApiVersions request gets a response that has so many unknown tagged fields in its header. */
 function hasResponse(port: number, tags: number): Promise<boolean> {
   const header = new Writer();
   header.int16(apiKey.ApiVersions);
@@ -112,7 +112,7 @@ function hasResponse(port: number, tags: number): Promise<boolean> {
   header.int32(1);
   header.nullableString(null, false);
   header.uvarint(tags);
-  // Each is tag 0 without data. The request behind them has two strings of one letter.
+  // Each is tag 0 without data. The request after them has two strings of one letter.
   const frame = Buffer.concat([header.toBytes(), Buffer.alloc(2 * tags), Buffer.from([2, 65, 2, 65, 0])]);
   const size = Buffer.alloc(4);
   size.writeInt32BE(frame.length);

@@ -16,7 +16,7 @@ import { startMillrace } from '../support/nodes/millrace.ts';
 
 const brokerResource = 4;
 
-test('passwords are in no answer, and in no line of the log at its most talkative (CVE-2026-33558)', async (t) => {
+test('passwords are in no response, and in no line of the log at its most talkative (CVE-2026-33558)', async (t) => {
   const [atStart, later] = ['hush-at-start', 'hush-later'];
   const key = 'ssl.keystore.password';
   const node = await startMillrace({ properties: { [key]: atStart }, env: { MILLRACE_LOG_LEVEL: 'trace' } }, t);

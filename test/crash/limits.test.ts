@@ -112,7 +112,7 @@ test('frames of a negative or huge size, or over socket.request.max.bytes, close
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('connections on which nothing moves are closed, and those that wait for an answer are not', async (t) => {
+test('connections on which nothing moves are closed, and those that wait for a response are not', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'connections.max.idle.ms': '1000' } });
   await createTopic(node.port, 'quiet', 1);
   // Whoever connects from here on has the request at hand.
@@ -125,7 +125,7 @@ test('connections on which nothing moves are closed, and those that wait for an 
   polling.close();
 });
 
-test('with queued.max.requests under way the others wait, and all are answered', async (t) => {
+test('with queued.max.requests in progress the others wait, and all get responses', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'queued.max.requests': '4' } });
   await createTopic(node.port, 'queued', 2);
   const before = resourcesInUse(await node.quietStats());
@@ -169,7 +169,7 @@ test('a long poll neither counts among the requests under way nor waits for them
   for (const one of [client, ...pollers]) one.close();
 });
 
-test('a peer that never reads its answers is held, in bounded memory, and harms nobody', async (t) => {
+test('a peer that never reads its responses is held, in bounded memory, and harms nobody', async (t) => {
   const node = await EmbeddedNode.start(t);
   await createTopic(node.port, 'unread', 2);
   const before = resourcesInUse(await node.quietStats());
@@ -190,7 +190,7 @@ test('a peer that never reads its answers is held, in bounded memory, and harms 
   await sleep(500);
   const held = await node.quietStats(2000);
   const bytes = held.reduce((sum, { arena }) => sum + arena.usedBytesByClass.reduce((a, b) => a + b, 0), 0);
-  // What may be unsent of a connection, and one answer more, rounded up to chunks.
+  // What may be unsent of a connection, and one response more, rounded up to chunks.
   assert.ok(bytes < 64 * 1024 * 1024, `${bytes} bytes are held`);
   await produce(writer, [{ topic: 'unread', partition: 0, records: batchOf([Buffer.from('on')]) }]);
   deaf.close();
@@ -199,7 +199,7 @@ test('a peer that never reads its answers is held, in bounded memory, and harms 
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('requests that trickle in hold what came of them, and are answered', async (t) => {
+test('requests that trickle in hold what came of them, and get responses', async (t) => {
   const node = await EmbeddedNode.start(t);
   await createTopic(node.port, 'slow', 2);
   const before = resourcesInUse(await node.quietStats());
@@ -244,7 +244,7 @@ async function connected(node: EmbeddedNode, count: number): Promise<TestConnect
 }
 
 /**
- * Whether a new connection is closed in place of an answer. One that was let in is over, on the node's side too, when
+ * Whether a new connection is closed in place of a response. One that was let in is over, on the node's side too, when
  * this ends: until the node has seen it go it counts, and the next connection would be one too many.
  */
 async function refused(node: EmbeddedNode): Promise<boolean> {

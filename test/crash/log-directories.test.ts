@@ -203,7 +203,7 @@ test('a disk that is not mounted is no new directory; once its replacement is fo
   await node.stop();
 });
 
-test('a directory that cannot be read at start is offline; its logs are not made anew elsewhere', async (t) => {
+test('a directory that cannot be read at start is offline; its logs are not recreated elsewhere', async (t) => {
   const directories = directoriesFor(t, 2);
   const [, gone, sound] = directories;
   const node = await start(t, directories);

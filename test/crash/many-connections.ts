@@ -16,7 +16,7 @@ export interface BusyReport {
   readonly acknowledged: readonly number[];
   /** Errors and lost connections. */
   readonly failures: readonly string[];
-  /** Idle connections that were answered once more at the end. */
+  /** Idle connections that got one more response at the end. */
   readonly stillServed: number;
 }
 

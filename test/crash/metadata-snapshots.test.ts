@@ -1,4 +1,4 @@
-/** Snapshots of the metadata in a running node, the log cut off behind them, and restarts from what is left. */
+/** Snapshots of the metadata in a running node, the log deleted up to them, and restarts from what is left. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -19,7 +19,7 @@ test('batches larger than any chunk are produced to and fetched from every shard
   const sent: [Buffer[], Buffer[]] = [[], []];
   for (const client of clients) {
     const values = [randomBytes(10 * mib), randomBytes(5 * mib)];
-    // Both at once, so that one goes to another shard, and a small one behind that must not overtake.
+    // Both at once, so that one goes to another shard, and a small one after that must not overtake.
     const batches = values.map((value, partition) => ({ topic: 'large', partition, records: batchOf([value]) }));
     const small = [0, 1].map((partition) => ({ topic: 'large', partition, records: batchOf([Buffer.from('small')]) }));
     const results = await Promise.all([produce(client, batches), produce(client, small)]);
@@ -71,7 +71,7 @@ test('a request larger than any chunk goes to the other shard in pieces', async 
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('a request that names partitions again and again, with nothing for them, is answered and holds up nobody', async () => {
+test('a request that names partitions again and again, with nothing for them, gets a response and holds up nobody', async () => {
   await createTopic(node.port, 'empty', 2);
   const before = resourcesInUse(await node.quietStats());
   const [client, other] = await Promise.all([TestConnection.connect(node.port), TestConnection.connect(node.port)]);

@@ -45,7 +45,7 @@ test('kill -9 of the active controller: another leads, topics can be made, and t
   await eventually(() => isTopicMade(killed.place.port, 'returned'), 'a topic by the returned one');
 });
 
-test('a node that was away while the log was cut off behind a snapshot loads that, and the log behind it', async () => {
+test('a node that was away while the log was deleted up to a snapshot loads the snapshot, and the log after it', async () => {
   const { leaderId } = await leaderOf(places);
   const away = nodes.find(({ place }) => place.id !== leaderId)!;
   const leader = nodes.find(({ place }) => place.id === leaderId)!;
@@ -69,7 +69,7 @@ test('a node that was away while the log was cut off behind a snapshot loads tha
 });
 
 test('a graceful stop hands leadership over', async (t) => {
-  // Nobody stands for election but whoever is told to, and nobody gives up before all have answered.
+  // Nobody stands for election but whoever is told to, and nobody gives up before all have responded.
   const patient = await startQuorum(t, 3, {
     'controller.quorum.fetch.timeout.ms': '60000',
     'controller.quorum.election.timeout.ms': '5000',

@@ -14,7 +14,7 @@ import { until } from '../support/nodes/until.ts';
 const properties = { 'broker.session.timeout.ms': '600000', 'replica.lag.time.max.ms': '600000' };
 const unclean = 1;
 
-test('a replaced disk does not lead, though it was the last in sync, until it has copied what another has', async (t) => {
+test('a replaced disk does not lead, though it was the last in sync, until it has replicated what another has', async (t) => {
   const controllers = await freePlaces(1);
   const controller = new ClusterNode(controllers[0]!, controllers, { roles: 'controller', properties });
   const places = await freePlaces(2, 11);

@@ -97,7 +97,7 @@ test('after kill -9 of the leader its locked records come again, finished ones d
     const { leader } = partitions[0]!;
     return leader > 1 && fetchAll(cluster.portOf(leader), 'dlq.jobs', 0);
   });
-  // A letter whose write got no answer is written again, so only the set is certain.
+  // A letter whose write got no response is written again, so only the set is certain.
   const rejected = upTo(0, count).filter((n) => n % 10 === 9);
   assert.deepEqual(new Set(letters.map(({ value }) => value)), new Set(rejected.map((n) => `job ${n}`)));
 });

@@ -54,7 +54,7 @@ function limitCopies(node: number, bytesPerSecond: string | null): Promise<void>
   return alterConfigs(client, { type: resourceType.broker, name: String(node) }, change);
 }
 
-test('a store that is gone delays nothing but the copies, and status, metrics and log say why', async () => {
+test('a store that is gone delays nothing but the uploads, and status, metrics and log say why', async () => {
   const topic = await create('gone', 1);
   await topic.write(100);
   await topic.leftDisk();
@@ -67,8 +67,8 @@ test('a store that is gone delays nothing but the copies, and status, metrics an
   assert.equal(await topic.offset('earliest-local'), 100);
   const args = ['bin/millrace.js', 'status', '--server', cluster.bootstrap(1)];
   const { stdout } = await runCommand(process.execPath, args);
-  assert.match(stdout, /On broker 1, since .*, segments cannot be copied to tiered storage, and stay on disk: .*store/);
-  assert.ok(cluster.node(1).running.lines.some((line) => line.includes('segments cannot be copied')));
+  assert.match(stdout, /On broker 1, since .*, segments cannot be uploaded to tiered storage, and stay on disk: .*store/);
+  assert.ok(cluster.node(1).running.lines.some((line) => line.includes('segments cannot be uploaded')));
   rmSync(store);
   renameSync(`${store}-away`, store);
   await topic.leftDisk();

@@ -1,4 +1,4 @@
-/** Power cuts while a log is cut that was durable as a whole, and after: what is left has no hole. */
+/** Power failures while a log that was durable as a whole is truncated, and after: what is left has no hole. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '../../engine/base/promised.ts';
@@ -25,7 +25,7 @@ async function assertHasNoHole(log: PartitionLog, description: string): Promise<
   }
 }
 
-/** A log that was durable as a whole, and is cut to a third. */
+/** A log that was durable as a whole, and is truncated to a third. */
 async function cutLog() {
   const disk = new RecordingDisk<'cutting' | 'appending'>(new SimulatedDisk());
   const log = await openTestLog(disk, logFixture(), { config });
@@ -40,7 +40,7 @@ async function cutLog() {
 
 type CutLog = Awaited<ReturnType<typeof cutLog>>;
 
-/** After a power cut anywhere since then. */
+/** After a power failure anywhere since then. */
 async function assertRecovers(
   { disk, cut }: CutLog,
   since: 'cutting' | 'appending',
@@ -59,12 +59,12 @@ async function assertRecovers(
   assert.ok(states > 30, `${states} states`);
 }
 
-test('a cut that a crash interrupts leaves the log whole up to some point at or beyond the cut', async () => {
+test('a truncation that a crash interrupts leaves the log whole up to some point at or beyond the truncation', async () => {
   const life = await cutLog();
   await assertRecovers(life, 'cutting', life.recoveryPoint);
 });
 
-test('what is appended after a cut is verified by the recovery point that the cut has left', async () => {
+test('what is appended after a truncation is verified by the recovery point that the truncation has left', async () => {
   const life = await cutLog();
   const { disk, log } = life;
   const { recoveryPoint } = log;

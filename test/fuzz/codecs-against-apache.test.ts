@@ -15,7 +15,7 @@ const seed = Number(process.env.MILLRACE_SEED ?? 1);
 
 interface Case {
   readonly line: string;
-  /** As Apache Kafka would answer, but for the wording of errors. */
+  /** As Apache Kafka would respond, but for the wording of errors. */
   readonly response: string;
   /** Refused by us where Kafka may make something of it. */
   readonly stricter: boolean;

@@ -69,7 +69,7 @@ test('whatever batches say, a cleaning ends, and says how', async () => {
     );
     const strays = Object.keys(disk.contents()).filter((name) => /\.(cleaned|swap)$/.test(name));
     assert.deepEqual(strays, [], `seed ${run}`);
-    // What was written anew can be read, and cleaned once more.
+    // What was rewritten can be read, and cleaned once more.
     if (status !== 'cleaned') continue;
     const again = await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs + 1e12);
     assert.equal(again.status, 'cleaned', `seed ${run}: ${again.detail}`);

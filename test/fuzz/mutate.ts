@@ -15,7 +15,7 @@ export function mutate(bytes: Uint8Array, random: SeededRandom): Uint8Array {
   return random.oneIn(3) ? changed.subarray(0, random.below(changed.length)) : changed;
 }
 
-/** As `mutate`, and also pieces left out, doubled, moved or put in, so that all behind them lies elsewhere. */
+/** As `mutate`, and also pieces left out, doubled, moved or put in, so that all after them lies elsewhere. */
 export function mutateShape(bytes: Uint8Array, random: SeededRandom): Uint8Array {
   if (bytes.length === 0 || random.oneIn(2)) return mutate(bytes, random);
   const from = random.below(bytes.length);

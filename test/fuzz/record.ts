@@ -1,7 +1,7 @@
 /**
- * Records what real clients (kcat, kafkajs, Apache Kafka's tools) send to a node of ours, and nodes of ours to each other,
- * for the fuzzer to mutate: `node test/fuzz/record.ts` writes test/fuzz/recorded-frames.txt anew. Frames that differ only
- * in their correlation id are kept once.
+ * Records what real clients (kcat, kafkajs, Apache Kafka's tools) send to a node of ours, and nodes of ours to each
+ * other, for the fuzzer to mutate: `node test/fuzz/record.ts` writes test/fuzz/recorded-frames.txt again. Frames that
+ * differ only in their correlation id are kept once.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

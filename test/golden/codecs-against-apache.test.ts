@@ -76,7 +76,7 @@ test('every message, in every version, has the bytes that Apache Kafka gives it,
   t.diagnostic(`${cases.length} samples of ${new Set(cases.map((one) => one.message.name)).size} messages`);
 });
 
-/** The committed bytes, which need no Java, are Apache Kafka's answers for one style. */
+/** The committed bytes, which need no Java, are Apache Kafka's responses for one style. */
 function checkGoldenFile(cases: readonly Case[], responses: readonly string[]): void {
   const text = cases
     .map(({ message, version, style }, index) =>

@@ -1,4 +1,4 @@
-/** `kafka-metadata-shell.sh` shows the tree of Apache Kafka's shell, and answers commands as it does. */
+/** `kafka-metadata-shell.sh` shows the tree of Apache Kafka's shell, and responds to commands as it does. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -58,7 +58,7 @@ exit
 ls
 `;
 
-test('every command answers as in the shell of Apache Kafka', async (t) => {
+test('every command responds as in the shell of Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   const ours = await runOurs(run, ['--snapshot', log], typed);
   assert.deepEqual([ours.code, ours.stderr], [0, '']);

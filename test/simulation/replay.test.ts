@@ -29,7 +29,7 @@ test('a run without its faults is another run', async () => {
   assert.equal(calm.failure, null);
 });
 
-test('a short course of transactions runs the same again, whatever ran before it', async () => {
+test('a short scenario of transactions runs the same again, whatever ran before it', async () => {
   const first = await simulate({ seed: 6, withTransactions: true });
   await simulate({ seed: 7, withTransactions: true });
   const second = await simulate({ seed: 6, withTransactions: true });

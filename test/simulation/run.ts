@@ -5,16 +5,15 @@ import type { SimulationResult } from './simulate.ts';
 
 /**
  * `node test/simulation/run.ts --seed N [--verbose] [--without 1,2] [--shrink]`: one seed again, with all that happens,
- * without some of its faults, or down to the faults that it needs to fail.
- * `--seeds from..to`, or `--minutes M [--from N]`: many; with `--first` until one fails.
- * With `--data` the nodes are whole brokers: seeds of their own. With `--groups` only those of them that have consumer groups.
- * From seed 1000001 on, those two have a streams group instead.
- * With `--transactions` producers are transactional: in short courses, and with `--data` besides on whole brokers.
- * With `--delays` most records on whole brokers are delayed. With `--shares` a share group works them off.
- * With `--hosts`, alone or beside `--data`, nodes watch each other's hosts, and these vanish or only seem to.
- * With `--damage`, alone or beside `--groups` or `--transactions`, the files of one replica are removed or truncated.
- * With `--tiered`, alone or beside one of these three, the topic is tiered to a bucket that fails.
- * With `--handoffs`, alone or beside any of these but `--hosts`, brokers hand partitions from shard to shard.
+ * without some of its faults, or down to the faults that it needs to fail. `--seeds from..to`, or `--minutes M [--from
+ * N]`: many; with `--first` until one fails. With `--data` the nodes are whole brokers: seeds of their own. With
+ * `--groups` only those of them that have consumer groups. From seed 1000001 on, those two have a streams group
+ * instead. With `--transactions` producers are transactional: in short scenarios, and with `--data` besides on whole
+ * brokers. With `--delays` most records on whole brokers are delayed. With `--shares` a share group works them off.
+ * With `--hosts`, alone or beside `--data`, nodes monitor each other's hosts, and these vanish or only seem to. With
+ * `--damage`, alone or beside `--groups` or `--transactions`, the files of one replica are removed or truncated. With
+ * `--tiered`, alone or beside one of these three, the topic is tiered to a bucket that fails. With `--handoffs`, alone
+ * or beside any of these but `--hosts`, brokers hand partitions from shard to shard.
  */
 const { values } = parseArgs({
   options: {

@@ -67,7 +67,7 @@ export interface SimulationOptions {
   readonly echo?: (line: string) => void;
   /** Nodes are whole brokers, with shards, and records are produced and read. */
   readonly withData?: boolean;
-  /** Producers use transactions: on whole brokers with `withData`, otherwise in short courses (./courses). */
+  /** Producers use transactions: on whole brokers with `withData`, otherwise in short scenarios (./scenarios). */
   readonly withTransactions?: boolean;
   /** With `withData`: most records are delayed. */
   readonly withDelays?: boolean;
@@ -75,7 +75,7 @@ export interface SimulationOptions {
   readonly withShares?: boolean;
   /** With `withData`, beside any of the above: the data topic is tiered, to a bucket that fails. */
   readonly withTier?: boolean;
-  /** Alone or with `withData`: nodes watch each other's hosts, and these vanish or only seem to. */
+  /** Alone or with `withData`: nodes monitor each other's hosts, and these vanish or only seem to. */
   readonly withHosts?: boolean;
   /** With `withData`, alone or with transactions: the files of replicas are removed or truncated. */
   readonly withDamage?: boolean;
@@ -209,7 +209,7 @@ class Simulation {
     this.#groups = new Groups(this.cluster, this.#client);
     this.#transactions = new Transactions(transactionWorldOf(this.cluster, this.#client));
     if (options.withTier !== true) return;
-    // A power cut loses acknowledged records if another replica is down at the same time.
+    // A power failure loses acknowledged records if another replica is down at the same time.
     const mayKill = this.plan.every(({ kind }) => kind !== 'power cut') && setup.handoffs?.isFaultless !== true;
     this.#tiering = new Tiering(this.cluster, this.#client, world.chance(), mayKill);
     world.tier = this.#tiering.world;
@@ -278,7 +278,7 @@ class Simulation {
     const groups = this.#groups;
     this.#isQuiet = true;
     groups.stop();
-    // Open requests are answered, and their records replicated.
+    // Open requests get responses, and their records replicated.
     await scheduler.run(scheduler.nowMs + 6_000, look);
     records.rereadAll();
     groups.readAll();
@@ -403,7 +403,7 @@ class Simulation {
     this.#world.scheduler.after(random.below(changeVotersEveryMs), next);
   }
 
-  /** Now and then several in a row: replicas are still being cut for one leader when the next is elected. */
+  /** Now and then several in a row: replicas are still being truncated for one leader when the next is elected. */
   #scheduleLeaderMoves(): void {
     const { moveLeadersEveryMs, dataPartitions } = this.cluster.setup;
     if (moveLeadersEveryMs === 0) return;

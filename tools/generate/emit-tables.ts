@@ -88,7 +88,7 @@ export function emitLoadersDeclarations(schema: Schema): string {
   return `${banner}import type { CodecLoaders } from '../types.ts';\n\n${tables.map((table) => `export declare const ${table}: CodecLoaders;\n`).join('')}`;
 }
 
-/** The type of each API's request and response, by key: for callers that name an API and get its answer typed. */
+/** The type of each API's request and response, by key: for callers that name an API and get its response typed. */
 export function emitApiMessages(schema: Schema): string {
   const messages = schema.messages.filter(({ kind }) => kind === 'request' || kind === 'response');
   const imports = messages.map(({ name }) => `import type { ${name} } from './${fileNameOf(name)}.js';\n`).sort();

@@ -13,7 +13,7 @@ export interface Api {
   readonly name: string;
   readonly listeners: string[];
   readonly stable: VersionRange;
-  /** What a broker answers to ApiVersions; null where it does not name the api. */
+  /** What a broker returns to ApiVersions; null where it does not name the api. */
   readonly advertised: VersionRange | null;
   readonly withTelemetryReceiver: boolean;
   readonly clusterAction: boolean;

@@ -20,7 +20,7 @@ export function buildah(storage: string, ...parameters: string[]): string {
   return runProgram('buildah', [...places, ...parameters]);
 }
 
-/** Builds `imageName` for this machine's processor. */
+/** Builds `imageName` for this machine's architecture. */
 export function buildImage({ storage, installation, buildArguments }: ImageOptions): void {
   buildah(
     storage,

@@ -53,7 +53,7 @@ function fill(folder: string, processor: Processor, dist: string, { root, node }
   openFolders(folder);
 }
 
-/** The paths of these packages and of all that they need on this processor. */
+/** The paths of these packages and of all that they need on this architecture. */
 function packagesWithTheirs(names: readonly string[], root: string, processor: Processor): string[] {
   const paths = new Set(names.map((name) => `node_modules/${name}`));
   for (const path of paths) {

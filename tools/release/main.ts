@@ -83,7 +83,7 @@ function makeFilesFor(processor: Processor, installation: string): void {
   makeDebianPackage(installation, file, { processor, maintainer });
 }
 
-/** The Dockerfile runs programs of the image, so it is built for this machine's processor only. */
+/** The Dockerfile runs programs of the image, so it is built for this machine's architecture only. */
 function makeImageFile(scratch: string, systemImage: string | undefined): void {
   const processor = ownCpu();
   say(`Making the image for ${processor} …`);

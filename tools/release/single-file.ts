@@ -37,7 +37,7 @@ export function makeSingleFile(installation: string, output: string): void {
       assets: Object.fromEntries(paths.map((path) => [path, join(installation, path)])),
     };
     writeFileSync(join(scratch, 'settings.json'), JSON.stringify(settings));
-    // It must be the same release of Node as that of the installation, which may be for another processor.
+    // It must be the same release of Node as that of the installation, which may be for another architecture.
     runProgram(join(repositoryRoot, nodeInInstallation), ['--build-sea', 'settings.json'], scratch);
   } finally {
     rmSync(scratch, { recursive: true });

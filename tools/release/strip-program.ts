@@ -8,7 +8,7 @@ const noBits = 8;
 
 /**
  * The program without the sections that are never loaded: symbols and data for debuggers, a fifth of Node. `strip` does
- * the same, but only for the processor that it was installed for.
+ * the same, but only for the architecture that it was installed for.
  */
 export function stripProgram(program: Buffer): Buffer {
   if (program.toString('latin1', 0, magic.length) !== magic) throw new Error('this is no 64-bit ELF program');

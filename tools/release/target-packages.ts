@@ -1,10 +1,10 @@
-/** Node and the npm packages with compiled code, for each processor that a release is for. */
+/** Node and the npm packages with compiled code, for each architecture that a release is for. */
 import { cpSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readSource, repositoryRoot } from '../source-files.ts';
 import { runProgram } from './run-program.ts';
 
-/** Node's names for the processors, and those of Debian and of images. All are for Linux with glibc. */
+/** Node's names for the architectures, and those of Debian and of images. All are for Linux with glibc. */
 export const processors = { x64: 'amd64', arm64: 'arm64' } as const;
 export type Processor = keyof typeof processors;
 
@@ -37,7 +37,7 @@ export function targetPackages(processor: Processor, scratch: string): TargetPac
   for (const file of ['package.json', 'package-lock.json']) cpSync(join(repositoryRoot, file), join(root, file));
   const flags = ['--os=linux', `--cpu=${processor}`, '--libc=glibc', '--ignore-scripts', '--no-audit', '--no-fund'];
   runProgram('npm', ['ci', '--omit=dev', ...flags], root);
-  // Without --force, npm refuses a package that is named and is for another processor.
+  // Without --force, npm refuses a package that is named and is for another architecture.
   runProgram('npm', ['install', '--force', '--prefix', ofNode, ...flags, `${name}@${manifest.devDependencies.node}`]);
   return { root, node: join(ofNode, 'node_modules', name) };
 }

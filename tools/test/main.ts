@@ -1,13 +1,13 @@
 /**
- * `npm test`: the tests that need no program besides Node, in five minutes on two processors; `npm run test:all`: all
- * tests, or with `--rest` those that `npm test` leaves out. `npm test -- FILTER …`: all files whose paths contain one of
- * the filters; `npm test -- quick`: the unit tests that take about a minute together; `npm run test:long [-- FILTER …]`:
+ * `npm test`: the tests that need no program besides Node, in five minutes on two cores; `npm run test:all`: all tests,
+ * or with `--rest` those that `npm test` leaves out. `npm test -- FILTER …`: all files whose paths contain one of the
+ * filters; `npm test -- quick`: the unit tests that take about a minute together; `npm run test:long [-- FILTER …]`:
  * the long form of tests that have one.
  *
- * It ends with the totals, and after a run of many files names those that took longest. `--record` writes down what each
- * file cost, for the choice and order of later runs. With MILLRACE_REQUIRE_PEERS=1 a test that lacks Java or kcat fails
- * instead of being skipped. After a run without a filter, a few files that failed are run once more, alone. The run
- * fails even if they pass then.
+ * It ends with the totals, and after a run of many files names those that took longest. `--record` writes down what
+ * each file cost, for the choice and order of later runs. With MILLRACE_REQUIRE_PEERS=1 a test that lacks Java or kcat
+ * fails instead of being skipped. After a run without a filter, a few files that failed are run once more, alone. The
+ * run fails even if they pass then.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -81,7 +81,7 @@ function nameSlowest(outcomes: readonly Outcome[]): void {
     return `${wallSeconds.toFixed(1).padStart(7)} s ${cpuSeconds.toFixed(1).padStart(7)} s  ${file}\n`;
   });
   const cpuSeconds = outcomes.reduce((sum, outcome) => sum + outcome.cpuSeconds, 0);
-  process.stdout.write(`\nThe slowest files, and the processor time they took (${cpuSeconds.toFixed(0)} s in all):\n`);
+  process.stdout.write(`\nThe slowest files, and the CPU time they took (${cpuSeconds.toFixed(0)} s in all):\n`);
   process.stdout.write(lines.join(''));
 }
 

@@ -10,7 +10,7 @@ import { isOfRun, type Outcome, readOutcome } from './outcome.ts';
 import type { Schedule } from './schedule.ts';
 
 /**
- * For a test that hangs: the longest take minutes of processor time, and a busy machine gives a tenth of that. In CI the
+ * For a test that hangs: the longest take minutes of CPU time, and a busy machine gives a tenth of that. In CI the
  * machine does nothing else, and the run must end.
  */
 const timeoutMs = process.env.CI === undefined ? 3_600_000 : 900_000;
@@ -43,7 +43,7 @@ export async function runFiles(schedule: Schedule): Promise<readonly Outcome[]> 
   return outcomes;
 }
 
-/** Returns a function that says how many processors were idle since its last answer, or 0 if that was too recent. */
+/** Returns a function that says how many cores were idle since its last call, or 0 if that was too recent. */
 function idleMeter(): () => number {
   const read = () => ({ atMs: performance.now(), idleMs: cpus().reduce((sum, { times }) => sum + times.idle, 0) });
   let last = read();
@@ -73,7 +73,7 @@ async function runFile(file: string, report: NodeJS.WritableStream): Promise<Out
 let countedTicks = 0;
 
 /**
- * Processor time of the processes that have ended since the last call: Linux adds it up. It is asked when a file's process
+ * CPU time of the processes that have ended since the last call: Linux adds it up. It is asked when a file's process
  * has just ended, so it is that file's, with rare mistakes when two end at once.
  */
 function cpuSecondsOfChildren(): number {

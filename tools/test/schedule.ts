@@ -1,7 +1,7 @@
-/** Which file of tests starts next: as many run side by side as keep the processors busy, and not more. */
+/** Which file of tests starts next: as many run side by side as keep the cores busy, and not more. */
 import type { FileCosts } from './file-costs.ts';
 
-/** So much of a processor must be idle before one more file starts. */
+/** So much of a core must be idle before one more file starts. */
 const minIdleCores = 0.5;
 
 export class Schedule {
@@ -11,8 +11,8 @@ export class Schedule {
   private runningCount = 0;
 
   /**
-   * @param processors how many there are to keep busy
-   * @param mostAtOnce files that only wait still need memory, ports and a prompt answer now and then
+   * @param cores how many there are to keep busy
+   * @param mostAtOnce files that only wait still need memory, ports and a prompt response now and then
    */
   constructor(files: readonly string[], costs: FileCosts, processors: number, maxConcurrent = 2 * processors) {
     this.processors = processors;
@@ -22,7 +22,7 @@ export class Schedule {
   }
 
   /**
-   * Takes the files that start now, the longest first: one for each processor without a file, or else one more if the
+   * Takes the files that start now, the longest first: one for each core without a file, or else one more if the
    * running ones mostly wait.
    *
    * @param idleProcessors how many were idle of late

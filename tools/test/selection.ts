@@ -1,6 +1,6 @@
 /**
  * What `npm test` runs and what it leaves to `npm run test:all`. It takes the files that need no program besides Node,
- * the cheapest first, until five minutes on two processors are full.
+ * the cheapest first, until five minutes on two cores are full.
  */
 import { globSync } from 'node:fs';
 import { importsOf, readSource, repositoryRoot } from '../source-files.ts';
@@ -18,7 +18,7 @@ export const alwaysShort: ReadonlySet<string> = new Set([
 ]);
 const shortRunSeconds = 300;
 const shortRunCores = 2;
-/** Processors wait now and then: for the last files, and for files that wait themselves. */
+/** Cores wait now and then: for the last files, and for files that wait themselves. */
 const shareOfTimeUsed = 0.85;
 /** The table of costs comes from a quick machine; the short run stays short on one with two thirds of its speed. */
 const slowerMachine = 1.5;

@@ -4,7 +4,9 @@ import { checksum } from '../../native-bindings/checksum.ts';
 import { compression } from '../../native-bindings/compression.ts';
 
 export interface ValidateDeepTask {
-  /** One batch, from its first byte: a copy, or a view of shared memory that does not change until the answer. */
+  /**
+   * One batch, from its first byte: a copy, or a view of shared memory that does not change until the job has finished.
+   */
   readonly batch: Uint8Array;
   readonly config: ValidationConfig;
   readonly nowMs: number;

@@ -44,7 +44,7 @@ async function send(request: Uint8Array, { url, headers, signal }: ExporterOptio
       signal: AbortSignal.any([signal, AbortSignal.timeout(responseWaitMs)]),
     });
     await response.body?.cancel();
-    return response.ok ? null : `the collector answered with status ${response.status}`;
+    return response.ok ? null : `the collector responded with status ${response.status}`;
   } catch (error) {
     const { message, cause } = error as Error;
     return cause instanceof Error && cause.message !== '' ? cause.message : message;

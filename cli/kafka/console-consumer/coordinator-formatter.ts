@@ -1,4 +1,6 @@
-/** Records of internal topics as JSON, one behind the other without line ends, as Apache Kafka's formatters write them. */
+/**
+ * Records of internal topics as JSON, one after the other without line ends, as Apache Kafka's formatters write them.
+ */
 import * as generated from '#engine/protocol/generated/loaders.js';
 import * as shapes from '#engine/protocol/generated/record-shapes.js';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';

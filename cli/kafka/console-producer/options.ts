@@ -62,7 +62,7 @@ const program: OptionProgram = {
       isValueOptional: true,
       help: 'none, gzip (without a value), snappy, lz4 or zstd.',
     },
-    { name: 'sync', help: 'Wait for the answer to each record before the next one is sent.' },
+    { name: 'sync', help: 'Wait for the response to each record before the next one is sent.' },
     { name: 'timeout', value: 'ms', help: 'How long a record waits for others to share its batch.' },
     { name: 'batch-size', value: 'bytes', help: 'How large a batch becomes before it is sent.' },
     { name: 'request-required-acks', value: 'acks', help: 'all or -1 (all in-sync replicas), 1 (the leader) or 0.' },

@@ -25,7 +25,7 @@ const program: OptionProgram = {
     { name: 'group', value: 'id', help: 'The group to read as; a new one by default.' },
     { name: 'from-latest', help: 'Begin at the end where the group has no offset yet, not at the first record.' },
     { name: 'show-detailed-stats', help: 'Print a line for each interval, in place of one at the end.' },
-    { name: 'fetch-size', value: 'bytes', help: 'How much one answer may hold of a partition.' },
+    { name: 'fetch-size', value: 'bytes', help: 'How much one response may hold of a partition.' },
     ...measureOptions,
   ],
 };

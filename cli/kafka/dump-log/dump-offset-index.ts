@@ -16,7 +16,7 @@ export interface IndexOptions {
   readonly maxMessageBytes: number;
 }
 
-/** An `.index` beside its `.log`. Answers what is wrong with it, line by line. Throws CommandError. */
+/** An `.index` beside its `.log`. Returns what is wrong with it, line by line. Throws CommandError. */
 export async function dumpOffsetIndex(path: string, options: IndexOptions, output: TextOutput): Promise<string[]> {
   const baseOffset = startOffset(path);
   using log = new FileWindow(besides(path, '.log'));

@@ -110,7 +110,7 @@ async function dumpOld(
   }
 }
 
-/** Key and value as the decoder reads them, behind the metadata if that is shown. */
+/** Key and value as the decoder reads them, after the metadata if that is shown. */
 function contents(decoder: RecordDecoder, record: RecordFields, skipsMetadata: boolean): string {
   const { key, payload } = decoder(record);
   const parts = [...(key === null ? [] : [`key: ${key}`]), ...(payload === null ? [] : [`payload: ${payload}`])];

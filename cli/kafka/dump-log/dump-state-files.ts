@@ -11,7 +11,9 @@ const transactionBytes = 34;
 const producersAt = 10;
 const producerBytes = 46;
 
-/** Both answer what is wrong with the file, line by line, where others can be dumped all the same. Throw CommandError. */
+/**
+ * Both return what is wrong with the file, line by line, where others can be dumped all the same. Throw CommandError.
+ */
 export async function dumpTransactionIndex(path: string, output: TextOutput): Promise<string[]> {
   startOffset(path);
   // A segment without aborted transactions may have no such file.

@@ -16,7 +16,7 @@ interface Problems {
   readonly notFound: string[];
 }
 
-/** A `.timeindex` beside its `.log` and `.index`. Answers what is wrong with it. Throws CommandError. */
+/** A `.timeindex` beside its `.log` and `.index`. Returns what is wrong with it. Throws CommandError. */
 export async function dumpTimeIndex(path: string, options: IndexOptions, output: TextOutput): Promise<string[]> {
   const baseOffset = startOffset(path);
   using log = new FileWindow(besides(path, '.log'));

@@ -45,7 +45,7 @@ function readable(
   return (bytes) => {
     try {
       const reader = new Reader(bytes);
-      // Newer versions only add fields behind those that are known.
+      // Newer versions only add fields after those that are known.
       const version = Math.min(newest, reader.int16());
       return new JsonText(messageJson(shape, version, decode(reader, version)));
     } catch (error) {

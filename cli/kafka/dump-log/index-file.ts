@@ -3,7 +3,7 @@ import { FileWindow } from '../../kit/file-window.ts';
 
 /**
  * The entries of a segment's `.index` or `.timeindex`, as they are in the file. A node that runs, or that crashed, has
- * files with zeros behind the last entry: there the reading ends.
+ * files with zeros after the last entry: there the reading ends.
  */
 export class IndexFile implements Disposable {
   readonly path: string;

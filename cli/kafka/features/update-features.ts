@@ -71,7 +71,7 @@ export async function updateFeatures(
   if (failureCount > 0) throw new CommandError(`${failureCount} out of ${levels.size} operation(s) failed.`);
 }
 
-/** Newer versions answer once for all features. */
+/** Newer versions respond once for all features. */
 function errorOf({ errorCode, errorMessage: text, results }: UpdateFeaturesResponse, name: string): string | null {
   const own = results.find(({ feature }) => feature === name);
   const [code, said] = errorCode !== 0 || own === undefined ? [errorCode, text] : [own.errorCode, own.errorMessage];

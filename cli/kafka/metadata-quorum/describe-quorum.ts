@@ -22,7 +22,7 @@ async function readQuorum(client: Client): Promise<Quorum> {
   const response = await client.call(apiKey.DescribeQuorum, { topics }, { controller: true });
   refuseError(response.errorCode, 'DescribeQuorum', response.errorMessage);
   const partition = response.topics[0]?.partitions[0];
-  if (partition === undefined) throw new CommandError('the answer says nothing about the quorum');
+  if (partition === undefined) throw new CommandError('the response says nothing about the quorum');
   refuseError(partition.errorCode, 'DescribeQuorum', partition.errorMessage);
   const leader = partition.currentVoters.find(({ replicaId }) => replicaId === partition.leaderId);
   if (leader === undefined) throw new CommandError('the quorum has no leader at present');
@@ -113,7 +113,7 @@ function timeText(timestamp: bigint, nowMs: number | null, what: string): string
   );
 }
 
-/** Cells as wide as the widest of their column, each with a tab behind it. */
+/** Cells as wide as the widest of their column, each with a tab after it. */
 function table(rows: readonly (readonly string[])[]): string {
   const widths = rows[0]!.map((_cell, column) => Math.max(...rows.map((row) => row[column]!.length)));
   return rows.map((row) => row.map((cell, column) => `${cell.padEnd(widths[column]!)}\t`).join('')).join('\n');

@@ -1,4 +1,4 @@
-/** The commands of the shell. Each answers lines: Apache Kafka's shell prints errors among them, too. */
+/** The commands of the shell. Each returns lines: Apache Kafka's shell prints errors among them, too. */
 import { columns } from './columns.ts';
 import { type Found, find } from './glob.ts';
 import { type MetadataDirectory, type MetadataNode, sortedNames } from './metadata-node.ts';

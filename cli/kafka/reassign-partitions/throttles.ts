@@ -11,7 +11,7 @@ import type { PlacedPartition } from './plan.ts';
 
 const directoryRate = 'replica.alter.log.dirs.io.max.bytes.per.second';
 
-/** The brokers that a partition is read from while it moves, and those that it is copied to. */
+/** The brokers that a partition is read from during its reassignment, and those that it is replicated to. */
 interface Move extends TopicPartition {
   readonly from: readonly number[];
   readonly to: readonly number[];

@@ -12,7 +12,7 @@ export interface ReplicaFetchSettings {
   readonly maxBytes: number;
 }
 
-/** What the replicas on a broker have, by partition. Nothing from a broker that does not answer. Throws KafkaError. */
+/** What the replicas on a broker have, by partition. Nothing from a broker that does not respond. Throws KafkaError. */
 export async function fetchReplicas(
   client: Client,
   node: number,

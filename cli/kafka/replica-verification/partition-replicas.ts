@@ -1,7 +1,7 @@
 import { batchCrc, batchLastOffset } from '../../../engine/protocol/records/batch-view.ts';
 import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
 
-/** What one replica answered. */
+/** One replica's response. */
 export interface FetchedReplica {
   readonly replica: number;
   readonly highWatermark: number;
@@ -37,7 +37,7 @@ export class PartitionReplicas {
   }
 
   /**
-   * Moves `offset` behind what all replicas have, and answers the batches that differ. With the answers of only some
+   * Moves `offset` after what all replicas have, and returns the batches that differ. With the responses of only some
    * replicas there is nothing to compare yet. Throws OffsetMismatch.
    */
   compare(responses: readonly FetchedReplica[]): string[] {

@@ -63,7 +63,7 @@ const targetEpochColumn = (group: DescribedGroup): Column<unknown> => [
 function membersTable(group: DescribedGroup, isVerbose: boolean): string {
   const columns: Column<Member>[] = [
     groupColumn(group),
-    // Apache Kafka's command puts no space behind this column.
+    // Apache Kafka's command puts no space after this column.
     ...only(isVerbose, targetEpochColumn(group), ['TOPOLOGY-EPOCH', 14, () => group.topology?.epoch ?? null]),
     ['MEMBER', 15, ({ memberId }) => memberId, true],
     ...only<Member>(

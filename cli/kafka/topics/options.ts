@@ -56,7 +56,7 @@ export const program: OptionProgram = {
     {
       name: 'partition-size-limit-per-response',
       value: 'number',
-      help: 'With --describe: partitions in one answer of a broker, 2000 otherwise.',
+      help: 'With --describe: partitions in one response of a broker, 2000 otherwise.',
     },
   ],
 };

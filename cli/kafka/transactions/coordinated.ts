@@ -69,7 +69,7 @@ export async function terminateTransaction(
   const endMs = performance.now() + callTimeoutMs;
   for (;;) {
     const { errorCode: code } = await client.call(apiKey.InitProducerId, request, options);
-    // The coordinator answers so while it ends the transaction.
+    // The coordinator responds so while it ends the transaction.
     if (code !== errorCode.CONCURRENT_TRANSACTIONS || performance.now() + concurrentPauseMs > endMs) {
       refuseError(code, `transactional id ${transactionalId}`);
       return;

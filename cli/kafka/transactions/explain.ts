@@ -2,7 +2,7 @@ import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
 /**
- * Waits for `work`. If a broker refuses it, or none answers, the command ends with `what` failed and the reason, which
+ * Waits for `work`. If a broker refuses it, or none responds, the command ends with `what` failed and the reason, which
  * `reasonOf` may word for some error codes. Throws CommandError.
  */
 export async function explain<T>(

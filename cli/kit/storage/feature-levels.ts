@@ -1,4 +1,4 @@
-/** The feature levels of a new cluster, and answers about features that need no cluster. */
+/** The feature levels of a new cluster, and queries about features that need no cluster. */
 
 import {
   defaultFeatureLevel,

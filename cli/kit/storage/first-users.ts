@@ -1,4 +1,6 @@
-/** `--add-scram`: users that can log in with SCRAM from the start, which brokers need to log in themselves. */
+/**
+ * `--add-scram`: users that can authenticate with SCRAM from the start, which brokers need to authenticate themselves.
+ */
 import { fromBase64 } from '#engine/base/base64.ts';
 import { digests } from '#engine/io/digests.ts';
 import { recordKey } from '#engine/metadata/metadata-record.ts';

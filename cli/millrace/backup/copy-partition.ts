@@ -44,10 +44,10 @@ export interface Copying extends Reading {
 export interface CopiedPartition {
   readonly entry: PartitionEntry;
   /**
-   * `cut`: the log was cut, and the copy stops short. `compacted`: compaction may have removed records in favour of
-   * newer ones beyond the end. Both need another round.
+   * `cut`: the log was truncated, and the copy stops short. `compacted`: compaction may have removed records in favour
+   * of newer ones beyond the end. Both need another round.
    */
-  readonly doubt: 'cut' | 'compacted' | null;
+  readonly doubt: 'truncated' | 'compacted' | null;
 }
 
 export class PartitionCopy {
@@ -120,10 +120,10 @@ export class PartitionCopy {
       base: base ?? { takenAtMs: now.takenAtMs, sizeBytes: sizeOf(segments) },
     };
     const isOvertaken = now.isCompacted && this.hasGaps && this.log.highWatermark > now.endOffset;
-    return { entry, doubt: isWhole ? (isOvertaken ? 'compacted' : null) : 'cut' };
+    return { entry, doubt: isWhole ? (isOvertaken ? 'compacted' : null) : 'truncated' };
   }
 
-  /** False: the log was cut meanwhile. */
+  /** False: the log was truncated meanwhile. */
   private async copyAll(tiered: readonly TieredSegment[]): Promise<boolean> {
     const release = await this.copying.permits.acquire();
     try {

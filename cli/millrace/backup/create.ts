@@ -1,6 +1,7 @@
 /**
- * Takes one backup, in rounds: a cut, and a copy of all that is new below it. A second round is needed only if a log
- * was cut or compacted under the first one, and it builds on that one as a backup builds on the one before.
+ * Takes one backup, in rounds: a consistent point, and a copy of all that is new below it. A second round is needed
+ * only if a log was truncated or compacted under the first one, and it builds on that one as a backup builds on the one
+ * before.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -39,7 +40,7 @@ const smallAtOnce = 32;
 export interface CreateOptions {
   /** Names, in which `*` stands for any text; null for the whole cluster. */
   readonly topics: readonly string[] | null;
-  /** Copy everything anew. */
+  /** Copy everything again. */
   readonly isFull: boolean;
   readonly segmentBytes: number;
   /** Partitions that are copied at a time. */
@@ -118,7 +119,7 @@ class BackupRun {
     const access = selection === null ? await this.retrying(() => readAccess(client, warn)) : noAccess;
     await this.earlier.read(clusterId, selection, this.options.isFull);
     this.sawProducer(this.earlier.highestProducerId);
-    // The cut is not throttled: commits may be waiting for it.
+    // Taking the consistent point is not throttled: commits may be waiting for it.
     const unpaced = { client, signal, fetchBytes: maxFetchBytes, pace: async () => {} };
     const groups = new GroupReader(unpaced, this.earlier.groups);
     const { takenAtMs, internalTopicIds } = await this.copyInRounds(unpaced, groups);
@@ -159,7 +160,7 @@ class BackupRun {
       if (doubts.size === 0) return cut;
       if (round < maxRounds) continue;
       for (const [name, doubt] of doubts) {
-        if (doubt === 'cut') throw new CommandError(`The log of ${name} was cut again and again during the backup`);
+        if (doubt === 'truncated') throw new CommandError(`The log of ${name} was truncated again and again during the backup`);
         this.warnings.add(`${name} was compacted faster than it was read: keys that changed just then may be missing`);
       }
       return cut;

@@ -32,7 +32,7 @@ export class GroupReader {
     this.earlier = earlier;
   }
 
-  /** Comes before a cut, so that no start offset of a share group lies beyond it. */
+  /** Comes before a consistent point, so that no start offset of a share group lies beyond it. */
   async readShareGroups(): Promise<void> {
     const { client } = this.reading;
     this.listed = (await client.admin.groups()).map(({ groupId, groupType }) => {
@@ -55,8 +55,8 @@ export class GroupReader {
     });
   }
 
-  /** Reads the commits up to a cut. Returns a doubt, as the copy of a partition does. */
-  async readCommits(log: TopicCut | null, takenAtMs: number): Promise<'cut' | 'compacted' | null> {
+  /** Reads the commits up to a consistent point. Returns a doubt, as the copy of a partition does. */
+  async readCommits(log: TopicCut | null, takenAtMs: number): Promise<'truncated' | 'compacted' | null> {
     if (log === null) return null;
     const logs = log.ends.map((_, partition) => new StoredLog(this.reading, log.topic, partition));
     if (this.log === null) await this.resume(log, logs, takenAtMs);
@@ -76,7 +76,7 @@ export class GroupReader {
       if (!(error instanceof LogCut || error instanceof StartMoved)) throw error;
       this.replay = new OffsetReplay();
       this.historyFromMs = 0;
-      return 'cut';
+      return 'truncated';
     }
     return isOvertaken ? 'compacted' : null;
   }

@@ -1,6 +1,6 @@
 /**
- * What a backup says. The manifest is small: the segments of each topic, the groups and the access rules are parts of
- * their own, named by their SHA-256, so that backups share the parts that did not change.
+ * What a backup says. The manifest is small: the segments of each topic, the groups and the ACLs are parts of their
+ * own, named by their SHA-256, so that backups share the parts that did not change.
  */
 import type { EntityLimits } from '../../../client/quotas.ts';
 import type { SegmentEpoch } from '../../../engine/base/segment-store.ts';
@@ -66,7 +66,7 @@ export interface PartitionEntry {
    * offsets are not among those of the groups: a restore aborts them.
    */
   readonly openTransactions: readonly OpenTransaction[];
-  /** When compacted records were last copied anew, and their size then. */
+  /** When compacted records were last copied again, and their size then. */
   readonly base: { readonly takenAtMs: number; readonly sizeBytes: number };
 }
 

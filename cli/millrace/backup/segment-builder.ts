@@ -31,7 +31,7 @@ export function indexesChecksum({ offset, time, producerSnapshot, leaderEpoch, t
 export class SegmentBuilder {
   readonly startOffset: number;
   sizeBytes = 0;
-  /** Views of the answers to fetches. Batches that follow one another are one run. */
+  /** Views of the responses to fetches. Batches that follow one another are one run. */
   private readonly runs: { readonly bytes: Uint8Array; readonly start: number; end: number }[] = [];
   private readonly offsets: OffsetIndex;
   private readonly times: TimeIndex;
@@ -82,7 +82,7 @@ export class SegmentBuilder {
     else this.runs.push({ bytes, start: at, end: at + sizeBytes });
   }
 
-  /** `endOffset` is inclusive. `history` gets the segment's epochs: a follower that begins behind it needs all. */
+  /** `endOffset` is inclusive. `history` gets the segment's epochs: a follower that begins after it needs all. */
   finish(segmentId: string, endOffset: number, history: LeaderEpochs): BuiltSegment {
     const { startOffset, sizeBytes, maxTimestampMs, hasDelayMarks, epochs: leaderEpochs } = this;
     this.times.maybeAppend(maxTimestampMs, this.offsetOfMaxTimestamp);

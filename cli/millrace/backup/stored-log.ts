@@ -19,12 +19,12 @@ import { CommandError } from '../../kit/command-error.ts';
 /** Later versions have no place for the id of a reader that is no node. */
 const fetchVersion = 14;
 const fetchWaitMs = 500;
-/** How long a backup waits for a leader or coordinator that answers. */
+/** How long a backup waits for a leader or coordinator that responds. */
 export const retryTimeoutMs = 60_000;
 
 /** The topic was deleted, and perhaps made again. */
 export class TopicGone extends Error {}
-/** The leader's log is no longer the one that was being read: an unclean election has cut it. */
+/** The leader's log is no longer the one that was being read: an unclean election has truncated it. */
 export class LogCut extends Error {}
 
 /** Retention has deleted what was to be read next. */
@@ -47,7 +47,7 @@ export interface Reading {
 
 export class StoredLog {
   readonly name: string;
-  /** The highest that an answer has named. */
+  /** The highest that a response has named. */
   highWatermark = -1;
   private readonly reading: Reading;
   private topic: KnownTopic;
@@ -81,7 +81,7 @@ export class StoredLog {
       }
       if (walk.stopped !== null && lengthBytes === 0) throw this.damaged(next);
       await this.reading.pace(lengthBytes);
-      // A view would keep the whole answer in memory.
+      // A view would keep the whole response in memory.
       const isSmall = 2 * lengthBytes < bytes.length;
       if (lengthBytes > 0) yield isSmall ? Buffer.copyBytesFrom(bytes, 0, lengthBytes) : bytes.subarray(0, lengthBytes);
     }
@@ -121,7 +121,7 @@ export class StoredLog {
       });
       refuseError(response.errorCode, `partition ${this.name}`);
       const data = response.responses[0]?.partitions[0];
-      // A broker that throttles a client answers without partitions.
+      // A broker that throttles a client responds without partitions.
       if (data === undefined) return null;
       if (data.errorCode === errorCode.OFFSET_OUT_OF_RANGE) {
         const [start] = await client.admin.offsets([{ topic: topic.name, partition, at: 'earliest' }]);
@@ -137,8 +137,8 @@ export class StoredLog {
   }
 
   /**
-   * Any replica answers this kind of reader. Node and epoch are of one answer about the topic, so a node that accepts
-   * the epoch is the leader. Null from `ask` means: again.
+   * Any replica responds to this kind of reader. Node and epoch are of one response about the topic, so a node that
+   * accepts the epoch is the leader. Null from `ask` means: again.
    */
   private askLeader<T>(ask: (node: number, epoch: number) => Promise<T | null>): Promise<T> {
     const { signal } = this.reading;

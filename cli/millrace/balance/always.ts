@@ -28,7 +28,7 @@ export async function balanceAlways(cluster: MovableCluster, settings: RunSettin
     lastSaid = lines.join('\n');
   };
   const look = async (): Promise<void> => {
-    // Moves under way may be those of a `node drain`. If they are of a killed run, they end by themselves.
+    // Reassignments in progress may be those of a `node drain`. If they are of a killed run, they end by themselves.
     if ((await cluster.glance([])).moving.size > 0) return sayOnce('Waiting for the moves that are under way.');
     await cluster.withLease(() => mover.finishEarlierRun(0));
     const plan = planBalance(traffic.add(await cluster.weigh(settings.sampleMs)), settings);

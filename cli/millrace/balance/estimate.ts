@@ -5,7 +5,7 @@ import { type MoveBatch, minMs } from './batches.ts';
 import { timeText } from './explain.ts';
 import { sumOf } from './model.ts';
 
-/** A speed counts as known after so much copying. */
+/** A speed counts as known after so much replication. */
 const minObservedMs = 5000;
 /** What was observed this long ago counts a third as much as the present. */
 const memoryMs = 120_000;

@@ -51,7 +51,7 @@ interface Search {
   at: number;
 }
 
-/** Mends one measure, in one round. */
+/** Optimizes one measure, in one round. */
 class Mender {
   steps = 0;
   private readonly members: readonly Holder[];

@@ -142,7 +142,7 @@ export class LiveCluster implements MovableCluster {
       try {
         if (own.length > 0) sizes.set(node, (await readDisks(this.client, node, own)).sizeBytes);
       } catch (error) {
-        // Only the progress is not known; `answerMs` tells of a broker that does not answer.
+        // Only the progress is not known; `responseTimeMs` tells of a broker that does not respond.
         if (!isError(error)) throw error;
       }
     };

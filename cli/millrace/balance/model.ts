@@ -1,4 +1,4 @@
-/** What the planner is told about a cluster, and what it answers. */
+/** What the planner is told about a cluster, and what it returns. */
 import type { TopicPartition } from '../../../client/cluster.ts';
 
 export interface BalancedBroker {
@@ -97,7 +97,7 @@ export interface BalancePlan {
   readonly moves: readonly PlannedMove[];
   readonly brokers: readonly BrokerWeights[];
   readonly stuck: readonly StuckReplica[];
-  /** What no move can mend. */
+  /** Imbalances that no reassignment can fix. */
   readonly left: readonly Imbalance[];
   /** Brokers with replicas that are down. While there are any, nothing is evened out. */
   readonly down: readonly number[];

@@ -10,7 +10,7 @@ export interface ClusterGlance {
   readonly moving: ReadonlyMap<string, OngoingReassignment>;
   /** What the new replicas of the moves that were asked about still have to copy. */
   readonly lackingBytes: ReadonlyMap<string, number>;
-  /** The broker that took longest to answer a trivial request. */
+  /** The broker that took longest to respond a trivial request. */
   readonly slowest: { readonly broker: number; readonly ms: number };
 }
 

@@ -1,4 +1,7 @@
-/** Carries out moves, batch by batch, and watches the cluster meanwhile. All that it has to remember is in the cluster. */
+/**
+ * Executes reassignments, batch by batch, and monitors the cluster meanwhile. All that it has to remember is in the
+ * cluster.
+ */
 import { partitionName } from '../../../client/ask-leaders.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { countText } from '../../kit/count-text.ts';
@@ -50,8 +53,8 @@ export class Mover {
   }
 
   /**
-   * Finishes the moves of a run that was killed, and removes its throttle; a live run would hold the lease that the
-   * caller holds. Throws CommandError if other moves are under way.
+   * Finishes the reassignments of a run that was killed, and removes its throttle; a live run would hold the lease that
+   * the caller holds. Throws CommandError if other reassignments are in progress.
    */
   async finishEarlierRun(sampleMs: number): Promise<void> {
     const { cluster } = this;

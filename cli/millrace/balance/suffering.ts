@@ -12,7 +12,7 @@ export function sufferingIn(now: ClusterGlance, start: ClusterGlance, slowestRes
   for (const [name, { leader, inSync, replicas }] of now.partitions) {
     const before = start.partitions.get(name);
     if (before === undefined) continue;
-    // A move that was under way at the start had more replicas than it leaves.
+    // A reassignment that was in progress at the start had more replicas than it leaves.
     const wanted = Math.min(before.inSync.length, replicas.length - (now.moving.get(name)?.adding.length ?? 0));
     if (leader < 0 && before.leader >= 0) offline.push(name);
     else if (inSync.length < wanted) weaker.push(name);
@@ -21,5 +21,5 @@ export function sufferingIn(now: ClusterGlance, start: ClusterGlance, slowestRes
   if (offline.length > 0) return `${some(offline)} lost the leader`;
   if (weaker.length > 0) return `replicas of ${some(weaker)} fell out of sync`;
   const { broker, ms } = now.slowest;
-  return ms > slowestResponseMs ? `broker ${broker} takes ${Math.round(ms)} ms to answer` : null;
+  return ms > slowestResponseMs ? `broker ${broker} takes ${Math.round(ms)} ms to respond` : null;
 }

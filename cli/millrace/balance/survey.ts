@@ -29,7 +29,7 @@ export interface ClusterSurvey {
   readonly partitions: ReadonlyMap<string, ReplicaPlacement>;
 }
 
-/** Asks the same broker for as long as it answers: another one may lag behind, and show a finished move as undone. */
+/** Asks the same broker for as long as it responds: another one may lag behind, and show a finished move as undone. */
 export class Surveyor {
   private readonly client: Client;
   private node: number | undefined;

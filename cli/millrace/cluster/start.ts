@@ -6,7 +6,9 @@ import { ClusterProcesses } from './run.ts';
 
 const stopTimeoutMs = 60_000;
 
-/** Formats and starts a cluster on this machine, and stops it on Ctrl-C. Answers the exit status. Throws CommandError. */
+/**
+ * Formats and starts a cluster on this machine, and stops it on Ctrl-C. Returns the exit status. Throws CommandError.
+ */
 export async function startCluster(options: ClusterArguments, say: (line: string) => void): Promise<number> {
   // The nodes write into pipes, but their lines are shown on a terminal.
   if (process.stdout.isTTY) process.env.MILLRACE_LOG_FORMAT ??= 'text';

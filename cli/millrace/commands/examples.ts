@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-/** Shown behind the options of `--help`, by command. */
+/** Shown after the options of `--help`, by command. */
 const examples: Readonly<Record<string, readonly string[]>> = {
   millrace: [
     'millrace                                  # a broker on 127.0.0.1:9092',

@@ -134,11 +134,11 @@ async function warnIfAbsent(settings: ConnectSettings, { streams }: Context): Pr
   } catch (error) {
     if (error instanceof KeyStoreError) throw new CommandError(error.message);
     if (!(error instanceof NoResponse || error instanceof KafkaError)) throw error;
-    streams.stderr.write(`${error.message}; requests fail until a broker answers\n`);
+    streams.stderr.write(`${error.message}; requests fail until a broker responds\n`);
   }
 }
 
-/** If the command itself logs in, callers log in by the same mechanism with their own names. */
+/** If the command itself authenticates, callers authenticate by the same mechanism with their own names. */
 function mechanismsOf(properties: ReadonlyMap<string, string>): string[] {
   const isAsked = (properties.get('security.protocol') ?? '').toUpperCase().startsWith('SASL');
   return isAsked ? [properties.get('sasl.mechanism') ?? 'PLAIN'] : [];

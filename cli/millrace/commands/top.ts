@@ -67,7 +67,7 @@ async function showLive(watch: ClusterWatch, options: TopOptions, context: Conte
   const refresh = async (): Promise<void> => {
     while (!signal.aborted) {
       const overview = await watch.next().catch((error: unknown) => {
-        if (error instanceof NoResponse) return `No broker answers: ${cellText(error.message)}`;
+        if (error instanceof NoResponse) return `No broker responds: ${cellText(error.message)}`;
         throw error;
       });
       if (signal.aborted) return;

@@ -17,7 +17,7 @@ export async function checkHealth({ metricsListener, brokerListeners, controller
   const host = ['', '0.0.0.0', '::'].includes(listener.host) ? '127.0.0.1' : listener.host;
   const ask = listener === metricsListener ? askHealthz : tryConnection;
   const reasons = await ask(host, listener.port).catch((error: Error) => [
-    `the node does not answer on port ${listener.port}: ${((error.cause as Error | undefined) ?? error).message}`,
+    `the node does not respond on port ${listener.port}: ${((error.cause as Error | undefined) ?? error).message}`,
   ]);
   if (reasons.length > 0) throw new CommandError(reasons.join('; '));
 }
@@ -26,7 +26,7 @@ async function askHealthz(host: string, port: number): Promise<readonly string[]
   const url = `http://${host.includes(':') ? `[${host}]` : host}:${port}/healthz`;
   const response = await fetch(url, { signal: AbortSignal.timeout(timeoutMs) });
   const { reasons } = (await response.json()) as Partial<Health>;
-  return response.ok ? [] : (reasons ?? [`/healthz answers ${response.status}`]);
+  return response.ok ? [] : (reasons ?? [`/healthz returns status ${response.status}`]);
 }
 
 async function tryConnection(host: string, port: number): Promise<readonly string[]> {

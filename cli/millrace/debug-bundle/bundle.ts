@@ -15,7 +15,7 @@ export class Bundle {
   /** Adds a text as it is, and anything else as JSON. Returns what was added. */
   async add<T>(name: string, collect: () => T | Promise<T>): Promise<T | undefined> {
     const late = Promise.withResolvers<never>();
-    const timer = setTimeout(() => late.reject(new Error(`no answer within ${partMs / 1000} seconds`)), partMs);
+    const timer = setTimeout(() => late.reject(new Error(`no response within ${partMs / 1000} seconds`)), partMs);
     try {
       const content = await Promise.race([collect(), late.promise]);
       this.files.set(name, typeof content === 'string' ? content : `${JSON.stringify(content, withoutBytes, 1)}\n`);
@@ -47,7 +47,7 @@ export class Bundle {
   }
 }
 
-/** Bytes in an answer come from clients, and may be anything. */
+/** Bytes in a response come from clients, and may be anything. */
 function withoutBytes(this: Record<string, unknown>, key: string, value: unknown): unknown {
   if (key === 'unknownTaggedFields' || this[key] instanceof Uint8Array) return undefined;
   return typeof value === 'bigint' ? Number(value) : value;

@@ -117,7 +117,7 @@ function show({ action, kind, name, details }: Difference, context: Context): vo
   for (const detail of details) context.say(`    ${printable(detail)}`);
 }
 
-/** The lease is taken before the first change, so a refusal leaves the cluster as it was. */
+/** The lease is taken before the first change, so a rejection leaves the cluster as it was. */
 async function carryOutLeased(steps: readonly Step[], withLease: WithLease, tell: Say): Promise<void> {
   const leased = steps.filter(({ needsLease }) => needsLease);
   if (leased.length === 0) return carryOut(steps, tell);

@@ -14,7 +14,7 @@ interface KindCalls {
   export(sources: Sources): Promise<object | undefined>;
 }
 
-/** In the order of the work. ACLs come last, because a rule may take away what the other steps need. */
+/** In the order of the work. ACLs come last, because an ACL may take away what the other steps need. */
 const kinds: Readonly<Record<Kind, KindCalls>> = {
   brokers: { plan: planBrokers, export: exportBrokers },
   topics: { plan: planTopics, export: exportTopics },

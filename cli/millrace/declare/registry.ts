@@ -49,11 +49,11 @@ export class Registry {
         signal: AbortSignal.timeout(timeoutMs),
       });
       const isJson = response.headers.get('content-type')?.includes('json') === true;
-      if (!isJson) throw new Error(`its answer has status ${response.status} and is no JSON`);
+      if (!isJson) throw new Error(`its response has status ${response.status} and is no JSON`);
       return { status: response.status, response: (await response.json()) as Response };
     } catch (error) {
       const { message } = ((error as Error).cause ?? error) as Error;
-      throw new CommandError(`no schema registry answers at ${this.address}: ${message}`);
+      throw new CommandError(`no schema registry responds at ${this.address}: ${message}`);
     }
   }
 }

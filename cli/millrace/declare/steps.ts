@@ -51,7 +51,7 @@ export interface Planning extends Sources {
 /** Controllers refuse requests that need more than 10,000 records. */
 const maxWeight = 2000;
 
-/** Cuts things into lists that fit into one request each. */
+/** Splits things into lists that fit into one request each. */
 export function inRequests<T>(things: readonly T[], weightOf: (thing: T) => number = () => 2): T[][] {
   const lists: T[][] = [];
   let room = 0;

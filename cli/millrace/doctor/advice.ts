@@ -71,7 +71,7 @@ export function nameAddress(
   place: PropertyLine | null,
 ): string {
   const file = place === null ? `the properties file of node ${member.nodeId}` : placeText(place);
-  // Under the same host only the port can be wrong, and the one that was asked has answered.
+  // Under the same host only the port can be wrong, and the one that was asked has responded.
   const port = asked.host === member.host ? asked.port : member.port;
   const line = `advertised.listeners=PLAINTEXT://${addressText({ host: asked.host, port })}`;
   const why =

@@ -65,7 +65,7 @@ async function* examineMembers(
     yield bad({
       what: `${addressText(address)} closes the connection when it is asked for the cluster's members`,
       advice:
-        'The listener wants a log-in: set `security.protocol=SASL_PLAINTEXT` (or SASL_SSL), `sasl.mechanism` and `sasl.jaas.config` in the client.',
+        'The listener requires authentication: set `security.protocol=SASL_PLAINTEXT` (or SASL_SSL), `sasl.mechanism` and `sasl.jaas.config` in the client.',
     });
     return;
   }
@@ -77,7 +77,7 @@ async function* examineMembers(
   yield* examineQuorum(address, broker);
 }
 
-/** Only callers that may describe the cluster get an answer. */
+/** Only callers that may describe the cluster get a response. */
 async function* examineQuorum(address: Address, broker: KnownBroker): AsyncGenerator<Finding, void, void> {
   if (!broker.serves(apiKey.DescribeQuorum)) return;
   try {
@@ -122,11 +122,11 @@ async function examineMember(
   try {
     if (await isSomebodyElse(broker, member.nodeId, clusterId)) {
       return bad({
-        what: `broker ${member.nodeId} tells clients to connect to ${where}, but another node answers there`,
+        what: `broker ${member.nodeId} tells clients to connect to ${where}, but another node responds there`,
         advice,
       });
     }
-    return good(`broker ${member.nodeId} tells clients to connect to ${where}, and answers there`);
+    return good(`broker ${member.nodeId} tells clients to connect to ${where}, and responds there`);
   } finally {
     await broker.connection.close();
   }

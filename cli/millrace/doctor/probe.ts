@@ -1,4 +1,4 @@
-/** What answers at an address: the questions that a Kafka client's connection depends on, asked one by one. */
+/** What responds at an address: the questions that a Kafka client's connection depends on, asked one by one. */
 import { lookup } from 'node:dns/promises';
 import { connect as connectPlain } from 'node:net';
 import { connect as connectTls, type PeerCertificate } from 'node:tls';
@@ -39,7 +39,7 @@ export async function resolveName(host: string): Promise<readonly string[] | nul
   }
 }
 
-/** The client's settings for TLS and log-ins. */
+/** The client's settings for TLS and authentication. */
 export type Protection = Pick<ConnectSettings, 'tls' | 'authenticate'>;
 
 /** Connects as a client does. The broker's connection is the caller's to close. */
@@ -65,7 +65,7 @@ function unreachable(address: Address, error: NoResponse): Reached {
   const { code } = (error.cause ?? {}) as NodeJS.ErrnoException;
   const where = addressText(address);
   if (code === 'ECONNREFUSED') return { kind: 'refused', why: `nothing listens on ${where}` };
-  if (code === undefined) return { kind: 'silent', why: `${where} did not answer in ${probeTimeoutMs / 1000} s` };
+  if (code === undefined) return { kind: 'silent', why: `${where} did not respond in ${probeTimeoutMs / 1000} s` };
   return { kind: 'unreachable', why: error.message };
 }
 

@@ -18,7 +18,7 @@ export function quorumWarnings(members: readonly QuorumMember[], server: string)
 function faultOf({ isReplaced }: LostVoter): string {
   return isReplaced
     ? 'has no vote, because its former directory still has it'
-    : 'does not answer, but its vote still counts';
+    : 'does not respond, but its vote still counts';
 }
 
 function adviceFor({ id, directoryId, isReplaced }: LostVoter, server: string): string {

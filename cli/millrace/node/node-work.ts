@@ -64,8 +64,8 @@ export class NodeWork {
   }
 
   /**
-   * Asks until nothing is in the way, and says what is. A cluster that does not answer is in the way too: its nodes come
-   * and go. Throws CommandError after `--timeout` and on a signal.
+   * Asks until nothing is in the way, and says what is. A cluster that does not respond is in the way too: its nodes
+   * come and go. Throws CommandError after `--timeout` and on a signal.
    */
   async waitFor(what: string, obstacle: () => Promise<string | null>): Promise<void> {
     const startMs = this.cluster.nowMs();

@@ -54,7 +54,7 @@ export function quorumRisks(id: number, members: readonly QuorumMember[]): StopR
   }
   const weak = voters.filter((each) => each.id !== id && (lost.includes(each.id) || !isCaughtUp(each)));
   if (voters.length - 1 - weak.length >= majority) return [];
-  return [{ text: `the quorum needs it while controller ${weak[0].id} is away or behind`, isLasting: false }];
+  return [{ text: `the quorum needs it while controller ${weak[0].id} is down or lagging`, isLasting: false }];
 }
 
 export function isCaughtUp({ lag, role }: QuorumMember): boolean {

@@ -83,7 +83,7 @@ export async function untilWhole(work: NodeWork, id: number): Promise<void> {
     const survey = await work.survey();
     const behind = behindOn(id, survey.partitions.values());
     if (!isUpIn(survey, id)) return 'it is down again';
-    return behind.length === 0 ? null : `it is behind in ${partitionsText(behind)}`;
+    return behind.length === 0 ? null : `it lags in ${partitionsText(behind)}`;
   });
   let isSaid = false;
   await work.waitFor(`broker ${id} leads its partitions`, async () => {

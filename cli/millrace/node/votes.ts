@@ -35,10 +35,10 @@ export function giveVote(
   return work.waitFor(`node ${id} votes`, async () => {
     const members = await work.members();
     const voter = votersIn(members).find((each) => each.id === id);
-    if (!mayChangeVoters(members)) return voter === undefined || isCaughtUp(voter) ? null : 'it is behind';
-    if (voter?.directoryId === directoryId) return isCaughtUp(voter) ? null : 'it is behind';
+    if (!mayChangeVoters(members)) return voter === undefined || isCaughtUp(voter) ? null : 'it lags';
+    if (voter?.directoryId === directoryId) return isCaughtUp(voter) ? null : 'it lags';
     const self = members.find((each) => each.id === id && each.directoryId === directoryId);
-    if (self === undefined || !isCaughtUp(self)) return 'it has not copied the metadata log yet';
+    if (self === undefined || !isCaughtUp(self)) return 'it has not replicated the metadata log yet';
     if (voter !== undefined) await removeVote(work, voter);
     work.say(`Giving node ${id} a vote.`);
     await work.cluster.confirmLease();

@@ -74,7 +74,7 @@ const shownLossCount = 20;
 function printText(address: string, comparison: Comparison, isRepaired: boolean, context: Context): void {
   const { segmentCount, sizeBytes, busyCount, losses, strays, gaps } = comparison;
   context.say(
-    `${address}: ${segmentCount} segments, ${sizeText(sizeBytes)}; ${busyCount} more are being copied or deleted`,
+    `${address}: ${segmentCount} segments, ${sizeText(sizeBytes)}; ${busyCount} more are being uploaded or deleted`,
   );
   for (const { segment, keys } of losses.slice(0, shownLossCount)) {
     const { topic, partition, startOffset, endOffset } = segment;

@@ -1,4 +1,4 @@
-// Compares the list of tiered segments with the bucket, while the cluster goes on copying and deleting.
+// Compares the list of tiered segments with the bucket, while the cluster goes on uploading and deleting.
 import { listAll, type ObjectInfo, type UnfinishedUpload } from '../../../engine/base/object-store.ts';
 import { hasSegmentMark } from '../../../engine/base/segment-mark.ts';
 import type { SegmentName, SegmentStore } from '../../../engine/base/segment-store.ts';
@@ -46,7 +46,7 @@ export interface Comparison {
   /** Finished segments that were checked, and the size of their logs. */
   readonly segmentCount: number;
   readonly sizeBytes: number;
-  /** Segments that brokers are copying or deleting. */
+  /** Segments that brokers are uploading or deleting. */
   readonly busyCount: number;
   readonly losses: readonly Loss[];
   readonly strays: readonly Stray[];

@@ -83,7 +83,7 @@ export async function displacedBackup(
     }
     if (oldBytes <= 2 * sizeBytes) continue;
     const text =
-      `Backup ${used.id} is of a cluster that was built anew, and has ${sizeText(sizeBytes)} of these topics. The last ` +
+      `Backup ${used.id} is of a cluster that was rebuilt, and has ${sizeText(sizeBytes)} of these topics. The last ` +
       `backup of the cluster before it has ${sizeText(oldBytes)} from ${timeText(old.takenAtMs)}; \`--backup ${id}\` restores that`;
     return [{ kind: 'other-cluster', topic: null, needsFlag: true, text }];
   }

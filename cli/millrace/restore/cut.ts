@@ -2,7 +2,7 @@
 
 import type { Evidence, Outcomes, Pending, Stamp } from './transactions.ts';
 
-/** What the cut needs to know of a batch. */
+/** What the restore point needs to know of a batch. */
 export interface BatchFacts {
   readonly nextOffset: number;
   /** Its greatest timestamp. That of a marker is from the broker's clock. */
@@ -36,7 +36,7 @@ export interface ProducerFacts {
 
 interface PendingHere extends Pending {
   readonly marker: BatchFacts;
-  /** The cut must move here to have all its records. */
+  /** The restore point must move here to have all its records. */
   readonly endOffset: number;
 }
 
@@ -70,7 +70,7 @@ export class Cutter {
     for (const [id, { open }] of producers) if (open !== null) this.open.add(id);
   }
 
-  /** False: later batches cannot change the cut. */
+  /** False: later batches cannot change the restore point. */
   take(batch: BatchFacts): boolean {
     const { kind, producerId, timeMs } = batch;
     if (kind !== 'plain') this.tail.push(batch);

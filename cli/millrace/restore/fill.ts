@@ -15,7 +15,7 @@ function targetOf({ name, source }: PlannedTopic, { records }: PlannedPartition)
   return { topic: name, partition: records.partition, source };
 }
 
-/** Lets the leader's log begin behind the borrowed segments, unless it has come that far. Returns its end. */
+/** Lets the leader's log begin after the borrowed segments, unless it has come that far. Returns its end. */
 async function begin(client: Client, topic: PlannedTopic, partition: PlannedPartition): Promise<number> {
   const target = targetOf(topic, partition);
   const { records, borrowed } = partition;

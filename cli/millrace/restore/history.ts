@@ -12,7 +12,7 @@ export interface History {
   /** By rising end. Where two backups meet, a segment may begin within the one before, or after a gap. */
   readonly segments: readonly SegmentEntry[];
   /**
-   * Segments below have all earlier leader epochs in their index. A follower that begins behind another one would not
+   * Segments below have all earlier leader epochs in their index. A follower that begins after another one would not
    * know the first segments as its own, and give them up when it leads.
    */
   readonly indexedOffset: number;

@@ -49,7 +49,7 @@ const damageRule: Rule = {
   kind: 'damaged',
   needsFlag: true,
   detail({ entry, cut, damaged }) {
-    // A segment after the cut matters only for the markers of transactions that are open there.
+    // A segment after the restore point matters only for the markers of transactions that are open there.
     const needed = damaged.filter(([{ startOffset }]) => startOffset <= cut.endOffset || cut.closings.length > 0);
     const texts = needed.map(([{ startOffset, endOffset }, cause]) => {
       return `${rangeText(entry.partition, { startOffset, endOffset: endOffset + 1 })} (${cause})`;

@@ -50,7 +50,7 @@ export class ClusterWatch {
     const read = nodes.map(async ({ brokerId: node, host, port, isFenced }) => ({
       node,
       address: `${host}:${port}`,
-      rates: isFenced ? 'fenced: stopped, starting or cut off' : await this.ratesOf(node),
+      rates: isFenced ? 'fenced: stopped, starting or unreachable' : await this.ratesOf(node),
     }));
     return { time: new Date().toISOString(), clusterId: cluster.clusterId, ...overviewOf(await Promise.all(read)) };
   }

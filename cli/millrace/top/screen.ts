@@ -6,7 +6,7 @@ export interface ScreenLine {
   readonly isHeading: boolean;
 }
 
-/** Figures come first and names last, so that a narrow terminal cuts only names. */
+/** Figures come first and names last, so that a narrow terminal truncates only names. */
 interface Table {
   readonly figures: readonly string[];
   readonly name: string;

@@ -1,4 +1,4 @@
-/** The sets of letters that Java's regular expressions name, such as `\w` and `\p{Lu}`. */
+/** The character classes that Java's regular expressions name, such as `\w` and `\p{Lu}`. */
 import { type Letters, PatternError } from './nodes.ts';
 
 /** A set in JavaScript's notation, without the brackets. */
@@ -14,7 +14,7 @@ export function inverse(letters: Letters): Letters {
 const blank = '\\t\\p{Zs}';
 const vertical = '\\n\\v\\f\\r\\x85\\u2028\\u2029';
 
-/** Sets with a letter of their own, such as `\d`. The same in upper case is the rest. */
+/** Predefined character classes, such as `\d`. The upper-case form is the complement. */
 export const shorthands: Readonly<Record<string, Letters>> = {
   d: lettersIn('0-9'),
   h: lettersIn(`${blank}\\u180e`),

@@ -1,7 +1,7 @@
 /** Whether a code point belongs to a set. */
 export type Letters = (code: number) => boolean;
 
-/** Whether an edge, such as `^`, is at a place in the text. The text is given as code points. */
+/** Whether an edge, such as `^`, is at a position in the text. The text is given as code points. */
 export type Edge = (text: readonly number[], at: number) => boolean;
 
 /** A parsed expression. */

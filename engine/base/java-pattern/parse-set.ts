@@ -25,7 +25,7 @@ export function parseSet(source: Source, depth = 0): Letters {
   return isNegative ? inverse(letters) : letters;
 }
 
-/** A letter, a range of letters, or a set with a name. */
+/** A character, a range of characters, or a named class. */
 function member(source: Source): Letters {
   const isNamed = source.sees('\\') && /[dhsvwp]/i.test(source.peek(1));
   if (isNamed) {

@@ -10,9 +10,9 @@ export type PatternStep =
   | { readonly op: 'jump'; readonly to: number }
   /** Goes on at `first`, and at `second` if that fails. */
   | { readonly op: 'choose'; readonly first: number; readonly second: number }
-  /** Keeps the place in the text. */
+  /** Keeps the position in the text. */
   | { readonly op: 'keep'; readonly slot: number }
-  /** Ends a group that began at the place in `slot`. */
+  /** Ends a group that began at the position in `slot`. */
   | { readonly op: 'capture'; readonly group: number; readonly slot: number }
   /** Goes on at `to` if nothing was matched since `slot` was kept: another round would never end. */
   | { readonly op: 'leaveIfStill'; readonly slot: number; readonly to: number }
@@ -22,11 +22,11 @@ export type PatternStep =
   | { readonly op: 'settle'; readonly slot: number }
   /** Forgets them, and fails. */
   | { readonly op: 'refute'; readonly slot: number }
-  /** Goes back to the place in `slot`. */
+  /** Goes back to the position in `slot`. */
   | { readonly op: 'return'; readonly slot: number }
-  /** Fails unless this is the place in `slot`. */
+  /** Fails unless this is the position in `slot`. */
   | { readonly op: 'beAt'; readonly slot: number }
-  /** Goes one letter back in the text. */
+  /** Goes one character back in the text. */
   | { readonly op: 'stepBack' }
   | { readonly op: 'end' };
 
@@ -136,7 +136,7 @@ class Writer {
     this.steps.push({ op: 'countChoices', slot: choices }, { op: 'keep', slot: here });
     const isAbsent = isNegative ? this.reserve() : null;
     if (isBehind) {
-      // Tries the places before this one, the nearest first.
+      // Tries the positions before this one, the nearest first.
       const loop = this.steps.length;
       this.steps.push({ op: 'jump', to: loop + 2 }, { op: 'stepBack' });
       this.steps.push({ op: 'choose', first: loop + 3, second: loop + 1 });

@@ -13,8 +13,8 @@ export interface Effort {
 }
 
 /**
- * Matches from one place on, by trying each choice in turn, as Java does. Returns start and end of each group, -1 for
- * those that did not match, or null. Throws PatternEffortError.
+ * Matches from one position on, by trying each choice in turn, as Java does. Returns start and end of each group, -1
+ * for those that did not match, or null. Throws PatternEffortError.
  */
 export function run(
   program: PatternProgram,
@@ -34,15 +34,15 @@ export function run(
   }
 }
 
-/** A place in the program and in the text, with the choices that are left. */
+/** A position in the program and in the text, with the choices that are left. */
 class Trial {
   next = 0;
   at: number;
   readonly slots: number[];
   private readonly text: readonly number[];
   /**
-   * Pairs: the next step and the place in the text for a choice, or, to restore a slot, its number as -1 - slot and its
-   * value.
+   * Pairs: the next step and the position in the text for a choice, or, to restore a slot, its number as -1 - slot and
+   * its value.
    */
   private readonly trail: number[] = [];
 

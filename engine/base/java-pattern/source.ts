@@ -11,11 +11,11 @@ export interface Flags {
 
 const controls: Readonly<Record<string, number>> = { a: 7, e: 27, f: 12, n: 10, r: 13, t: 9 };
 
-/** The text of an expression while it is read, with the flags that hold at this place. */
+/** The text of an expression while it is read, with the flags that hold at this position. */
 export class Source {
   flags: Flags = { ignoresCase: false, foldsUnicode: false, dotAll: false, multiline: false };
   private readonly codes: number[] = [];
-  /** Whether a letter stands between `\Q` and `\E`, and so only for itself. */
+  /** Whether a character is between `\Q` and `\E`, and so a literal. */
   private readonly isQuoted: boolean[] = [];
   private at = 0;
 
@@ -28,7 +28,7 @@ export class Source {
         at += 2;
         continue;
       }
-      // Two letters at once, so that the second backslash of \\Q begins nothing.
+      // Two characters at once, so that the second backslash of \\Q begins nothing.
       for (let left = two[0] === '\\' && !isQuoted && two.length === 2 ? 2 : 1; left > 0; left--) {
         const code = text.codePointAt(at)!;
         this.codes.push(code);
@@ -42,7 +42,7 @@ export class Source {
     return this.at === this.codes.length;
   }
 
-  /** The next letter if it can be a sign; otherwise an empty text. */
+  /** The next character if it can be a metacharacter; otherwise an empty string. */
   peek(ahead = 0): string {
     const at = this.at + ahead;
     return at < this.codes.length && !this.isQuoted[at] ? String.fromCodePoint(this.codes[at]!) : '';

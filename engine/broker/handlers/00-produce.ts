@@ -29,23 +29,22 @@ import { throttle } from '../throttle.ts';
 
 /**
  * Produce, versions 3 to 13. (ApiVersions also names 0 to 2, because old clients look for them.) Topics have names up
- * to 12, and ids from 13 on. Answers have errors of single records from 8 on, and the current leader from 10 on
- * (KIP-951).
+ * to 12, and ids from 13 on. Responses have per-record errors from 8 on, and the current leader from 10 on (KIP-951).
  *
  * Batches are read where they were received: they are looked up here, and appended by the shard that owns the
- * partition. Requests of one connection overlap; their answers leave in order.
+ * partition. Requests of one connection overlap; their responses are sent in order.
  */
 const zstdSince = 7;
 const topicIdsSince = 13;
 const leadersSince = 10;
-/** A partition becomes part of the transaction by the first batch that it gets (KIP-890). */
+/** A partition is added to the transaction implicitly by its first batch (KIP-890). */
 const addsPartitionsSince = 12;
 /** The client knows TRANSACTION_ABORTABLE (KIP-1050). */
 const abortableSince = 11;
-/** A client may write to internal topics only under this name. */
+/** A client may write to internal topics only with this client id. */
 const adminClientId = '__admin_client';
 
-/** One partition's part of the answer, in the order of the request. */
+/** One partition's part of the response, in the order of the request. */
 class PartitionResult {
   readonly partition: number;
   row = -1;
@@ -62,7 +61,7 @@ class PartitionResult {
   }
 }
 
-/** A batch of the request that this node's partition is to get. */
+/** A transactional batch for a partition that this node leads. */
 interface TransactionalBatch {
   readonly result: PartitionResult;
   readonly shard: number;
@@ -104,7 +103,7 @@ export function produceHandler(api: ApiRow, { services }: ListenerContext<Broker
   };
 }
 
-/** One request, from its look-ups to its answer. */
+/** One Produce request, from the partition lookups to the response. */
 class ServedProduce extends ProduceCall {
   private readonly request: Request;
   private readonly requestBytes: number;
@@ -116,7 +115,7 @@ class ServedProduce extends ProduceCall {
   /** Where the topics' names are read from: the request, or a copy of the names after its memory is given back. */
   private names: Uint8Array;
   private hints: LeaderHints | undefined;
-  /** Batches of a transaction. They become entries when their partitions are found to be part of it. */
+  /** Transactional batches. They become entries once their partitions are verified to be in the transaction. */
   private transactional: TransactionalBatch[] = nothingAdded();
 
   constructor(request: Request, services: BrokerServices, acks: number, timeoutMs: number) {
@@ -152,7 +151,7 @@ class ServedProduce extends ProduceCall {
     }
   }
 
-  /** 0, or the refusal if the sender may not write to the current topic, whether the topic exists or not. */
+  /** 0, or the error code if the sender may not write to the current topic, whether or not the topic exists. */
   private errorOf(topicRow: TopicRow, byId: boolean, access: Access): number {
     if (access.isFree || (byId && topicRow < 0)) return 0;
     const { topicNameStart: start, topicNameBytes: length } = view;
@@ -202,7 +201,7 @@ class ServedProduce extends ProduceCall {
     return this.transactional.length > 0;
   }
 
-  /** Asks the transaction's coordinator, and appends what may be appended. */
+  /** Verifies the partitions with the transaction coordinator, and appends the batches that pass. */
   takePart(admissions: Admissions): void {
     const { services, request, bytes, transactional } = this;
     const { topics } = services;
@@ -230,7 +229,7 @@ class ServedProduce extends ProduceCall {
     });
   }
 
-  /** `codes`: the coordinator's answer for each batch of the transaction. */
+  /** `codes`: the coordinator's error code for each batch of the transaction. */
   private enterVerified(participant: Participant, codes: readonly number[], verifiedAtMs: number): void {
     const { request, services, bytes, transactional } = this;
     const { producerId, epoch, adds } = participant;
@@ -262,7 +261,7 @@ class ServedProduce extends ProduceCall {
     result.logAppendTimeMs = logAppendTimeMs;
   }
 
-  /** However long followers take, only numbers and names are kept for the wait. */
+  /** Replication may take long, so only numbers and names are kept while waiting for it. */
   protected allWritten(): void {
     const { bytes, topics } = this;
     let namesBytes = 0;
@@ -295,7 +294,7 @@ class ServedProduce extends ProduceCall {
     services.watch?.traffic?.countProduce(request, results, this.words);
     const throttleMs = throttle(services.quotas, request, 'producer_byte_rate', this.requestBytes);
     if (acks === 0) {
-      // With acks=0 there is no answer: the client learns of a failure because its connection is closed.
+      // With acks=0 there is no response: the client learns of a failure because its connection is closed.
       if (results.some((result) => result.errorCode !== 0)) exchange.abort('a produce with acks=0 failed');
       else exchange.respond([]);
       return;
@@ -368,18 +367,14 @@ function transactionalIdOf(bytes: Uint8Array): string {
   return decodeUtf8(bytes, start, start + length);
 }
 
-/**
- * If the log refused a batch, the answer tells where the log starts. If the batch never reached the log, it does not.
- */
+/** The response has the log start offset if the log rejected the batch, but not if the batch never reached the log. */
 function tellsLogStart({ entry, errorCode: code }: PartitionResult, detail: ProduceDetail | undefined): boolean {
   if (entry === -1) return false;
   const beforeLog = code === errorCode.INVALID_RECORD && (detail?.recordErrors.length ?? 0) === 0;
   return !beforeLog && !withoutLogStart.has(code);
 }
 
-/**
- * Refusals that Apache Kafka does not count as failures of the broker; their answers do not tell where the log starts.
- */
+/** Errors that Apache Kafka does not count as failed requests; their responses have no log start offset. */
 const withoutLogStart: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
   errorCode.UNKNOWN_TOPIC_ID,

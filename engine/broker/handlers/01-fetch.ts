@@ -14,14 +14,14 @@ import { sendErrorResponse, sendResponse } from './fetch-response.ts';
 const topicRefused = errorCode.TOPIC_AUTHORIZATION_FAILED;
 
 /**
- * Fetch, versions 4 to 18. Sessions (KIP-227) from 7, epochs of readers (KIP-320) from 9 and 12, topic ids (KIP-516)
- * from 13. Followers fetch up to the log's end, and name the epoch of their registration from 15 on (KIP-903).
- * Consumers fetch up to the high watermark, from version 11 on also from a follower (KIP-392). Tools that compare
- * replicas (replica id -2) fetch from any replica up to its end.
+ * Fetch, versions 4 to 18. Sessions (KIP-227) from 7, leader epochs (KIP-320) from 9 and 12, topic ids (KIP-516) from
+ * 13. Followers fetch up to the log's end, and name their broker epoch from 15 on (KIP-903). Consumers fetch up to the
+ * high watermark, from version 11 on also from a follower (KIP-392). Tools that compare replicas (replica id -2) fetch
+ * from any replica up to its end.
  *
- * The partitions' owners tell what there is to read. When that reaches min_bytes, or there is an error, or the wait
+ * The partitions' owners report how much is available. When that reaches min_bytes, or there is an error, or the wait
  * ends, max_bytes is divided in the order of the request. The records are then read into memory that is sent as it is,
- * or they stay in their files and the kernel sends them from there.
+ * or they stay in their files and are sent with sendfile.
  */
 export function fetchHandler(api: ApiRow, { services }: ListenerContext<BrokerServices>): ApiHandler {
   return {
@@ -50,7 +50,7 @@ export function fetchHandler(api: ApiRow, { services }: ListenerContext<BrokerSe
   };
 }
 
-/** The limit of an answer for a consumer. A quota lowers it to what the consumer may use at once. */
+/** The maximum response size for a consumer. A quota lowers it to the consumer's burst allowance. */
 function maxBytes(request: Request, { config, quotas }: BrokerServices): number {
   const { values } = config();
   const bytes = Math.min(view.maxBytes, values.number('fetch.max.bytes'));
@@ -85,7 +85,7 @@ function serve(
     try {
       sendResponse(request, services, context, targets, errors);
     } catch (error) {
-      // Records that were read but not sent must be given back here.
+      // Records that were read but not sent must be released here.
       for (const target of known) target.records?.release();
       services.fail(request, error);
     }
@@ -116,14 +116,14 @@ function serve(
   }
   useSession(services, context);
   request.exchange.releaseRequest();
-  // Not a function made here: V8 would keep each one, with all that the request refers to, until it collects the whole
-  // heap, and each small collection would copy them.
+  // Do not create a closure here: V8 would keep each one, with everything that the request references, until the next
+  // major GC, and every minor GC would copy them.
   if (!isDone) request.peer.onClose = started.cancel;
   if (!isDone) request.peer.hurry = started.hurry;
   return true;
 }
 
-/** The partition's owner and the question for it, or an error code. */
+/** The partition's owner and the request for it, or an error code. */
 function targetOf(
   request: Request,
   services: BrokerServices,

@@ -8,16 +8,16 @@ import type { HandlerOf } from '../handler.ts';
 import type { ListOffsetsItem, ListOffsetsResult } from '../partition-questions.ts';
 
 /**
- * ListOffsets, versions 1 to 11. Requests have a timestamp or a special value: latest (-1), earliest (-2), greatest
+ * ListOffsets, versions 1 to 11. Requests have a timestamp or a special value: latest (-1), earliest (-2), max
  * timestamp (-3, from version 7), earliest local (-4, from 8), latest in tiered storage (-5, from 9), earliest not yet
  * in tiered storage (-6, from 11). A special value that the version does not have gets UNSUPPORTED_VERSION for its
- * partition. A partition that is named twice is answered once, with INVALID_REQUEST.
+ * partition. A partition that is named twice appears once in the response, with INVALID_REQUEST.
  *
  * Followers get the end of the log, consumers the end of what is committed. While a new leader does not know that yet,
- * the answer is OFFSET_NOT_AVAILABLE (LEADER_NOT_AVAILABLE before version 5). Replica id -2, of a tool that compares
+ * the error is OFFSET_NOT_AVAILABLE (LEADER_NOT_AVAILABLE before version 5). Replica id -2, of a tool that compares
  * replicas, gets the end of the log from any of them.
  *
- * `timeoutMs` (from 10) limits a look-up in tiered storage, which then ends with REQUEST_TIMED_OUT.
+ * `timeoutMs` (from 10) limits a lookup in tiered storage, which then ends with REQUEST_TIMED_OUT.
  */
 const isolation = { readUncommitted: 0, readCommitted: 1 } as const;
 
@@ -51,7 +51,7 @@ export const handleListOffsets: HandlerOf<'ListOffsets'> = (request, context, se
         responded.set(index, { partitionIndex: index, errorCode: place });
         continue;
       }
-      // This reserves its place, so that the answer lists partitions in the order of the request.
+      // This reserves its position, so that the response lists partitions in the order of the request.
       responded.set(index, { partitionIndex: index });
       items.push({
         owner: place.owner,

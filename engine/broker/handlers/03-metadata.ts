@@ -20,11 +20,11 @@ import { anyBroker, describePartitions, type PartitionDescription, Reachability 
 type Topic = Init<MetadataResponseTopic>;
 
 /**
- * Metadata, versions 0 to 13. Answers have topic ids from 10, requests from 12 (before that, an id or a topic without a
- * name fails the request). If a request names any id, only its ids are answered. Topics that are named twice are
- * answered once. Missing topics are created if both the client and `auto.create.topics.enable` allow it, and the answer
- * waits for that; internal topics are not created this way. Version 0 has no list of offline replicas: it leaves these
- * out, and says so in the partition's error code.
+ * Metadata, versions 0 to 13. Responses have topic ids from 10, requests from 12 (before that, an id or a topic without
+ * a name fails the request). If a request names any id, only its ids are described. Topics that are named twice are
+ * described once. Missing topics are created if both the client and `auto.create.topics.enable` allow it, and the
+ * response waits for that; internal topics are not created this way. Version 0 has no list of offline replicas: it
+ * leaves these out, and says so in the partition's error code.
  */
 const noneAsksForAll = 0;
 const offlineLeftOut = 0;
@@ -87,7 +87,7 @@ function namesIn(request: MetadataRequest): ReadonlySet<string> {
   return names;
 }
 
-/** The rows of the requested topics, -1 for each that does not exist. Looked up only as far as they are taken. */
+/** The rows of the requested topics, -1 for each that does not exist. They are looked up lazily. */
 function* namedRows({ topics }: MetadataRequest, services: BrokerServices): Generator<TopicRow, void, undefined> {
   for (const { name, topicId } of topics ?? []) {
     yield topicId === zeroUuid ? services.topics.findByNameString(name!) : services.topics.findByIdUuid(topicId);
@@ -98,7 +98,7 @@ function missingNames(request: MetadataRequest, context: Request, services: Brok
   if (asksForAll(request, context.version)) return [];
   return [...namesIn(request)].filter(
     (name) =>
-      // The answer asks again, and audits that.
+      // The check is repeated, and audited, when the response is built.
       context.access.allows('Describe', 'Topic', name, 'never') &&
       services.topics.findByNameString(name) < 0 &&
       topicNameProblem(name) === null &&
@@ -137,8 +137,8 @@ function describe(
 }
 
 /**
- * All topics that the client may see, or the requested ones. Topics may be created and deleted between two parts; each is described as it is at
- * its turn.
+ * All topics that the client may see, or the requested ones. Topics may be created and deleted between two parts; each
+ * is described as it is when its part is built.
  */
 function* describeTopics(
   request: MetadataRequest,
@@ -187,7 +187,8 @@ function missingCode(name: string): number {
 }
 
 /**
- * Describes the topics of one answer, one part at a time. The answer names the brokers that were there at its start.
+ * Describes the topics of one response, one part at a time. The response names the brokers that were there at its
+ * start.
  */
 class TopicDescriber {
   private readonly services: BrokerServices;

@@ -20,11 +20,11 @@ import type { BrokerServices } from '../services.ts';
 
 /**
  * OffsetCommit, versions 2 to 10. Topics by id from version 10 (KIP-848). A partition that does not exist is refused,
- * and the others are committed. An error of member, generation or group is repeated for each partition.
+ * and the others are committed. A member, generation or group error is repeated for each partition.
  */
 const topicIdsSince = 10;
 
-/** A topic of the request: what is committed, and what is answered. */
+/** A topic of the request, with the offsets to commit and the results to return. */
 interface Wanted {
   readonly asked: OffsetCommitRequestTopic;
   readonly name: string;

@@ -20,8 +20,8 @@ import type { BrokerServices } from '../services.ts';
 /**
  * OffsetFetch, versions 1 to 10: offsets of some partitions, and from version 2 of all that have one; for several
  * groups from 8 (KIP-709), with topic ids from 10. With `requireStable` (from 7) a partition that an open transaction
- * may still change gets UNSTABLE_OFFSET_COMMIT. Members of the consumer protocol name themselves and their epoch (from
- * 9), and get no offsets if these are out of date.
+ * may still change gets UNSTABLE_OFFSET_COMMIT. Members of the consumer protocol send their member id and epoch (from
+ * 9), and get no offsets if these are stale.
  */
 const groupErrorSince = 2;
 const severalSince = 8;
@@ -59,7 +59,7 @@ function onlyGroup({ groupId, topics, unknownTaggedFields }: OffsetFetchRequest)
   return { groupId, memberId: null, memberEpoch: -1, topics: named, unknownTaggedFields };
 }
 
-/** The question for the groups' coordinator, with topics by name; and the topics of the request that do not exist. */
+/** The request for the groups' coordinator, with topics by name; and the topics of the request that do not exist. */
 interface Asked {
   readonly request: OffsetFetchRequestGroup;
   readonly unknown: readonly OffsetFetchRequestTopics[];
@@ -89,7 +89,7 @@ function responseOf(
   return { ...response, topics: [...told, ...unknown.map(unknownTopic)] };
 }
 
-/** Topics that were deleted meanwhile have no id for the answer. */
+/** Topics that were deleted meanwhile have no id for the response. */
 function withIds(
   topics: readonly Init<OffsetFetchResponseTopics>[],
   services: BrokerServices,

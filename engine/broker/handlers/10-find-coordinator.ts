@@ -14,8 +14,8 @@ import type { BrokerServices } from '../services.ts';
 import { transactionTopic } from '../transaction-questions.ts';
 
 /**
- * FindCoordinator, versions 0 to 6: for one key, and from version 4 for several. The topics of groups, transactions
- * and share partitions are created when a coordinator is first looked for, and the answer waits for that.
+ * FindCoordinator, versions 0 to 6: for one key, and from version 4 for several. The topics of groups, transactions and
+ * share partitions are created when a coordinator is first looked for, and the response waits for that.
  */
 const keyType = { group: 0, transaction: 1, share: 2 } as const;
 const topicNames = [offsetsTopic, transactionTopic, shareStateTopic];

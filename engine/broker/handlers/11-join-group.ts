@@ -3,9 +3,9 @@ import { callerOf, callGroupAndWait } from '../ask-groups.ts';
 import type { HandlerOf } from '../handler.ts';
 
 /**
- * JoinGroup, versions 0 to 9: the classic protocol. The answer waits until the group has its next generation. From
- * version 4 a member without an id first gets one (MEMBER_ID_REQUIRED, KIP-394). Instance ids from 5 (KIP-345). From 9
- * a restarted leader need not assign (KIP-814).
+ * JoinGroup, versions 0 to 9: the classic protocol. The response waits until the group has its next generation. From
+ * version 4 a member without an id first gets one (MEMBER_ID_REQUIRED, KIP-394). Static membership from 5 (KIP-345).
+ * From 9 a restarted leader need not assign (KIP-814).
  */
 const nullProtocolSince = 7;
 

@@ -38,7 +38,7 @@ export const handleDescribeGroups: HandlerOf<'DescribeGroups'> = (request, conte
   );
 };
 
-/** Groups of the consumer protocol are not described here, but the answer has their past rebalances. */
+/** Groups of the consumer protocol are not described here, but the response has their past rebalances. */
 function addHistory(
   group: Init<DescribedGroup>,
   context: Request,

@@ -27,7 +27,7 @@ export function handleSaslHandshake(
     refuseLate(services, listener, peer.identity, exchange, why, () => respond({ errorCode: code, mechanisms }));
   };
   if (authentication?.isRunning === true) {
-    refuse(errorCode.ILLEGAL_SASL_STATE, 'a second SaslHandshake came before the log-in was complete');
+    refuse(errorCode.ILLEGAL_SASL_STATE, 'a second SaslHandshake arrived before authentication was complete');
     return;
   }
   const server = listener.start(mechanism);

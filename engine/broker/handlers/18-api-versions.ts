@@ -17,13 +17,13 @@ import { decoded, type Handle, type HandlerFactory } from '../api.ts';
 import type { Request } from '../request.ts';
 
 /**
- * ApiVersions, versions 0 to 5. Names what this listener serves and nothing else. A version that is too new is answered
- * in version 0, with UNSUPPORTED_VERSION and the range of ApiVersions itself, so that the client can choose (KIP-511).
- * Between SaslHandshake and the end of the log-in it is refused.
+ * ApiVersions, versions 0 to 5. Names what this listener serves and nothing else. A version that is too new gets a
+ * version 0 response, with UNSUPPORTED_VERSION and the range of ApiVersions itself, so that the client can choose
+ * (KIP-511). Between SaslHandshake and the end of authentication it is rejected.
  */
 const softwareName = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 const softwareSince = 3;
-/** From this version on, clients name the node that they want to reach, if they know it (KIP-1242). */
+/** From this version on, clients identify the node that they want to reach, if they know it (KIP-1242). */
 const addresseeSince = 5;
 
 /** What ApiVersions tells about the cluster, from the services of a listener. */
@@ -97,7 +97,7 @@ function responseOf(
   return describeApis(errorCode.NONE, cluster, apis, context.version);
 }
 
-/** A client that wants another node has old addresses, and must ask its bootstrap servers again. */
+/** A client that expects another node has stale metadata, and must rebootstrap. */
 function checkAddressee(request: ApiVersionsRequest, clusterId: string, nodeId: NodeId): number {
   const [namesCluster, namesNode] = [request.clusterId !== null, request.nodeId !== -1];
   if (namesCluster !== namesNode) return errorCode.INVALID_REQUEST;
@@ -120,7 +120,7 @@ function describeApis(
   };
 }
 
-/** Before version 4, answers cannot contain a feature whose lowest level is 0 (KIP-1022). */
+/** Before version 4, responses cannot contain a feature whose lowest level is 0 (KIP-1022). */
 function supportedFeatures(version: number): { name: string; minVersion: number; maxVersion: number }[] {
   const all = features.map(({ name, minLevel, maxLevel }) => ({ name, minVersion: minLevel, maxVersion: maxLevel }));
   all.push({ name: metadataVersionFeature, minVersion: minMetadataVersion, maxVersion: latestMetadataVersion });

@@ -8,11 +8,11 @@ import type { DeleteRecordsItem, DeleteRecordsResult } from '../partition-questi
 import type { BrokerServices } from '../services.ts';
 
 /**
- * DeleteRecords, versions 0 to 2: moves the start of logs forward (KIP-107). -1 stands for the high watermark. A
- * partition that is named twice is answered once, for the last offset. Records of internal topics cannot be deleted
- * this way (INVALID_TOPIC_EXCEPTION), nor those of topics that are only compacted (POLICY_VIOLATION). The answer waits
- * until the live followers have moved their starts too, but at most for `timeoutMs`. After that it is
- * REQUEST_TIMED_OUT, and records deleted here stay deleted.
+ * DeleteRecords, versions 0 to 2: advances the log start offset (KIP-107). -1 means the high watermark. A partition
+ * that is named twice appears once in the response, for the last offset. Records of internal topics cannot be deleted
+ * this way (INVALID_TOPIC_EXCEPTION), nor those of topics that are only compacted (POLICY_VIOLATION). The response
+ * waits until the live followers have advanced their log start offsets too, but at most for `timeoutMs`. After that it
+ * is REQUEST_TIMED_OUT, and records deleted here stay deleted.
  */
 type PartitionResult = Init<DeleteRecordsPartitionResult>;
 const noOffset = -1n;
@@ -60,7 +60,7 @@ function internalCode(services: BrokerServices, topicRow: number): number {
   return services.topics.isInternal(topicRow) ? errorCode.INVALID_TOPIC_EXCEPTION : 0;
 }
 
-/** It is not known whether a shard that died had moved the start. */
+/** It is unknown whether a shard that died had advanced the log start offset. */
 function responseOf(partitionIndex: number, response: DeleteRecordsResult | undefined): PartitionResult {
   if (response === undefined) return { partitionIndex, errorCode: errorCode.REQUEST_TIMED_OUT, lowWatermark: noOffset };
   return { partitionIndex, errorCode: response.errorCode, lowWatermark: BigInt(response.lowWatermark) };

@@ -7,7 +7,7 @@ import type { BrokerServices } from '../services.ts';
 
 /**
  * InitProducerId, versions 0 to 5. Idempotent producers (without a transactional id) get a new id with epoch 0. If they
- * send an id and epoch (from version 3), these are replaced, and the epoch is not raised. A transactional id gets its
+ * send an id and epoch (from version 3), these are replaced, and the epoch is not bumped. A transactional id gets its
  * producer id with the next epoch, which fences the client that had the id before and ends its open transaction.
  *
  * Two-phase commit (KIP-939) is switched off, as in Apache Kafka 4.4.

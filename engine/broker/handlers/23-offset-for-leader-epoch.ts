@@ -7,7 +7,7 @@ import type { EpochEndItem, EpochEndResponse } from '../partition-questions.ts';
 
 /**
  * OffsetForLeaderEpoch, versions 2 to 4: the end, in the leader's log, of the last epoch that is not after the
- * requested one (KIP-101, KIP-320). Epoch and offset are -1 if the log knows none. Partitions are answered in the order
+ * requested one (KIP-101, KIP-320). Epoch and offset are -1 if the log knows none. Partitions are listed in the order
  * of the request, as often as they were named.
  */
 export const handleOffsetForLeaderEpoch: HandlerOf<'OffsetForLeaderEpoch'> = (request, context, services, respond) => {

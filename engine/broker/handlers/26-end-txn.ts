@@ -6,8 +6,8 @@ import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
 /**
- * EndTxn, versions 0 to 5: commits or aborts. The answer comes when the end is recorded; the partitions are told then.
- * From version 5 on the client gets the epoch of its next transaction (KIP-890).
+ * EndTxn, versions 0 to 5: commits or aborts. The response is sent when the decision is committed; the markers are
+ * written after that. From version 5 on the client gets the epoch of its next transaction (KIP-890).
  */
 const fencedSince = 2;
 const epochsSince = 5;

@@ -6,8 +6,8 @@ import type { HandlerOf } from '../handler.ts';
 import type { MarkerItem } from '../transaction-questions.ts';
 
 /**
- * WriteTxnMarkers, versions 1 and 2: a coordinator ends transactions in partitions that this broker leads. Answered when
- * the markers are committed. `kafka-transactions.sh abort` sends it, too.
+ * WriteTxnMarkers, versions 1 and 2: a coordinator ends transactions in partitions that this broker leads. The response
+ * is sent when the markers are committed. `kafka-transactions.sh abort` sends it, too.
  */
 interface Placed {
   readonly owner: ThreadIndex;

@@ -10,8 +10,9 @@ import { errorOf, takePart } from '../take-part.ts';
 import { commitOffsets } from './08-offset-commit.ts';
 
 /**
- * TxnOffsetCommit, versions 0 to 6: offsets of a group that count when the transaction is committed. From version 5 on
- * the group's partition becomes part of the transaction by this request (KIP-890). Topics have ids from version 6 on.
+ * TxnOffsetCommit, versions 0 to 6: offsets of a group that take effect when the transaction is committed. From version
+ * 5 on the group's partition becomes part of the transaction by this request (KIP-890). Topics have ids from version 6
+ * on.
  */
 const abortableSince = 4;
 const addsSince = 5;

@@ -14,7 +14,7 @@ interface WithAuthorizer {
   readonly authorizer?: Authorizer | undefined;
 }
 
-/** DescribeAcls, versions 1 to 3: the access rules that match a filter, as this node has them. */
+/** DescribeAcls, versions 1 to 3: the ACLs that match a filter, as this node has them. */
 export function handleDescribeAcls(
   listener: 'broker' | 'controller',
 ): Handle<DescribeAclsRequest, DescribeAclsResponse, WithAuthorizer> {
@@ -25,13 +25,13 @@ export function handleDescribeAcls(
       return;
     }
     if (!hasKnownPattern(request))
-      throw new ProtocolError('out-of-range', 'a filter of access rules has an unknown type of pattern');
+      throw new ProtocolError('out-of-range', 'an ACL filter has an unknown pattern type');
     const resources = describeRules(authorizer.rulesNow(), request);
     respond((lists) => ({ resources: lists.of(inParts(resources, limits.describedAtOnce)) }));
   };
 }
 
-/** The rules that match, grouped by resource as DescribeAcls returns them. */
+/** The matching ACLs, grouped by resource as DescribeAcls returns them. */
 function describeRules(rules: Iterable<AccessRule>, filter: RuleFilter): Init<DescribeAclsResource>[] {
   const resources = new Map<string, { resource: Init<DescribeAclsResource>; acls: object[] }>();
   for (const rule of rules) {

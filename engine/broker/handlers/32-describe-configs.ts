@@ -36,13 +36,13 @@ import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 
 /**
- * DescribeConfigs, versions 1 to 4: configs of topics, of this broker (by its id; the empty name stands for the values
- * of all brokers), of groups and of client metrics subscriptions. A request asks for all keys or for some, and for
- * synonyms if it wants them; types and documentation are there from version 3. Unknown keys are left out of the answer.
+ * DescribeConfigs, versions 1 to 4: configs of topics, of this broker (by its id; the empty name means the cluster-wide
+ * defaults), of groups and of client metrics subscriptions. A request asks for all keys or for some, and for synonyms
+ * if it wants them; types and documentation are there from version 3. Unknown keys are left out of the response.
  *
- * If a request asks for more than one answer can hold (`messageLimits`), the remaining resources get INVALID_REQUEST.
+ * If a request asks for more than one response can hold (`messageLimits`), the remaining resources get INVALID_REQUEST.
  *
- * Left out: log levels of loggers by name. Resources of that type have no loggers in the answer.
+ * Left out: log levels of loggers by name. Resources of that type have no loggers in the response.
  */
 const documentationSince = 3;
 
@@ -75,7 +75,7 @@ interface Rejection {
   readonly message: string;
 }
 
-const tooMuch = invalid('The request asks for more configs than one answer holds. Ask for fewer resources at a time.');
+const tooMuch = invalid('The request asks for more configs than one response can hold. Ask for fewer resources at a time.');
 
 export const mayDescribeConfigs = inHandler(
   needs('DescribeConfigs', 'Topic'),
@@ -89,7 +89,7 @@ export const handleDescribeConfigs: HandlerOf<'DescribeConfigs', ConfigSources> 
   services,
   respond,
 ) => {
-  // A setting with its synonyms takes as much as several partitions.
+  // A config with its synonyms is as large as several partitions.
   const atOnce = limits.describedAtOnce / 4;
   respond((lists) => ({
     results: lists.of(inParts(describeAll(request, context, services), atOnce, lookedThrough)),
@@ -171,7 +171,7 @@ function describeTopicNamed(
   return { code: errorCode.INVALID_TOPIC_EXCEPTION, message: `Topic name is invalid: ${problem}` };
 }
 
-/** A broker answers only for itself. Ids are parsed as Java parses integers. */
+/** A broker describes only itself. Ids are parsed as Java parses integers. */
 function brokerProblem(name: string, { nodeId }: ConfigSources, alternative: string): Rejection | null {
   const id = /^[+-]?[0-9]{1,64}$/.test(name) ? Number(name) : Number.NaN;
   if (Number.isNaN(id) || id > 0x7fffffff || id < -0x80000000) {

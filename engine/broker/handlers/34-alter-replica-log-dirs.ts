@@ -12,10 +12,10 @@ import type { BrokerServices, LogDirectoryView } from '../services.ts';
 const { INVALID_TOPIC_EXCEPTION, LOG_DIR_NOT_FOUND, REQUEST_TIMED_OUT, UNKNOWN_TOPIC_OR_PARTITION } = errorCode;
 
 /**
- * AlterReplicaLogDirs, versions 1 and 2 (KIP-113): moves replicas of this node to others of its log directories. A move
- * that is answered with 0 continues by itself, even after a restart, and DescribeLogDirs shows it; a later request for
- * the same replica replaces it. If this node does not have the replica yet, the directory is remembered, and the answer
- * is REPLICA_NOT_AVAILABLE or UNKNOWN_TOPIC_OR_PARTITION. If a partition is named twice, the last directory counts.
+ * AlterReplicaLogDirs, versions 1 and 2 (KIP-113): moves replicas of this node to other log directories. A move that is
+ * accepted continues by itself, even after a restart, and DescribeLogDirs shows it; a later request for the same
+ * replica replaces it. If this node does not have the replica yet, the directory is remembered, and the error is
+ * REPLICA_NOT_AVAILABLE or UNKNOWN_TOPIC_OR_PARTITION. If a partition is named twice, the last directory counts.
  */
 export function handleAlterReplicaLogDirs(
   request: AlterReplicaLogDirsRequest,
@@ -38,7 +38,7 @@ export function handleAlterReplicaLogDirs(
         codes.set(partition, isTooLongForFuture(topic, partition) ? INVALID_TOPIC_EXCEPTION : code);
         continue;
       }
-      // This reserves its place in the answer.
+      // This reserves its position in the response.
       codes.set(partition, 0);
       items.push({
         owner: services.placement.shardOf(hash, partition),

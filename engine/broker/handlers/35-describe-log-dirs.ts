@@ -23,9 +23,9 @@ import { UnmadeLogs } from '../unmade-logs.ts';
 
 /**
  * DescribeLogDirs, versions 1 to 5: the node's log directories and the logs in each of them. The size of the volume
- * from version 4 (KIP-827); from 5 whether the directory takes no new partitions. An offline directory has
- * KAFKA_STORAGE_ERROR and lists no logs. A partition without a log is listed as empty. A log that is being moved is
- * listed in both directories, in the new one with `isFutureKey` and the number of records that are missing there.
+ * from version 4 (KIP-827); from 5 whether the directory is cordoned. An offline directory has KAFKA_STORAGE_ERROR and
+ * lists no logs. A partition without a log is listed as empty. A log that is being moved is listed in both directories,
+ * in the new one with `isFutureKey` and its offset lag.
  */
 type Topic = Init<DescribeLogDirsTopic>;
 
@@ -55,7 +55,7 @@ type Asked = ReadonlyMap<string, ReadonlySet<number>> | null;
 
 /**
  * How many partitions are handled in one turn. A long list of requested partitions takes memory while it waits for
- * another answer.
+ * another response.
  */
 function atOnce(asked: Asked): number {
   return asked === null ? limits.describedAtOnce : Number.POSITIVE_INFINITY;
@@ -162,7 +162,7 @@ function* topicsIn(
   return part;
 }
 
-/** How many records the copy of a log lacks; -1 if the log cannot be used, or its owner is just writing the row. */
+/** The offset lag of a future log; -1 if the log is unusable, or its owner is writing the row right now. */
 function lagOf({ runtime }: BrokerServices, row: PartitionRow, directories: readonly LogDirectoryView[]): number {
   const end = runtime.logEndOffset(row);
   const futureEnd = runtime.futureEndOffset(row);

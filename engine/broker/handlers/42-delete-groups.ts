@@ -5,7 +5,7 @@ import type { HandlerOf } from '../handler.ts';
 
 /**
  * DeleteGroups, versions 0 to 2: deletes groups without members, and all of their offsets. A group that is named twice
- * is answered once.
+ * appears once in the response.
  */
 export const handleDeleteGroups: HandlerOf<'DeleteGroups'> = (request, context, services, respond) => {
   const results: Init<DeletableGroupResult>[] = [];

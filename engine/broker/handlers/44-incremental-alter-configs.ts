@@ -48,12 +48,12 @@ interface Result extends NamedResource {
 
 export const handleAlterConfigs = forwarded<BrokerServices>((request, onResponse, { services }) => {
   alter(request, services).then(onResponse, (error: unknown) => {
-    if (isTooLong(error)) request.exchange.abort(`no answer can be written: ${error.message}`);
+    if (isTooLong(error)) request.exchange.abort(`the response cannot be encoded: ${error.message}`);
     else services.fail(request, error);
   });
 });
 
-/** The body of the answer; null: the request cannot be read. */
+/** The body of the response; null: the request cannot be read. */
 async function alter(request: Request, services: BrokerServices): Promise<Uint8Array | null> {
   const { api, version, exchange, bodyStart } = request;
   const [requests, responses] = await Promise.all([api.loadRequest(), api.loadResponse()]);
@@ -87,7 +87,7 @@ function resultFor({ resourceType, resourceName }: Resource, code: number, error
   return { errorCode: code, errorMessage, resourceType, resourceName };
 }
 
-/** Refuses what no controller can make sense of. */
+/** Rejects malformed resources, which no controller could process. */
 function malformed(resource: Resource, isRepeated: boolean, isIncremental: boolean): Result | null {
   const { configs } = resource;
   const refuse = (message: string): Result => resultFor(resource, errorCode.INVALID_REQUEST, message);
@@ -109,7 +109,7 @@ function refused(resource: Resource, access: Access): Result | null {
   return code === 0 ? null : resultFor(resource, code, alterErrorMessage(code));
 }
 
-/** Puts the answers into the order of the request, because the controller may have another. */
+/** Puts the results in the order of the request, because the controller may return them in another order. */
 function inOrder(
   resources: readonly Resource[],
   own: ReadonlyMap<Resource, Result>,
@@ -147,7 +147,7 @@ async function decideHere(
     : resultFor(resource, errorCode[refused.code], refused.message);
 }
 
-/** With another name no dead letter would be written, and the queue would stop. The prefix is a key of brokers. */
+/** With any other name no dead letter would be written, and the queue would stall. The prefix is a broker config. */
 function deadLetterNameProblem(configs: readonly Change[], { config }: BrokerServices): string | null {
   const key = 'errors.deadletterqueue.topic.name';
   const change = configs.find(({ name }) => name === key);
@@ -159,8 +159,8 @@ function deadLetterNameProblem(configs: readonly Change[], { config }: BrokerSer
 }
 
 /**
- * Why this broker could not run with the new values of its own configs or of all brokers', or that the kind of change
- * does not exist. The controller refuses operations that a key does not allow.
+ * Why this broker could not run with the new per-broker or cluster-wide configs, or that the operation is unknown. The
+ * controller rejects operations that a key does not allow.
  */
 async function ownProblem(
   configs: readonly Change[],

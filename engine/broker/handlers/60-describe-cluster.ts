@@ -15,9 +15,9 @@ import { anyBroker } from '../topic-descriptions.ts';
 
 /**
  * DescribeCluster, versions 0 to 2: the brokers, with their addresses for the listener that the client used. From
- * version 1 a client says whether it wants brokers or controllers (KIP-919), and only a controller's listener answers
- * with controllers. From 2, fenced brokers are listed if the client asks for them (KIP-1073). The answer names some
- * live broker as controller, because each broker forwards requests to the real one.
+ * version 1 a client says whether it wants brokers or controllers (KIP-919), and only a controller's listener returns
+ * controllers. From 2, fenced brokers are listed if the client asks for them (KIP-1073). The response names some live
+ * broker as controller, because each broker forwards requests to the real one.
  */
 const endpointType = { brokers: 1, controllers: 2 } as const;
 /** The first version in which the client chooses what to list, and in which the error codes for that exist. */

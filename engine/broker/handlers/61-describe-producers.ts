@@ -50,9 +50,7 @@ export const handleDescribeProducers: HandlerOf<'DescribeProducers'> = (request,
   });
 };
 
-/**
- * A partition that is named again is answered again, but up to a limit: a small request must not cause a huge answer.
- */
+/** A repeated partition is described again, but only up to a limit: a small request must not cause a huge response. */
 function repeat(again: readonly { into: Described; first: Described }[]): void {
   let left: number = limits.producersRepeated;
   for (const { into, first } of again) {

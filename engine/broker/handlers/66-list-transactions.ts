@@ -55,7 +55,8 @@ export const listTransactions =
       for (const partition of own) {
         callTransactionPartition(services, context, partition, call, (code, reply) => {
           for (const each of reply ?? []) found.push(each);
-          // The partition could not be read, or has just moved. Transactions missing in the answer would seem to hang.
+          // The partition could not be loaded, or its leadership has just moved. Transactions missing from the response
+          // would appear to be hanging.
           failure ||= code === errorCode.NOT_COORDINATOR ? errorCode.COORDINATOR_LOAD_IN_PROGRESS : code;
           one();
         });

@@ -4,7 +4,7 @@ import type { HandlerOf } from '../handler.ts';
 
 /**
  * ConsumerGroupDescribe, versions 0 and 1: groups of the consumer protocol with their epochs, members and assignments.
- * From version 1 the answer says which protocol each member uses (KIP-1099).
+ * From version 1 the response says which protocol each member uses (KIP-1099).
  */
 export const handleConsumerGroupDescribe: HandlerOf<'ConsumerGroupDescribe'> = (
   request,

@@ -13,7 +13,7 @@ import type { BrokerServices } from '../services.ts';
 /**
  * ListConfigResources, versions 0 and 1 (KIP-714, KIP-1142): the names of resources that have, or may have, configs.
  * Version 0 lists client metrics subscriptions. Version 1 lists the requested types, or all types if none is named, and
- * answers UNSUPPORTED_VERSION if one is unknown. All topics and brokers are listed, but only those groups and
+ * returns UNSUPPORTED_VERSION if one is unknown. All topics and brokers are listed, but only those groups and
  * subscriptions that have configs.
  */
 const listed: readonly number[] = [

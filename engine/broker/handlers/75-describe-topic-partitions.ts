@@ -22,8 +22,8 @@ import { describePartition, Reachability } from '../topic-descriptions.ts';
 
 /**
  * DescribeTopicPartitions, version 0 (KIP-966): topics in the order of their names, with eligible leader replicas. The
- * answer has as many partitions as the limit allows (the request's, at most `max.request.partition.size.limit`), then a
- * cursor for the next request. A request without names gets all topics, without an error for those deleted meanwhile.
+ * response has as many partitions as the limit allows (the request's, at most `max.request.partition.size.limit`), then
+ * a cursor for the next request. A request without names gets all topics, without an error for those deleted meanwhile.
  */
 type Response = Init<DescribeTopicPartitionsResponse>;
 type Topic = Init<DescribeTopicPartitionsResponseTopic>;

@@ -29,6 +29,6 @@ function faultOf(request: ShareGroupHeartbeatRequest, clientId: string): string 
   if (memberEpoch < -1) return 'MemberEpoch is invalid.';
   const names = subscribedTopicNames ?? [];
   if (memberEpoch === 0 && names.length === 0) return 'SubscribedTopicNames must be set in first request.';
-  // Invalid UTF-8 grows when it is decoded, and may then no longer fit a record or an answer.
+  // Invalid UTF-8 grows when it is decoded, and may then no longer fit in a record or a response.
   return [rackId ?? '', clientId, ...names].every(isWritable) ? null : 'A text is too long.';
 }

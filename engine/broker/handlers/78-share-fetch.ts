@@ -27,7 +27,7 @@ import { throttle } from '../throttle.ts';
 
 /**
  * ShareFetch, versions 1 and 2 (KIP-932). Version 2 has the strict limit of records (KIP-1206) and renewals of locks
- * (KIP-1222). The acknowledgements in a request take effect first, so they make room for its fetch. The answer waits
+ * (KIP-1222). The acknowledgements in a request take effect first, so they make room for its fetch. The response waits
  * until they are stored.
  */
 export const handleShareFetch: HandlerOf<'ShareFetch'> = (request, context, services, respond) => {
@@ -48,7 +48,7 @@ export const handleShareFetch: HandlerOf<'ShareFetch'> = (request, context, serv
   }
 };
 
-/** The records of an answer are on the heap until they are sent. */
+/** The records of a response are on the heap until they are sent. */
 const maxResponseBytes = 8 * 1024 * 1024;
 const recordLimitMode = 1;
 const longestRejectionMs = 30_000;
@@ -71,7 +71,7 @@ function renewalError(request: ShareFetchRequest): ShareOutcome | null {
   return set.length === 0 ? null : errorOf(errorCode.INVALID_REQUEST, why);
 }
 
-/** Clients try again at once, so the refusal takes as long as a fetch. */
+/** Clients retry immediately, so the error is delayed for as long as a fetch would wait. */
 function refuseSession({ request, services, respond }: Call): void {
   const waitMs = Math.min(Math.max(request.maxWaitMs, 0), longestRejectionMs);
   services.clock.schedule(waitMs, () => respond(errorOf(errorCode.SHARE_SESSION_LIMIT_REACHED)));
@@ -161,7 +161,7 @@ function termsOf({ request, context, services }: Call): FetchTerms {
   };
 }
 
-/** A delivery counts only if its answer leaves this broker. */
+/** A delivery is counted only if its response is actually sent. */
 function holdUntilSent({ context, services }: Call, session: MemberSession, gathered: Gathered): void {
   const locked = lockedIn(gathered);
   if (locked.length === 0) return;

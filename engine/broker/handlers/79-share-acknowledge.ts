@@ -15,7 +15,7 @@ import {
 import { MemberSession, shareEpoch } from '../share/share-sessions.ts';
 
 /**
- * ShareAcknowledge, versions 1 and 2 (KIP-932). Version 2 renews locks (KIP-1222). The answer waits until the
+ * ShareAcknowledge, versions 1 and 2 (KIP-932). Version 2 renews locks (KIP-1222). The response waits until the
  * acknowledgements are stored.
  */
 export const handleShareAcknowledge: HandlerOf<'ShareAcknowledge'> = (request, context, services, respond) => {

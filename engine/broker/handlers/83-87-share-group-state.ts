@@ -15,8 +15,8 @@ import type { BrokerServices } from '../services.ts';
 /**
  * The APIs by which brokers use each other's share coordinators: InitializeShareGroupState, ReadShareGroupState,
  * WriteShareGroupState (version 1 counts finished records, KIP-1226), DeleteShareGroupState and
- * ReadShareGroupStateSummary (version 1 tells that count). They have the same shape, and each partition is a step of its
- * own. A partition that is named twice is answered once, for the last.
+ * ReadShareGroupStateSummary (version 1 returns that count). They have the same shape, and each partition is a step of
+ * its own. A partition that is named twice appears once in the response, with the result of its last entry.
  */
 
 interface Topic<Partition> {
@@ -58,7 +58,7 @@ function handlerOf<Partition extends Named>(
   { takesEmptyTopics = false } = {},
 ): Handler<Partition> {
   return ({ groupId, topics }, context, services, respond) => {
-    // Apache Kafka answers such requests with no results at all.
+    // Apache Kafka returns no results for such requests.
     if (groupId === '' || (!takesEmptyTopics && topics.some(({ partitions }) => partitions.length === 0))) {
       respond({ results: [] });
       return;
@@ -86,7 +86,7 @@ function byTopic(steps: readonly StateStep[], results: readonly StateResult[]): 
   );
 }
 
-/** Each response takes the fields that it has. */
+/** Each response type uses only the fields that it defines. */
 function responseOf(partition: number, result: StateResult) {
   return {
     ...result,

@@ -41,7 +41,7 @@ export const handleStreamsGroupHeartbeat: HandlerOf<'StreamsGroupHeartbeat'> = (
   });
 };
 
-/** A text that lists a client's topics must still fit an answer. */
+/** A message that lists a client's topics must still fit in a response. */
 const longestText = 8000;
 const cut = (text: string): string => text.slice(0, longestText);
 

@@ -4,7 +4,7 @@ import type { HandlerOf } from '../handler.ts';
 
 /**
  * StreamsGroupDescribe, versions 0 and 1: streams groups with their epochs, topology, members and tasks. From version 1
- * the answer names the assignor (KIP-1357), and may have the description of the topology (KIP-1331).
+ * the response names the assignor (KIP-1357), and may have the description of the topology (KIP-1331).
  */
 export const handleStreamsGroupDescribe: HandlerOf<'StreamsGroupDescribe'> = (request, context, services, respond) => {
   const withDescription = request.includeTopologyDescription;
@@ -12,7 +12,7 @@ export const handleStreamsGroupDescribe: HandlerOf<'StreamsGroupDescribe'> = (re
   describeWith(services, context, request, { callOf: servesStreamsGroups(services) ? callOf : null, bytesOf }, respond);
 };
 
-/** Roughly what a value takes in an answer. */
+/** The approximate encoded size of a value. */
 function bytesOf(value: unknown): number {
   if (typeof value === 'string') return value.length + 1;
   if (typeof value !== 'object' || value === null) return 4;

@@ -16,16 +16,16 @@ import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
 /**
- * DescribeShareGroupOffsets, versions 0 and 1: the start offsets of share groups, in the named partitions or in all that
- * they have state in. Version 1 has the lag: the records from the start offset on that are not finished (KIP-1226). A
- * partition without state has the offset -1. Only the group's coordinator knows all partitions; any broker answers for
- * named ones.
+ * DescribeShareGroupOffsets, versions 0 and 1: the start offsets of share groups, in the named partitions or in all
+ * that they have state in. Version 1 has the lag: the records from the start offset on that are not finished
+ * (KIP-1226). A partition without state has the offset -1. Only the group's coordinator knows all partitions; any
+ * broker can describe named ones.
  */
 type Group = Init<DescribeShareGroupOffsetsResponseGroup>;
 type Partition = Init<DescribeShareGroupOffsetsResponsePartition>;
 type Topics = ShareGroupReplies['sharePartitions'];
 
-/** A small request must not cause a huge answer: groups after this many partitions get INVALID_REQUEST. */
+/** A small request must not cause a huge response: groups after this many partitions get INVALID_REQUEST. */
 const maxPartitions = 1_000_000;
 
 export const handleDescribeShareGroupOffsets: HandlerOf<'DescribeShareGroupOffsets'> = (
@@ -39,7 +39,7 @@ export const handleDescribeShareGroupOffsets: HandlerOf<'DescribeShareGroupOffse
     .catch((error: unknown) => services.fail(context, error));
 };
 
-/** One group after the other, which bounds the work that is under way. */
+/** Describes one group at a time, which bounds the work in flight. */
 async function describeAll(
   request: DescribeShareGroupOffsetsRequest,
   context: Request,
@@ -104,7 +104,7 @@ function withoutState(partitionIndex: number): Partition {
   return { partitionIndex, startOffset: -1n };
 }
 
-/** Tells what the summary says. Returns the question that the lag needs, if it can be known. */
+/** Reports the state summary. Returns the log end request needed to compute the lag, if the lag can be known. */
 function lagRequest(
   topic: string,
   partitionIndex: number,

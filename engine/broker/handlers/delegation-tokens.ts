@@ -1,4 +1,4 @@
-/** Requests for delegation tokens (KIP-48) as brokers answer them; the controller makes and changes the tokens. */
+/** The broker's handlers for delegation tokens (KIP-48); the controller creates and changes the tokens. */
 
 import { errorCode } from '../../protocol/errors.ts';
 import type { DelegationTokenRecord } from '../../protocol/generated/delegation-token-record.js';
@@ -41,7 +41,7 @@ export function tokenChange<Res>(errorOf: (request: Request) => Init<Res>): Hand
   };
 }
 
-/** DescribeDelegationToken: tokens of the named owners, or of all, with the HMAC that logs in. */
+/** DescribeDelegationToken: tokens of the named owners, or of all, with the HMAC that clients authenticate with. */
 export function handleDescribeDelegationToken(
   { owners }: DescribeDelegationTokenRequest,
   context: Request,
@@ -95,7 +95,7 @@ function partsOf(principal: string): [type: string, name: string] {
   return [type, name];
 }
 
-/** The answer for a client that cannot have tokens. */
+/** The response for a client that cannot have tokens. */
 export function refusedCreation({ identity: { principal }, version }: Request): object {
   const { type: principalType, name: principalName } = principal;
   const requester = { tokenRequesterPrincipalType: principalType, tokenRequesterPrincipalName: principalName };

@@ -19,7 +19,7 @@ const followersSince = 11;
 export interface FetchContext {
   readonly partitions: readonly FetchPartition[];
   readonly session: FetchSession | undefined;
-  /** An incremental answer leaves out partitions that have not changed. */
+  /** An incremental response leaves out partitions that have not changed. */
   readonly isIncremental: boolean;
   readonly reader: FetchReader;
 }
@@ -122,7 +122,7 @@ function currentTopic(request: Request): string {
   return decodeUtf8(bytes, view.topicNameStart, view.topicNameStart + view.topicNameBytes);
 }
 
-/** A copy of the topic's name or id in the form for answers. */
+/** A copy of the topic's name or id as encoded in responses. */
 function currentTopicBytes(request: Request): Uint8Array {
   const byId = request.version >= topicIdsSince;
   const start = byId ? view.topicIdStart : view.topicNameStart;

@@ -12,7 +12,7 @@ import type { BrokerServices } from '../services.ts';
 import { throttle } from '../throttle.ts';
 import type { FetchContext } from './fetch-context.ts';
 
-/** From this version on, answers name the current leader (KIP-951). */
+/** From this version on, responses name the current leader (KIP-951). */
 const leadersSince = 16;
 
 const responseWriter = new FetchResponseWriter();
@@ -64,7 +64,7 @@ export function sendResponse(
   for (const target of fetched) {
     const { lengthBytes, lent } = target.records!;
     if (lengthBytes < splicedFromBytes) services.metrics.add('copiedFetchBytes', lengthBytes);
-    lent?.whenCut(() => request.exchange.abort('the records that it was being sent were cut away'));
+    lent?.whenCut(() => request.exchange.abort('the log was truncated while its records were being sent'));
   }
   const parts = responseWriter.parts();
   request.respondToBody(parts, releasesOf(parts, fetched));
@@ -76,7 +76,7 @@ function bytesOf(targets: readonly (FetchTarget | undefined)[]): number {
   return bytes;
 }
 
-/** Each partition's records are given back when they are sent; small ones were copied, and are given back at once. */
+/** Each partition's records are released when they have been sent; small ones were copied, and are released at once. */
 function releasesOf(parts: readonly Sendable[], fetched: readonly FetchTarget[]): Releases | undefined {
   let releases: Releases[number][] | undefined;
   let next = 0;
@@ -95,7 +95,7 @@ function releasesOf(parts: readonly Sendable[], fetched: readonly FetchTarget[])
   return releases;
 }
 
-/** Refusals that Apache Kafka does not count as failures of the broker. */
+/** Errors that Apache Kafka does not count as failed requests. */
 const expectedErrors: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
   errorCode.NOT_LEADER_OR_FOLLOWER,
@@ -123,7 +123,8 @@ function noteHome(request: Request, { session }: FetchContext, targets: readonly
 }
 
 /**
- * The number of topics in the answer. It lists partitions in the session's order, so a topic may occur more than once.
+ * The number of topics in the response. It lists partitions in the session's order, so a topic may occur more than
+ * once.
  */
 function countTopics(context: FetchContext, included: readonly number[]): number {
   let count = 0;
@@ -165,7 +166,7 @@ function writePartition(
   if (records !== undefined) responseWriter.records(records.where);
 }
 
-/** Whether the partition belongs in the answer. The session remembers what it was told. */
+/** Whether the partition belongs in the response. The session remembers what was sent. */
 function noteResponse(
   context: FetchContext,
   partition: FetchPartition,
@@ -183,7 +184,7 @@ function noteResponse(
     (target?.preferredReplica ?? -1) !== -1 ||
     highWatermark !== partition.sentHighWatermark ||
     logStartOffset !== partition.sentLogStartOffset;
-  // A follower that must cut its log ignores the rest of the answer, so it is told again.
+  // A follower that must truncate its log ignores the rest of the response, so the values are sent again.
   partition.sentHighWatermark = isDiverging ? -2 : highWatermark;
   partition.sentLogStartOffset = logStartOffset;
   if (hasRecords && context.session !== undefined) context.session.moveToEnd(partition);

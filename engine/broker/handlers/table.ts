@@ -115,7 +115,7 @@ const toController = forwarded<BrokerServices>((request, onResponse, { services 
 );
 
 const logins = (services: BrokerServices): AuthenticationServices => services.logins;
-/** The answer of the controller begins with the time that the client must wait. */
+/** The controller's response begins with the throttle time. */
 const changeOfTopics = forwarded<BrokerServices>((request, onResponse, { services }) =>
   services.forward(request, (body) => {
     if (body !== null) request.exchange.throttle?.(new Reader(body).int32());
@@ -164,8 +164,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.OffsetCommit,
     authorize: checkedBy(checkOffsetCommit, readGroup, needs('Read', 'Topic')),
-    // All commits of a group go the same way, so the commits that a client sends one after the other are written in
-    // that order.
+    // All commits of a group take the same path, so a client's pipelined commits are written in order.
     handler: decoded(handleOffsetCommit, { overlaps: true }),
   },
   {

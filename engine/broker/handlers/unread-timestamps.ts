@@ -4,7 +4,10 @@ import type { ListOffsetsRequest } from '../../protocol/generated/list-offsets-r
 import { positionsPerRequest, type Unread } from '../../protocol/unread-times.ts';
 import type { HandlerOf } from '../handler.ts';
 
-/** A request in which every partition names offsets gets the ends of the partitions, with the times of the offsets. */
+/**
+ * If every partition of a request names offsets, the response has the end offsets, and the timestamps at the named
+ * offsets.
+ */
 export function withUnreadTimestamps(handle: HandlerOf<'ListOffsets'>): HandlerOf<'ListOffsets'> {
   return (request, context, services, respond) => {
     const asked = offsetsAsked(request);

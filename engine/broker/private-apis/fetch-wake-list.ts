@@ -37,7 +37,7 @@ function wait(
 ): void {
   const requests = Array.from(
     { length: services.placement.runningShards },
-    (_, shard): WakeListQuery => ({ kind: 'calls', step: 'wait', follower, cursor: cursors[shard] ?? noCursor }),
+    (_, shard): WakeListQuery => ({ kind: 'wakeList', step: 'wait', follower, cursor: cursors[shard] ?? noCursor }),
   );
   const waits: { cancel(): void }[] = [];
   let isOver = false;
@@ -75,8 +75,8 @@ function wait(
 }
 
 /**
- * All shards are read, so that a busy one does not keep the calls of the others waiting. The pages are in the order in
- * which they were read, because a partition may have been handed off in between.
+ * All shards are read, so that a busy one does not keep the wake-ups of the others waiting. The pages are in the order
+ * in which they were read, because a partition may have been handed off in between.
  */
 function read(
   requests: readonly WakeListQuery[],

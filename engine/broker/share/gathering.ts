@@ -25,9 +25,9 @@ export function lockedIn(gathered: Gathered): Locked[] {
 }
 
 /**
- * Gets the records of one ShareFetch from the shards that own its partitions. Its limits hold for all of them together,
- * so they are asked one after the other for what they have. If that is nothing, the fetch waits at all of them. The first
- * answer counts, and records in later ones are given back.
+ * Collects the records of one ShareFetch from the shards that own its partitions. Its limits apply to all of them
+ * together, so they are first polled one at a time. If none has records, the fetch waits on all of them. The first
+ * response wins, and the records in later ones are released.
  */
 export class Gathering {
   private readonly services: BrokerServices;
@@ -35,7 +35,7 @@ export class Gathering {
   private readonly parts: readonly Part[];
   private readonly done: (gathered: Gathered) => void;
   private readonly gathered: Gathered = new Map();
-  /** The questions without an answer. */
+  /** The requests in flight. */
   private readonly open: { readonly owner: ThreadIndex; readonly fetchId: number }[] = [];
   private terms: FetchTerms;
   private isOver = false;

@@ -7,8 +7,8 @@ import type { MemberSession, SessionPartition } from './share-sessions.ts';
 const sessionsOfPeers = new WeakMap<Peer, Set<MemberSession>>();
 
 /**
- * Opens a session that ends with its connection. The other shards drop an earlier session of the member, and say how
- * many they have. `opened` gets null if that is more than `group.share.max.share.sessions`.
+ * Opens a session that ends with its connection. The other shards drop an earlier session of the member, and report
+ * their session counts. `opened` gets null if that is more than `group.share.max.share.sessions`.
  */
 export function openSession(
   groupId: string,
@@ -41,12 +41,12 @@ export interface MovedShareSession extends Pick<MemberSession, 'groupId' | 'memb
   readonly partitions: readonly SessionPartition[];
 }
 
-/** Answers the ShareFetch that waits on this connection, if there is one. */
+/** Completes the ShareFetch that waits on this connection, if there is one. */
 export function stopShareFetch(peer: Peer): void {
   for (const session of sessionsOfPeers.get(peer) ?? []) session.stopFetch?.();
 }
 
-/** Removes the sessions of a connection that has no request under way, and releases no records. */
+/** Removes the sessions of a connection that has no request in flight, and releases no records. */
 export function takeShareSessions(peer: Peer, { shares }: BrokerServices): MovedShareSession[] {
   return [...(sessionsOfPeers.get(peer) ?? [])].map((session) => {
     shares.sessions.remove(session);

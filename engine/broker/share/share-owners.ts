@@ -22,7 +22,7 @@ export function sharePlace(
   return isRefused ? errorCode.TOPIC_AUTHORIZATION_FAILED : placeOf(services, topicRow, partition);
 }
 
-/** Something that concerns one partition that this node leads. */
+/** An item for one partition that this node leads. */
 export interface Placed<About> {
   readonly place: PartitionPlace;
   readonly about: About;
@@ -39,7 +39,7 @@ export function itemOf({ place }: Placed<unknown>): ShareItem {
 /** The requests that have one result for each partition. */
 type ShareItemsRequest = Extract<SharePartitionRequest, { items: unknown }>;
 
-/** Asks all owners at once. `answered` gets undefined for the partitions of a shard that died. */
+/** Asks all owners at once. `onResponse` gets undefined for the partitions of a shard that died. */
 export function askShareOwners<About, Request extends ShareItemsRequest>(
   { shares }: BrokerServices,
   all: readonly Placed<About>[],
@@ -65,10 +65,10 @@ function stillLed<About extends PartitionById>(services: BrokerServices, all: It
   });
 }
 
-/** If a release fails, the leader repeats it or has lost its locks. */
+/** The result is ignored: if a release fails, the leader retries it or has lost its locks anyway. */
 const unheeded = (): void => {};
 
-/** Unlocks records that their member never got. */
+/** Releases records that never reached their member. */
 export function giveBack(
   services: BrokerServices,
   { groupId, memberId }: MemberSession,

@@ -91,7 +91,7 @@ export function namedPartitions({ topics }: ShareRequest): Map<string, Acknowled
   return named;
 }
 
-/** Has the owners carry out the acknowledgements, and sets each outcome. `done` when they are stored. */
+/** Sends the acknowledgements to the owning shards, and sets each outcome. Calls `done` when they are stored. */
 export function acknowledge(
   request: ShareRequest,
   context: Request,
@@ -130,7 +130,7 @@ function areWellFormed(batches: readonly Acknowledgement[], highestType: number)
   return true;
 }
 
-/** The topics and partitions of an answer, and the addresses of the leaders that it names (KIP-951). */
+/** The topics and partitions of a response, and the addresses of the leaders that it names (KIP-951). */
 export class ShareResponse<Partition> {
   private readonly topics = new Map<TopicId, Partition[]>();
   private readonly hints: LeaderHints;
@@ -145,7 +145,7 @@ export class ShareResponse<Partition> {
     else known.push(partition);
   }
 
-  /** The field `currentLeader`, which has its zeros unless the client asked the wrong broker. */
+  /** The field `currentLeader`, which is all zeros unless the client asked the wrong broker. */
   leaderOf({ topicId, partition }: PartitionById, code: number): { leaderId: number; leaderEpoch: number } {
     if (code !== errorCode.NOT_LEADER_OR_FOLLOWER) return { leaderId: 0, leaderEpoch: 0 };
     const { id, epoch } = this.hints.leaderOfId(topicId, partition);

@@ -5,7 +5,7 @@ import type { ShareSessions } from './share-sessions.ts';
 /** What ShareFetch and ShareAcknowledge need from their shard. */
 export interface ShareServices {
   readonly sessions: ShareSessions;
-  /** `answered` may be called at once. It gets undefined if the other shard died before it could answer. */
+  /** `onResponse` may be called at once. It gets undefined if the other shard died before it could respond. */
   ask<Request extends SharePartitionRequest>(
     owner: ThreadIndex,
     request: Request,

@@ -6,7 +6,10 @@ export const shareEpoch = { open: 0, close: -1 } as const;
 
 /** The partitions in all sessions of a shard. */
 const maxPartitions = 250_000;
-/** Beyond this number a session gets only partitions that are led here, so that made-up ones keep nobody out. */
+/**
+ * Above this number, only partitions that this node leads are added, so that made-up partitions cannot crowd out real
+ * ones.
+ */
 const maxForAnyPartition = maxPartitions / 2;
 
 export interface PartitionById {
@@ -15,7 +18,7 @@ export interface PartitionById {
 }
 
 export interface SessionPartition extends PartitionById {
-  /** The next answer names it even without records. */
+  /** The next response includes it even without records. */
   mustTell: boolean;
   /** It is not fetched any more, but the member may still hold locks there. */
   isForgotten: boolean;
@@ -36,7 +39,7 @@ export class MemberSession {
   isOver = false;
   /** Ends the fetch that waits. */
   stopFetch: (() => void) | undefined;
-  /** The records in answers that the kernel has not taken completely. */
+  /** The records in responses that have not been written to the socket completely. */
   readonly unsent: (readonly Locked[])[] = [];
 
   constructor(groupId: string, memberId: string, ofConnection: Set<MemberSession>) {

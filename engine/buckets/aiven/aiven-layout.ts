@@ -22,7 +22,7 @@ export interface AivenOptions {
   /** With keys, new segments are encrypted. */
   readonly keys?: KeyRing | null;
   readonly customFields?: readonly (typeof customFieldNames)[number][];
-  /** For all copies together. */
+  /** For all uploads together. */
   readonly uploadBytesPerSecond?: number | undefined;
 }
 
@@ -69,7 +69,7 @@ export class AivenLayout extends BucketSegments {
       const nowMs = performance.now();
       const waitMs = this.paidAtMs - nowMs;
       this.paidAtMs = Math.max(this.paidAtMs, nowMs) + (piece.length / rate) * 1000;
-      if (waitMs >= 1) await pause(waitMs, signal, 'The copy of a segment');
+      if (waitMs >= 1) await pause(waitMs, signal, 'The upload of a segment');
       yield piece;
     }
   }

@@ -125,7 +125,7 @@ function storedSize({ stored, chunkBytes, logBytes }: Manifest, index: number): 
   return (index + 1) * chunkBytes >= logBytes ? stored.lastBytes : stored.eachBytes;
 }
 
-/** Where a chunk begins in the object; for the one behind the last, the object's size. */
+/** Where a chunk begins in the object; for the one after the last, the object's size. */
 function storedAt(manifest: Manifest, index: number): number {
   const { stored } = manifest;
   if ('eachBytes' in stored) return index === 0 ? 0 : (index - 1) * stored.eachBytes + storedSize(manifest, index - 1);

@@ -142,7 +142,7 @@ export function fromWebIdentity(env: Variables, service: () => URL, nowMs = Date
     const headers = { 'content-type': 'application/x-www-form-urlencoded', 'content-length': String(body.length) };
     const request = { what, origin, method: 'POST', target: origin.pathname, headers, body: [body], agent: undefined };
     const response = await send({ ...request, silenceMs: tokenServiceSilenceMs }, undefined);
-    const xml = new TextDecoder().decode(await readAll(response.body, maxFileBytes, `${what} failed: the answer`));
+    const xml = new TextDecoder().decode(await readAll(response.body, maxFileBytes, `${what} failed: the response`));
     const [id, secret, token] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map((name) => textOf(xml, name));
     const credentials = credentialsOf(id, secret, token);
     const validUntilMs = Date.parse(textOf(xml, 'Expiration'));

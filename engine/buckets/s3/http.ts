@@ -13,7 +13,9 @@ export interface HttpRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: readonly Uint8Array[];
   readonly agent: Agent | undefined;
-  /** For so long no byte may move before the request fails. Time in which the caller does not read is not counted. */
+  /**
+   * The request fails if no byte is transferred for this long. Time in which the caller does not read is not counted.
+   */
   readonly silenceMs: number;
 }
 
@@ -39,14 +41,14 @@ export class RetriableError extends StoreError {
 function failure(request: HttpRequest, error: unknown): StoreError {
   if (error instanceof StoreError) return error;
   const { code = '', message } = error as NodeJS.ErrnoException;
-  const cause = message === 'aborted' ? 'the connection was cut' : message.trim() || code;
+  const cause = message === 'aborted' ? 'the connection was reset' : message.trim() || code;
   const text = `${request.what} failed at ${request.origin.host}: ${cause}`;
   const isLasting = /CERT|UNABLE_TO_VERIFY|ERR_INVALID_CHAR/.test(code);
   return isLasting ? new StoreError('refused', text) : new RetriableError('unreachable', text);
 }
 
 function silence(request: HttpRequest): Error {
-  return new Error(`no answer for ${request.silenceMs} ms`);
+  return new Error(`no response for ${request.silenceMs} ms`);
 }
 
 export async function send(request: HttpRequest, signal: StopSignal | undefined): Promise<StreamedResponse> {

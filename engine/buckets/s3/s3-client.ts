@@ -39,7 +39,7 @@ export interface S3Request {
   readonly body?: readonly Uint8Array[];
   /** Statuses above 299 that the caller handles. */
   readonly expects?: readonly number[];
-  /** The server has work to do before it answers. */
+  /** The server has work to do before it responds. */
   readonly isSlow?: boolean;
 }
 
@@ -99,7 +99,7 @@ export class Tries {
     this.retryForMs = retryForMs;
   }
 
-  /** Bytes have arrived, so what fails later starts anew. */
+  /** Bytes have arrived, so the retry count starts again. */
   reset(): void {
     this.failedCount = 0;
     this.startMs = performance.now();
@@ -157,7 +157,7 @@ export class S3Client {
     }
   }
 
-  /** One try, up to the head of a good answer. */
+  /** One attempt, up to the headers of a successful response. */
   async open(request: S3Request, signal: StopSignal | undefined): Promise<StreamedResponse> {
     const { what, method, body = [] } = request;
     const { origin, agent, options } = this;
@@ -199,7 +199,7 @@ export class S3Client {
   }
 
   private async read(request: S3Request, { status, headers, body }: StreamedResponse): Promise<S3Response> {
-    const bytes = await readAll(body, maxResponseBytes, `${request.what} failed: the answer`);
+    const bytes = await readAll(body, maxResponseBytes, `${request.what} failed: the response`);
     return { status, headers, text: new TextDecoder().decode(bytes) };
   }
 }

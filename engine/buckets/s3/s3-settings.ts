@@ -15,7 +15,7 @@ import type { S3Options } from './s3-client.ts';
 const defaultPartBytes = 8 << 20;
 const defaultSilenceMs = 15_000;
 const defaultRetryForMs = 30_000;
-/** Longer times are cut to this; Node's timers hold 24 days. */
+/** Longer times are capped at this; Node's timers hold 24 days. */
 const dayMs = 86_400_000;
 const providerKey = 'aws.credentials.provider.class';
 

@@ -84,7 +84,7 @@ export class S3Store implements ObjectStore {
     return await this.put(key, source.get(sourceKey, null, signal), signal);
   }
 
-  /** After a cut it goes on where it was, in the same version of the object. */
+  /** After a broken connection it resumes where it was, in the same version of the object. */
   async *get(key: string, range: ByteRange | null, signal?: StopSignal): ByteStream {
     const target = this.target('Reading', key);
     let [at, end] = boundsOf(range);
@@ -111,7 +111,7 @@ export class S3Store implements ObjectStore {
           tries.reset();
         }
         if (!Number.isFinite(end)) return;
-        if (at < end) throw new RetriableError('unreachable', `${target.what} failed: the answer ended early`);
+        if (at < end) throw new RetriableError('unreachable', `${target.what} failed: the response ended early`);
       } catch (error) {
         await tries.failed(error, target.what, signal);
       } finally {
@@ -188,7 +188,7 @@ export class S3Store implements ObjectStore {
   private async look(key: string, signal: StopSignal | undefined): Promise<S3Response['headers'] | null> {
     const target = this.target('Looking at', key);
     const { status, headers } = await this.client.call({ ...target, method: 'HEAD', expects: [404] }, signal);
-    // The answer to HEAD has no body that would tell a missing object from a missing bucket.
+    // The response to HEAD has no body that would distinguish a missing object from a missing bucket.
     if (status === 404 && !this.hasSeenBucket) {
       await unlessMissing(
         this.client.call({ ...target, method: 'GET', headers: { range: 'bytes=0-0' }, expects: [416] }, signal),
@@ -229,7 +229,7 @@ export class S3Store implements ObjectStore {
     return lastMs;
   }
 
-  /** `markers` says which parameter of the next request takes which element of an answer. */
+  /** `markers` says which parameter of the next request takes which element of a response. */
   private async *pages(
     what: string,
     key: string,
@@ -241,7 +241,7 @@ export class S3Store implements ObjectStore {
     for (let query = first; ; ) {
       const { text } = await this.client.call({ what, method: 'GET', key, query }, signal);
       if (!text.includes(`</${rootName}>`))
-        throw new StoreError('damaged', `${what} failed: the answer is not S3's list`);
+        throw new StoreError('damaged', `${what} failed: the response is not an S3 listing`);
       yield text;
       if (textOf(text, 'IsTruncated') !== 'true') return;
       const next = Object.entries(markers).map(([parameter, element]) => [parameter, textOf(text, element)]);
@@ -272,7 +272,7 @@ function timeOf(text: string): number {
   return Date.parse(text) || Date.now();
 }
 
-/** Infinity if the answer does not say. Throws unless the answer begins at `startBytes`. */
+/** Infinity if the response does not say. Throws unless the response begins at `startBytes`. */
 function objectSize({ status, headers }: StreamedResponse, startBytes: number, what: string): number {
   // Some servers, rclone among them, send a range with status 200.
   const range = /^bytes (\d+)-\d+\/(\d+)$/.exec(headers['content-range'] ?? '');

@@ -1,4 +1,4 @@
-// The little XML that S3 answers with: elements that have no attributes and do not contain their own kind.
+// The little XML that S3 returns: elements that have no attributes and do not contain their own kind.
 const named: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 
 /** The raw contents of the elements of a name. */

@@ -33,7 +33,7 @@ export interface BrokerRegistrationOptions {
   /** initial.broker.registration.timeout.ms */
   readonly registrationTimeoutMs: number;
   /**
-   * The time-out only limits how long a controller may refuse this broker. Until a controller answers there is no
+   * The timeout only limits how long a controller may refuse this broker. Until a controller responds, there is no
    * limit.
    */
   readonly waitsForController: boolean;
@@ -45,7 +45,10 @@ export interface BrokerRegistrationOptions {
   /** Directories that went offline, and those that take no new replicas. */
   offlineLogDirs(): readonly DirectoryId[];
   cordonedLogDirs(): readonly DirectoryId[];
-  /** The brokers whose hosts do not answer, as far as the active controller may be told. Absent: none are watched. */
+  /**
+   * The brokers whose hosts are unreachable, if the active controller accepts such reports. Absent: no hosts are
+   * monitored.
+   */
   silentHosts?(): readonly SilentHost[];
   /** False: send no heartbeat now, so that the controller fences this broker (a shard is stuck). */
   mayHeartbeat(): boolean;
@@ -64,7 +67,7 @@ const registrationRetryMs = 100;
  * it or to let it stop.
  */
 const eagerIntervalMs = 20;
-/** How long until the next heartbeat while a host does not answer: the controller believes only recent reports. */
+/** How long until the next heartbeat while a host is unreachable: the controller trusts only recent reports. */
 const witnessIntervalMs = 500;
 const longestLeaveMs = 300_000;
 
@@ -82,7 +85,7 @@ export class BrokerRegistration {
   #phase: Phase = 'idle';
   #epoch: Offset = -1;
   #wasUnfenced = false;
-  /** Whether a controller answered the last registration. */
+  /** Whether a controller responded to the last registration. */
   #gotResponse = false;
   #timer: Timer | null = null;
   #asking = false;
@@ -111,7 +114,7 @@ export class BrokerRegistration {
     this.#contact = new ControllerContact(options.sessionTimeoutMs, options.logger);
   }
 
-  /** No active controller has answered the heartbeats of a whole session. */
+  /** No active controller has responded to heartbeats for a whole session timeout. */
   get lacksController(): boolean {
     return this.#contact.isLost;
   }
@@ -148,7 +151,7 @@ export class BrokerRegistration {
     this.#heartbeatNow();
   }
 
-  /** Other hosts than before do not answer. The controller is told at once. */
+  /** The set of unreachable hosts has changed. The controller is notified at once. */
   hostsChanged(): void {
     if (this.#hasNewSilence() && !this.#isStale) this.#heartbeatNow();
   }
@@ -377,7 +380,7 @@ export class BrokerRegistration {
     left?.();
   }
 
-  /** Sends one request at a time; answers that come after `close` are ignored. */
+  /** Sends one request at a time; responses that come after `close` are ignored. */
   #ask(apiKey: number, request: Parameters<Ask>[1], onResponse: (response: object | null) => void): void {
     this.#asking = true;
     this.#options.ask(apiKey, request, (response) => {

@@ -44,7 +44,7 @@ export function brokerRequest(own: OwnController, request: BrokerRequest): Chann
   };
 }
 
-/** A client's request: it goes to another node in an Envelope. `done` gets the answer to the request itself. */
+/** A client's request: it goes to another node in an Envelope. `done` gets the response to the request itself. */
 export function clientRequest(
   own: OwnController,
   request: PassedOn & { readonly context: RequestContext },
@@ -78,11 +78,11 @@ export function clientRequest(
 }
 
 /**
- * Whether an answer says that its sender is not the active controller. The quorum's own error code counts too, for
- * requests that Raft answers.
+ * Whether a response says that its sender is not the active controller. The quorum's own error code counts too, for
+ * requests that Raft handles.
  */
 export function saysNotController(response: MessageCodec, version: number, body: Uint8Array): boolean {
   const result = nullWhereBroken(() => response.decode(new Reader(body), version));
-  // A broken answer goes to the client as it is.
+  // A malformed response goes to the client as it is.
   return result !== null && hasErrorCode(result, errorCode.NOT_CONTROLLER);
 }

@@ -15,7 +15,7 @@ export interface ControllerNode {
 /** How a request ended. */
 export type ChannelOutcome =
   | { readonly kind: 'answered'; readonly version: number; readonly body: Uint8Array; readonly isOwn: boolean }
-  /** No leader of the quorum answered in time. */
+  /** No leader of the quorum responded in time. */
   | { readonly kind: 'timed-out' }
   /** Too many requests wait, or this node stops. */
   | { readonly kind: 'refused' }
@@ -37,7 +37,7 @@ export interface ChannelRequest {
   encode(version: number): Uint8Array;
   /** Asks the controller of this process. Null: it could not read the request. */
   askOwn(respond: (version: number, body: Uint8Array | null) => void): void;
-  /** Whether an answer says that its sender is not the active controller. `isOwn`: the answer came from `askOwn`. */
+  /** Whether a response says that its sender is not the active controller. `isOwn`: the response came from `askOwn`. */
   isMisdirected(version: number, body: Uint8Array, isOwn: boolean): boolean;
   done(outcome: ChannelOutcome): void;
 }
@@ -58,18 +58,18 @@ export interface ControllerChannelOptions {
   connect(node: ControllerNode): RpcConnection;
 }
 
-/** A request without an answer so far; `isSent`: a controller has it. */
+/** A request without a response so far; `isSent`: a controller has it. */
 interface Pending {
   readonly request: ChannelRequest;
   readonly deadlineMs: number;
   timer: Timer | null;
   isSent: boolean;
-  /** Counts how often the request was sent, so that answers to earlier attempts are ignored. */
+  /** Counts how often the request was sent, so that responses to earlier attempts are ignored. */
   attempt: number;
 }
 
 /**
- * Takes requests to the active controller, wherever it is, over one connection. If a request gets no answer, because
+ * Takes requests to the active controller, wherever it is, over one connection. If a request gets no response, because
  * the connection dropped or the node does not lead (any longer), it is sent again to the current leader until its time
  * is over. So a request may be carried out twice, as in Apache Kafka. If this node leads, its own controller is asked.
  */
@@ -230,7 +230,7 @@ export class ControllerChannel {
     this.#inFlight = 0;
     for (const pending of this.#pending) {
       pending.isSent = false;
-      // Later answers to this attempt are ignored.
+      // Later responses to this attempt are ignored.
       pending.attempt += 1;
     }
     connection.rpc.close();

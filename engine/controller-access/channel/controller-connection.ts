@@ -11,7 +11,7 @@ import type { ControllerNode } from './controller-channel.ts';
 
 /** Requests to one node (engine/rpc). */
 export interface RpcConnection extends RequestSender {
-  /** Requests under way are answered with null. */
+  /** Requests in flight complete with null. */
   close(): void;
 }
 
@@ -20,7 +20,7 @@ export class ControllerConnection {
   readonly node: ControllerNode;
   readonly rpc: RpcConnection;
   readonly #softwareVersion: string;
-  /** Null until the controller has told them. */
+  /** Null until the controller has reported them. */
   #ranges: ServedRanges | null = null;
 
   constructor(node: ControllerNode, rpc: RpcConnection, softwareVersion: string) {

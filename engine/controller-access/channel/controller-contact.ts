@@ -22,7 +22,7 @@ export class ControllerContact {
   }
 
   onResponse(): void {
-    if (this.#isLost) this.#logger.info({}, 'an active controller answers this broker again');
+    if (this.#isLost) this.#logger.info({}, 'an active controller responds to this broker again');
     this.#failingSinceMs = null;
     this.#isLost = false;
   }
@@ -32,6 +32,6 @@ export class ControllerContact {
     const ms = Math.round(nowMs - this.#failingSinceMs);
     if (this.#isLost || ms < this.#limitMs) return;
     this.#isLost = true;
-    this.#logger.warn({ ms }, 'no active controller answers this broker: topics and leaders cannot change');
+    this.#logger.warn({ ms }, 'no active controller responds to this broker: topics and leaders cannot change');
   }
 }

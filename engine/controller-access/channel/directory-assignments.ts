@@ -25,7 +25,7 @@ export interface DirectoryAssignmentsOptions {
   brokerEpoch(): Offset;
   /** Whether the controller tracks the directories of replicas (metadata.version 3.7-IV2). */
   areAssigned(): boolean;
-  /** Sends a request of this broker's own to the active controller. Null: no controller answered. */
+  /** Sends a request of this broker's own to the active controller. Null: no controller responded. */
   send(apiKey: number, version: number, body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void;
 }
 
@@ -35,12 +35,12 @@ const version = 0;
 type Assignments = Map<DirectoryId, Map<TopicId, number[]>>;
 
 /**
- * Tells the controller in which log directory each replica lies (AssignReplicasToDirs, KIP-858), so that it knows which
- * replicas a failed directory takes with it. As long as the image says something else, the controller is told again, so
- * this node keeps no record of what it has told.
+ * Tells the controller in which log directory each replica is stored (AssignReplicasToDirs, KIP-858), so that it knows
+ * which replicas a failed directory takes with it. As long as the image says something else, the controller is told
+ * again, so this node keeps no record of what it has told.
  *
- * A replica whose log cannot be opened, although its directory works, is reported as lost: the controller elects another
- * leader, and tools show the replica as offline. It comes back when a process has opened the log.
+ * A replica whose log cannot be opened, although its directory works, is reported as lost: the controller elects
+ * another leader, and tools show the replica as offline. It comes back when a process has opened the log.
  *
  * A controller elects no replica whose directory is gone. That keeps a replaced disk from leading (KAFKA-14139): while
  * the partition has no leader, the controller is not told of the empty log on the new disk, because another replica may
@@ -132,8 +132,8 @@ export class DirectoryAssignments {
 
   private placeOf(row: PartitionRow): DirectoryId | undefined {
     const { runtime } = this.options.metadata;
-    // A log that is being moved is reported in its new directory once the copy has caught up: the switch happens after
-    // the controller knows.
+    // A log that is being moved is reported in its new directory once the future log has caught up: the switch happens
+    // after the controller knows.
     return this.options.directoryIds[
       runtime.isPromoting(row) ? runtime.futureDirectory(row) : runtime.logDirectory(row)
     ];

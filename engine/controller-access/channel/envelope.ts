@@ -27,7 +27,7 @@ export interface PassedOn {
   readonly body: Uint8Array;
 }
 
-/** Each Envelope holds one request, and the connection keeps answers in order, so the number need not be unique. */
+/** Each Envelope holds one request, and the connection keeps responses in order, so the number need not be unique. */
 const correlationId = 0;
 const principalVersion = 0;
 const loopback = Uint8Array.of(127, 0, 0, 1);
@@ -55,7 +55,7 @@ export interface OpenedEnvelope {
   readonly body: Uint8Array | null;
 }
 
-/** Opens an Envelope's answer. If it is broken, it is of no use to the client either. */
+/** Opens an Envelope's response. If it is broken, it is of no use to the client either. */
 export function openEnvelopeResponse(bytes: Uint8Array, apiKey: number, version: number): OpenedEnvelope {
   try {
     const response = decodeEnvelopeResponse(new Reader(bytes), envelopeVersion);

@@ -5,15 +5,17 @@ import { Writer } from '../../protocol/writer.ts';
 import type { Access } from '../../security/access.ts';
 import { type AclOperation, clusterName } from '../../security/acl-codes.ts';
 
-/** The first version of DescribeQuorum whose answer has messages. */
+/** The first version of DescribeQuorum whose response has messages. */
 const messageSince = 2;
 
-/** What a client needs on the cluster for a request that the quorum answers itself. */
+/** What a client needs on the cluster for a request that the quorum handles itself. */
 export function quorumOperation(key: number): AclOperation {
   return key === apiKey.DescribeQuorum ? 'Describe' : 'Alter';
 }
 
-/** For requests that the quorum answers itself: the refusal if the sender lacks the permission, otherwise null. */
+/**
+ * For requests that the quorum handles itself: the error response if the sender lacks the permission, otherwise null.
+ */
 export function quorumError(access: Access, key: number, version: number): Promise<Uint8Array> | null {
   if (access.allows(quorumOperation(key), 'Cluster', clusterName)) return null;
   return apiRow(key)!

@@ -20,7 +20,7 @@ import type { ChannelOutcome, ControllerChannel } from './controller-channel.ts'
 import { leaderHighWatermark } from './leader-high-watermark.ts';
 
 export interface ToControllerOptions {
-  /** One connection for each purpose, so that no request waits behind another purpose's slow answer. */
+  /** One connection for each purpose, so that no request waits behind another purpose's slow response. */
   readonly heartbeats: ControllerChannel;
   readonly forwarding: ControllerChannel;
   readonly replication: ControllerChannel;
@@ -36,7 +36,7 @@ export interface ToControllerOptions {
 
 /**
  * Sends requests and responses as messages. A request may depend on the version that the controller serves. Null: no
- * answer.
+ * response.
  */
 export type Ask = (
   apiKey: number,
@@ -44,7 +44,7 @@ export type Ask = (
   done: (response: object | null) => void,
 ) => void;
 
-/** These requests change nothing, so their answers do not wait for the image. */
+/** These requests change nothing, so their responses do not wait for the image. */
 const lookups: ReadonlySet<number> = new Set([apiKey.DescribeQuorum, apiKey.ListPartitionReassignments]);
 
 /** The channels to the active controller: for this broker's own requests, and for those of its clients. */
@@ -71,8 +71,8 @@ export class ToController {
   };
 
   /**
-   * Forwards a request from a shard. Null: the request could not be read, or no controller answered a request of the
-   * broker's own.
+   * Forwards a request from a shard. Null: the request could not be read, or no controller responded to a request of
+   * the broker's own.
    */
   forward(message: ForwardMessage, onResponse: (body: Uint8Array | null) => void): void {
     const row = apiRow(message.apiKey);
@@ -84,7 +84,7 @@ export class ToController {
     row.loadResponse().then((response) => send.call(this, row, message, response, onResponse), this.#options.failed);
   }
 
-  /** Sends a request of this broker's own, in one version. Null: no controller answered. */
+  /** Sends a request of this broker's own, in one version. Null: no controller responded. */
   sendOwn(key: number, version: number, body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void {
     this.forward({ type: 'forward', id: 0, apiKey: key, version, ...ownOrigin, isOfBroker: true, body }, onResponse);
   }
@@ -140,7 +140,7 @@ export class ToController {
     const { replication, own, context, logger } = this.#options;
     const { version, body } = message;
     const done = (outcome: ChannelOutcome): void => {
-      if (outcome.kind !== 'answered') logger.debug({ api: row.name, outcome: outcome.kind }, 'no controller answered');
+      if (outcome.kind !== 'answered') logger.debug({ api: row.name, outcome: outcome.kind }, 'no controller responded');
       onResponse(outcome.kind === 'answered' ? outcome.body : null);
     };
     const asked = { apiKey: row.key, minVersion: version, maxVersion: version, timeoutMs: limits.attemptMs };
@@ -192,7 +192,7 @@ export class ToController {
   }
 
   /**
-   * Answers once this broker has applied what the leader had committed, so that the client finds here what it created.
+   * Responds once this broker has applied what the leader had committed, so that the client finds here what it created.
    */
   #whenSeenHere(body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void {
     const { forwarding, own, failed } = this.#options;
@@ -228,15 +228,15 @@ export class ToController {
       return response.decode(new Reader(body), version);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      this.#options.logger.warn({ api: row.name, version, error: error.message }, 'an answer is broken');
+      this.#options.logger.warn({ api: row.name, version, error: error.message }, 'a response is malformed');
       return null;
     }
   }
 }
 
 /**
- * The error code that Apache Kafka sends to clients whose forwarded request failed. Null: no answer, the connection is
- * closed.
+ * The error code that Apache Kafka sends to clients whose forwarded request failed. Null: no response, the connection
+ * is closed.
  */
 function rejectionCode(
   outcome: Exclude<ChannelOutcome, { kind: 'answered' }> | { readonly kind: 'failed'; readonly errorCode: number },

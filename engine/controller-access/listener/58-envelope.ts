@@ -17,10 +17,10 @@ import { principalFrom } from '../channel/envelope.ts';
 
 /**
  * Envelope, version 0 (KIP-590): a client's request that a broker forwards, with the client's principal and address. It
- * is served as if it had come through this listener, and its answer goes back in the Envelope's. An answer with
+ * is served as if it had come through this listener, and its response goes back in the Envelope's. A response with
  * NOT_CONTROLLER becomes the Envelope's own error, because the broker must look for another controller.
  *
- * Several Envelopes of one connection may be under way: a broker has many clients, which do not wait for each other.
+ * Several Envelopes of one connection may be in flight: a broker has many clients, which do not wait for each other.
  */
 export function envelopeHandler(
   api: ApiRow,
@@ -99,7 +99,7 @@ function serve(
     }
   };
   const onResponse = async (reply: Uint8Array): Promise<void> => {
-    // The answer may be about very many partitions, so it is read only if need be.
+    // The response may be about very many partitions, so it is read only if need be.
     const isMisdirected = !controller.isActive && saysNotController(await row.api.loadResponse(), request, reply);
     respond(envelope, isMisdirected ? errorCode.NOT_CONTROLLER : errorCode.NONE, isMisdirected ? null : reply);
   };
@@ -137,7 +137,7 @@ class InnerExchange implements ExchangePort {
   private readonly outer: ExchangePort;
   /** Gets the reply, beginning with its header. */
   onResponse: (reply: Uint8Array) => void = () => {};
-  /** The request is invalid, or cannot be answered. */
+  /** The request is invalid, or no response can be produced. */
   aborted: () => void = () => {};
 
   constructor(bytes: Uint8Array, outer: ExchangePort) {

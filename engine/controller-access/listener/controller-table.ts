@@ -68,7 +68,7 @@ type QuorumResponse = (
   body: Uint8Array,
 ) => Promise<Uint8Array | null>;
 
-/** An API that the quorum answers directly from the request's bytes. */
+/** An API that the quorum handles directly from the request's bytes. */
 function ofQuorum(key: number, responseOf: QuorumResponse): Api<ControllerServices> {
   const handler = forwarded<ControllerServices>((request, onResponse, { services, responses }) => {
     const { version, access } = request;

@@ -7,7 +7,7 @@ import { principalText } from '../../security/principal.ts';
 const maxNamed = 100;
 
 /**
- * Names nodes that may not take part in the quorum, each once. Until a controller has read the rules, it lets only super
+ * Logs nodes that may not take part in the quorum, each once. Until a controller has read the ACLs, it lets only super
  * users do that; so controllers whose `super.users` lacks their principal never get a leader.
  */
 export function refusedNodes(logger: Logger): (request: Request) => void {

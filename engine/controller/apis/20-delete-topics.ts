@@ -44,7 +44,7 @@ export function deleteTopics(context: DecisionContext, request: DeleteTopicsRequ
   }
   for (const { item, count } of given.values()) {
     if (count > 1) {
-      // Repeated items get one answer, and none of them is carried out.
+      // Repeated items get one result, and none of them is carried out.
       refused.push(result(item, item.name === null ? repeatedId : repeatedName));
       continue;
     }
@@ -58,7 +58,7 @@ export function deleteTopics(context: DecisionContext, request: DeleteTopicsRequ
       refused.push(result(topic, suppliedById));
       continue;
     }
-    // If a topic is also given by name, it is answered there.
+    // If a topic is also given by name, its result is listed under the name.
     if (item.name === null && given.get(keyOf(byName(found.name)))?.count === 1) continue;
     const problem = deletionProblem(context, found.name);
     if (problem !== null) {

@@ -20,10 +20,10 @@ type Response = Init<CreateAclsResponse>;
 
 export const noAuthorizer = apiError(errorCode.SECURITY_DISABLED, 'No Authorizer is configured.');
 
-/** 4.4-IV1. Older brokers would never match such a rule, also one that denies (KIP-1276). */
+/** 4.4-IV1. Older brokers would never match such an ACL, even one that denies (KIP-1276). */
 const networksSince = 32;
 
-/** CreateAcls. If a rule already exists, it is not written again. */
+/** CreateAcls. If an ACL already exists, it is not written again. */
 export function createAcls(context: DecisionContext, request: CreateAclsRequest): Decision<Response> {
   const { image, random, settings } = context;
   if (!settings.hasAuthorizer)

@@ -16,7 +16,7 @@ import { noAuthorizer } from './30-create-acls.ts';
 
 type Response = Init<DeleteAclsResponse>;
 
-/** DeleteAcls: removes all rules that match one of the filters, and lists them in the answer. */
+/** DeleteAcls: removes all ACLs that match one of the filters, and lists them in the response. */
 export function deleteAcls(context: DecisionContext, request: DeleteAclsRequest): Decision<Response> {
   const { image, settings } = context;
   if (!settings.hasAuthorizer)
@@ -44,7 +44,7 @@ export function deleteAcls(context: DecisionContext, request: DeleteAclsRequest)
   return { records, atomic: true, response: { throttleTimeMs: 0, filterResults } };
 }
 
-/** `kafka-acls.sh --remove` describes each rule in full. Such a filter finds its rule without a search. */
+/** `kafka-acls.sh --remove` describes each ACL in full. Such a filter finds its ACL without a search. */
 function* matchingRules(image: WrittenView, filter: RuleFilter): Generator<AccessRule, void, undefined> {
   const only = onlyMatch(filter);
   if (only === null) {

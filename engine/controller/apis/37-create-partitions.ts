@@ -27,7 +27,7 @@ type Result = Init<CreatePartitionsTopicResult>;
 
 /**
  * CreatePartitions. Names that occur twice are refused, and come first. If a request is too large, Kafka appends as
- * much as fits and answers UNKNOWN_SERVER_ERROR; here the whole request is refused, like CreateTopics.
+ * much as fits and returns UNKNOWN_SERVER_ERROR; here the whole request is refused, like CreateTopics.
  */
 export function createPartitions(context: DecisionContext, request: CreatePartitionsRequest): Decision<Response> {
   const counts = new Map<string, number>();

@@ -23,7 +23,7 @@ export function listPartitionReassignments(
   };
   if (topics === null) {
     for (const [id, topic] of context.image.topics()) {
-      // Most topics are passed over without a look at their partitions.
+      // Most topics are skipped without inspecting their partitions.
       const mayHaveAny = context.image.partitionShapes(id)?.some(isReassigning) ?? true;
       if (mayHaveAny) add(topic, Array(context.image.partitionCount(id)).keys());
     }

@@ -9,7 +9,7 @@ import { kraftFeature, updateFeature, upgradeType } from '../feature-levels.ts';
 type Response = Init<UpdateFeaturesResponse>;
 
 /**
- * UpdateFeatures (KIP-584, KIP-778): all features change, or none. From version 2 on the answer has no results for
+ * UpdateFeatures (KIP-584, KIP-778): all features change, or none. From version 2 on the response has no results for
  * single features.
  */
 export function updateFeatures(context: DecisionContext, request: UpdateFeaturesRequest): Decision<Response> {

@@ -16,7 +16,10 @@ import { PartitionChanger } from '../partition-changer.ts';
 type Response = Init<BrokerHeartbeatResponse>;
 type BrokerMode = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now';
 
-/** BrokerHeartbeat (KIP-631): the broker says which state it wants, and the controller answers which state it has. */
+/**
+ * BrokerHeartbeat (KIP-631): the broker says which state it wants, and the controller responds with the state that it
+ * has.
+ */
 export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbeatRequest): Decision<Response> {
   const broker = currentBroker(context, request);
   const { silentHosts = [] } = request;

@@ -86,7 +86,7 @@ function awaitJoin(context: GroupContext, served: ServedGroup, { id, rebalanceTi
   if (timer.index === -1) context.deadlines.set(timer, context.now.monotonicMs + rebalanceTimeoutMs);
 }
 
-/** Answers with the partitions that the member has got. */
+/** Responds with the partitions that the member is assigned. */
 function classicSync(context: GroupContext, served: ServedGroup, request: SyncGroupRequest, waiter: Waiter) {
   const { protocolType, protocolName, generationId } = request;
   const refuse = (code: number): void => context.respond(waiter, 'syncGroup', { errorCode: code });

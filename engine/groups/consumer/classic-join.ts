@@ -114,7 +114,7 @@ function join(
   if (!downgrades) {
     const member = stepForward(context, served, memberId, step);
     if (isRejection(member)) return member.errorCode;
-    // The session also starts if the answer comes too late for the client, which may never ask again.
+    // The session also starts if the response comes too late for the client, which may never ask again.
     keepSession(context, served, memberId);
     return { member, isDowngrade: false };
   }

@@ -11,7 +11,7 @@ import type { ConsumerMember } from './member.ts';
 import type { ServedGroup } from './served-group.ts';
 import { targetOf } from './targets.ts';
 
-/** The record of the classic group that takes the place of a consumer group. */
+/** The record of the classic group that replaces a consumer group. */
 interface Downgraded {
   readonly value: Init<GroupMetadataValue>;
   readonly members: readonly ConsumerMember[];

@@ -77,7 +77,7 @@ function beat(
   };
 }
 
-/** A new group takes the place of the classic one with the same name, if there is one. */
+/** A new group replaces the classic one with the same name, if there is one. */
 function beginGroup(context: GroupContext, served: ServedGroup): Rejection | null {
   if (served.isRecorded || served.replaces !== null) return null;
   const classic = context.groups.get(served.group.id);

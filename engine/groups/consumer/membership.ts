@@ -70,7 +70,7 @@ export function joinAsInstance(
   const before = group.memberOfInstance(instanceId);
   if (before === undefined) return group.members.get(memberId) ?? newMember(memberId);
   if (!isClassic && before.classic === null && before.epoch !== restartingEpoch) {
-    // The member itself joins again if it missed the answer, or was fenced.
+    // The member itself joins again if it missed the response, or was fenced.
     return before.id === memberId ? before : unreleasedInstance(memberId, before);
   }
   const member = { ...before, id: memberId, epoch: 0, previousEpoch: 0 };
@@ -84,8 +84,8 @@ export function joinAsInstance(
 }
 
 /**
- * A member with its previous epoch is still accepted if it claims only partitions that it has: it may have missed an
- * answer.
+ * A member with its previous epoch is still accepted if it claims only partitions that it has: it may have missed a
+ * response.
  */
 function epochError(member: ConsumerMember, { memberEpoch, topicPartitions }: Claim): Rejection | null {
   const { epoch, previousEpoch, assigned } = member;

@@ -5,7 +5,7 @@ export type OwnedPartitions = ReadonlyMap<string, ReadonlyMap<number, number>>;
 
 export const noPartitions: OwnedPartitions = new Map();
 
-/** Partitions by topic, as requests and answers list them. */
+/** Partitions by topic, as requests and responses list them. */
 export interface TopicPartitions {
   readonly topicId: string;
   readonly partitions: readonly number[];

@@ -18,7 +18,7 @@ export interface PatternNeeds {
 
 /**
  * Whether all expressions of a group should be resolved now, at least ten seconds after the last time. The reason can
- * be a new expression, new topics, or the age of the last result. The caller checks that no search is under way.
+ * be a new expression, new topics, or the age of the last result. The caller checks that no search is in progress.
  */
 export function arePatternsDue(needs: PatternNeeds): boolean {
   const { patterns, resolved, hasNew, topicsVersion, refreshMs, nowMs } = needs;

@@ -280,7 +280,7 @@ function ownedOf(recordedPartitions: readonly RecordedPartitions[], memberEpoch:
   return owned;
 }
 
-/** Throws for text that grew when it was decoded, and no longer fits a record or an answer. */
+/** Throws for text that grew when it was decoded, and no longer fits in a record or a response. */
 export function requireTexts(texts: readonly (string | null)[]): void {
   for (const text of texts) {
     if (!isWritable(text ?? '')) throw new ProtocolError('bad-length', 'a text with invalid UTF-8 has grown too long');

@@ -1,4 +1,4 @@
-/** An error for a client, in place of its answer. */
+/** An error that is returned to a client instead of a result. */
 export interface Rejection {
   readonly errorCode: number;
   readonly errorMessage: string;

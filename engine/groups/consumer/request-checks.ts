@@ -46,7 +46,7 @@ function epochFault(request: ConsumerGroupHeartbeatRequest): string | null {
     : 'Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.';
 }
 
-/** Invalid UTF-8 grows when it is decoded, and may then no longer fit a record or an answer. */
+/** Invalid UTF-8 grows when it is decoded, and may then no longer fit in a record or a response. */
 function unwritable(request: ConsumerGroupHeartbeatRequest): string | null {
   const { groupId, memberId, instanceId, rackId, subscribedTopicNames, subscribedTopicRegex } = request;
   const texts = [groupId, memberId, instanceId, rackId, subscribedTopicRegex, ...(subscribedTopicNames ?? [])];

@@ -15,7 +15,7 @@ export function targetsFound(context: GroupContext, { groupId, job, targets }: T
       if (served.assigning !== job) return () => {};
       served.assigning = null;
       if (targets === null || served.group.assignmentEpoch >= job.epoch) return () => {};
-      // Another process may have taken the place of a static member, together with its target.
+      // Another process may have replaced a static member, together with its target.
       writeTargets(context, served, job.epoch, ({ id, instanceId }) => {
         return targets.get(id) ?? targets.get(members.get(instanceId ?? '') ?? '');
       });

@@ -82,7 +82,7 @@ function memberError(
   return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
 }
 
-/** A member that lost its last answer still has the epoch before. */
+/** A member that lost its last response still has the epoch before. */
 function epochError({ epoch, previousEpoch }: ShareGroupMember, told: number): Rejection | null {
   if (told === epoch || (told < epoch && told === previousEpoch)) return null;
   const how = `member epoch (${told}) than the one known by the group coordinator (${epoch})`;

@@ -31,7 +31,7 @@ const descriptionsAndTagsSince = 1;
 /** The max length of a member id in a status message, which goes into the responses to all other members. */
 const namedIdLength = 1000;
 
-/** The answer to a heartbeat. It has tasks and endpoints only if the member does not know them yet. */
+/** The response to a heartbeat. It has tasks and endpoints only if the member does not know them yet. */
 export function responseOf(
   context: GroupContext,
   served: ServedStreams,

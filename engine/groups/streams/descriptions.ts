@@ -21,7 +21,7 @@ import { streamsLimits } from './limits.ts';
 import { blankFault, invalidRequest, lengthFault } from './request-checks.ts';
 import type { ServedStreams } from './served-streams.ts';
 
-/** Whether the member that is being answered should send a description. One member at a time is asked. */
+/** Whether the member whose heartbeat is being handled should send a description. One member at a time is asked. */
 export function asksForDescription({ now }: GroupContext, served: ServedStreams): boolean {
   if (served.group.topology?.description !== null || now.monotonicMs < served.descriptionDueMs) return false;
   const pauseMs = streamsLimits.descriptionPauseMs * 2 ** served.descriptionRequests;

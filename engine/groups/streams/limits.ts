@@ -12,7 +12,7 @@ export const streamsLimits = {
   /** The pause before members are asked for a description again. It doubles, up to the longest. */
   descriptionPauseMs: 30_000,
   longestDescriptionPauseMs: 3_600_000,
-  /** A task moves without a warm copy if the lag of that copy has not shrunk for this long. */
+  /** A task moves without a warm replica if the lag of that replica has not shrunk for this long. */
   warmUpPatienceMs: 600_000,
   /** Approximate memory of a member, a target or a topic of a topology, and of one task in them. */
   objectBytes: 400,

@@ -33,7 +33,7 @@ export interface StreamsMemberMetadata {
   readonly topologyEpoch: number;
   /** A member is one thread. The threads of a process share its directory of state. */
   readonly processId: string;
-  /** Where the process answers interactive queries. */
+  /** Where the process serves interactive queries. */
   readonly endpoint: Endpoint | null;
   readonly tags: ReadonlyMap<string, string>;
 }

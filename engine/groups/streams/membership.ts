@@ -59,7 +59,7 @@ function takePlace(served: ServedStreams, before: StreamsMember, id: string): St
   return member;
 }
 
-/** A member with its previous epoch is accepted if it claims only tasks that it has: it may have missed an answer. */
+/** A member with its previous epoch is accepted if it claims only tasks that it has: it may have missed a response. */
 function epochError({ epoch, previousEpoch, assigned }: StreamsMember, request: Request): Rejection | null {
   const { memberEpoch } = request;
   if (memberEpoch === epoch) return null;

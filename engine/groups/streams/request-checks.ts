@@ -21,7 +21,7 @@ export function blankFault(fields: Readonly<Record<string, string | null>>): str
   return name === undefined ? null : `${name} can't be empty.`;
 }
 
-/** Text that is no UTF-8 grows when it is decoded, and may then fit neither a record nor an answer. */
+/** Text that is no UTF-8 grows when it is decoded, and may then fit neither a record nor a response. */
 export function lengthFault(value: unknown): string | null {
   const isTooLong = (part: unknown): boolean =>
     typeof part === 'string'

@@ -23,7 +23,7 @@ export class ServedStreams extends BatchedGroup {
   stage: Stage | null = null;
   /** The member that asked all others to stop. The request holds until the group is empty. */
   shutdownBy: string | null = null;
-  /** Changes whenever members must learn anew which endpoint has which partitions. */
+  /** Changes whenever members must learn again which endpoint has which partitions. */
   endpointEpoch = 0;
   /** Monotonic: when a member may be asked for the topology's description again, and how often that was done. */
   descriptionDueMs = Number.NEGATIVE_INFINITY;

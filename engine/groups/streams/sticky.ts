@@ -156,7 +156,7 @@ class Placement {
     }
   }
 
-  /** A worse copy is chosen only if both its process and its thread have less to do. */
+  /** A worse state replica is chosen only if both its process and its thread have less to do. */
   private bestCopy(task: StreamsTask): Thread | undefined {
     let best: Thread | undefined;
     for (const thread of this.copies.get(task) ?? []) {

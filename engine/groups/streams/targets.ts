@@ -116,7 +116,7 @@ export function tasksAssigned(context: GroupContext, { groupId, job, targets }: 
   decide(context, served, {
     run: () => {
       if (end() && targets !== null && served.group.targetEpoch.epoch < job.epoch) {
-        // Another process may have taken the place of a static member, together with its target.
+        // Another process may have replaced a static member, together with its target.
         const all = new Map(targets);
         for (const { id, instanceId } of served.group.members.values()) {
           const before = instanceId === null ? undefined : job.instances.get(instanceId);

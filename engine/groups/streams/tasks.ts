@@ -18,7 +18,7 @@ export interface TaskIds {
   readonly partitions: readonly number[];
 }
 
-/** Tasks as requests, answers and records list them. */
+/** Tasks as requests, responses and records list them. */
 export type TaskLists = { readonly [R in TaskRole as `${R}Tasks`]: readonly TaskIds[] };
 
 export const taskOf = (subtopologyId: string, partition: number): StreamsTask => `${subtopologyId}_${partition}`;

@@ -1,6 +1,6 @@
 /**
- * A task with much state does not move at once. It stays active where it is, while its next owner builds a copy as a
- * warm-up task. So members reach their targets in stages. Each stage has an epoch of its own, and follows from the
+ * A task with much state does not move at once. It stays active where it is, while its next owner restores the state as
+ * a warm-up task. So members reach their targets in stages. Each stage has an epoch of its own, and follows from the
  * records and from what members report, so a new coordinator finds it again.
  */
 import { restartingEpoch } from '../consumer/member.ts';
@@ -26,7 +26,7 @@ interface Progress {
   minLag: bigint | null;
   /** When the lag last shrank. */
   atMs: number;
-  /** The offset that the copy has reported last, and since when. */
+  /** The offset that the warm-up task has reported last, and since when. */
   place: { readonly offset: bigint; readonly sinceMs: number } | null;
 }
 
@@ -50,7 +50,7 @@ export class Stage {
   private readonly warmupReplicas: number;
   /** The assignments of the members whose assignment in this stage differs from their target. */
   private readonly tasks = new Map<string, Map<StreamsTask, TaskRole>>();
-  /** Copies that are being built, also those that took too long. */
+  /** Warm-up tasks in progress, including those that took too long. */
   private readonly progress = new Map<StreamsTask, Progress>();
 
   constructor(group: StreamsGroup, facts: StageFacts, last: Stage | null) {
@@ -86,7 +86,7 @@ export class Stage {
     return this.tasks.get(memberId) ?? this.group.targetOf(memberId);
   }
 
-  /** Another process takes the place of a static member. */
+  /** Another process replaces a static member. */
   rename(before: string, memberId: string): void {
     const tasks = this.tasks.get(before);
     this.tasks.delete(before);
@@ -109,7 +109,7 @@ export class Stage {
       const offset = this.group.reportOf(member.id).offsets.get(task) ?? unknownOffset;
       if (offset !== progress.place?.offset)
         progress.place = offset === unknownOffset ? null : { offset, sinceMs: facts.nowMs };
-      if (this.isAtRest(task, facts)) return `task ${task} has nothing more to copy`;
+      if (this.isAtRest(task, facts)) return `task ${task} has nothing more to restore`;
       if (this.isOverdue(task, facts) || !this.group.reportOf(member.id).canWarmUp)
         return `task ${task} does not warm up`;
     }
@@ -149,7 +149,7 @@ export class Stage {
   }
 }
 
-/** Tasks that run on one process and have their target on another, which could build a copy first. */
+/** Tasks that run on one process and have their target on another, which could restore the state first. */
 function movesOf(group: StreamsGroup): Move[] {
   const owners = new Map<StreamsTask, StreamsMember>();
   for (const member of group.members.values()) {

@@ -11,7 +11,7 @@ export class DescriptorCache {
   #maxOpen: number;
   readonly #clean = new RecencyList();
   readonly #dirty = new RecencyList();
-  /** How many files have lent ranges, which last as long as slow readers take. */
+  /** How many files have pinned regions, which last as long as slow readers take. */
   #lentCount = 0;
 
   constructor(maxOpen: number) {
@@ -29,7 +29,9 @@ export class DescriptorCache {
     return this.#clean.length + this.#dirty.length;
   }
 
-  /** Notes that a range of the file will be lent. False: lent files hold too many descriptors already. */
+  /**
+   * Notes that a region of the file will be pinned. Returns false if pinned files already hold too many descriptors.
+   */
   lend(file: RealFile): boolean {
     if (file.lent.size > 0) return true;
     if (this.#lentCount >= this.#maxOpen * diskLimits.lentDescriptors) return false;
@@ -37,7 +39,7 @@ export class DescriptorCache {
     return true;
   }
 
-  /** All lent ranges of the file were given back. */
+  /** All pinned regions of the file were released. */
   lentNoMore(): void {
     this.#lentCount--;
   }

@@ -26,7 +26,10 @@ export class SyncFailure extends Error {
   }
 }
 
-/** Windows has no fsync for directories. NTFS keeps a journal of names, which is all that their durability rests on there. */
+/**
+ * Windows has no fsync for directories. NTFS keeps a journal of names, which is all that their durability relies on
+ * there.
+ */
 const canSyncDirectories = process.platform !== 'win32';
 
 /** Makes one system call at a time, each as a task of libuv's pool. */

@@ -50,7 +50,7 @@ export interface WriteKeeper {
   monotonicMs(): number;
   /** A batch was written, in this time. */
   timed(startedMs: number, bytes: number): void;
-  /** Gets a place in libuv's pool, for waiting there. */
+  /** Gets a slot in libuv's pool, for waiting there. */
   occupy(run: (finished: () => void) => void): void;
 }
 

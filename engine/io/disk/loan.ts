@@ -46,7 +46,7 @@ export class Loan implements LentRange, Listed {
     file.owner.lentNoMore(file);
   }
 
-  /** The file is about to be cut. */
+  /** The file is about to be truncated. */
   cutTo(sizeBytes: number): void {
     if (this.#isCut || this.positionBytes + this.lengthBytes <= sizeBytes) return;
     this.#isCut = true;

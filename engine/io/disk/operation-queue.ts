@@ -18,7 +18,7 @@ export class OperationQueue {
   readonly #maxInFlight: number;
   readonly #maxQueued: number;
   readonly #lanes: readonly Fifo<QueuedOperation>[] = Object.values(lane).map(() => new Fifo<QueuedOperation>());
-  /** Syncs and removals of large files take long, so they must not use every place: new segments could not be opened. */
+  /** Syncs and removals of large files take long, so they must not use every slot: new segments could not be opened. */
   readonly #maxLong: number;
   #longInFlight = 0;
   #inFlight = 0;
@@ -34,7 +34,7 @@ export class OperationQueue {
     return this.#inFlight;
   }
 
-  /** How many operations wait for a place. */
+  /** How many operations wait for a slot. */
   get queued(): number {
     return this.#lanes.reduce((sum, { length }) => sum + length, 0);
   }

@@ -100,7 +100,7 @@ export class Preallocation {
   }
 
   /**
-   * Frees the pages after the file's end. This counts as a change, because a write at the same time would be cut off.
+   * Frees the pages after the file's end. This counts as a change, because a write at the same time would be truncated.
    */
   #trim(file: RealFile): void {
     const done = (error: DiskError | null) => {

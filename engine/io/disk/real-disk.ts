@@ -48,7 +48,7 @@ export interface RealDiskOptions {
 const nothing: never = undefined as never;
 
 /**
- * One log directory on one thread. Appends and reads of recent bytes are synchronous while the directory answers at
+ * One log directory on one thread. Appends and reads of recent bytes are synchronous while the directory responds at
  * memory speed; all other operations go through libuv's pool, a few at a time. If the thread uses several directories,
  * it waits for appends only briefly, and for those of a turn together (GatheredWrites).
  *
@@ -108,7 +108,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     const { readDirectory } = names;
     if (readDirectory !== null) {
       this.readDirectory = (path, done) => {
-        // New partitions have no directory. While the disk answers at memory speed, a direct check takes only
+        // New partitions have no directory. While the disk responds at memory speed, a direct check takes only
         // microseconds.
         const isAbsent = this.isDirect && !this.#isOneOfMany && this.isOnline() && !fs.existsSync(this.#absolute(path));
         if (isAbsent) done(new DiskError('ENOENT', 'readDirectory', path), []);
@@ -195,7 +195,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     return new Loan(real, positionBytes, lengthBytes);
   }
 
-  /** Called by loans: the last one of the file was given back. */
+  /** Called when the last pinned region of the file was released. */
   lentNoMore(file: RealFile): void {
     this.#descriptors.lentNoMore();
     if (!file.outlivesClose) return;

@@ -22,12 +22,12 @@ export class RealFile implements DiskFile {
   dirty = false;
   /** Counts writes, so that a sync knows whether it covered the last one. */
   writes = 0;
-  /** Ranges that are lent. They count as in flight but not as pending, because nothing waits for slow readers. */
+  /** Pinned regions. They count as in flight but not as pending, because nothing waits for slow readers. */
   readonly lent = new Roster<Loan>();
-  /** A second descriptor while ranges are lent to other threads. Node closes the first when this thread ends. */
+  /** A second descriptor while regions are pinned for other threads. Node closes the first when this thread ends. */
   sharedFd: number | null = null;
   closed = false;
-  /** The file was closed while ranges were lent: the descriptor is closed when the last of them is given back. */
+  /** The file was closed while regions were pinned: the descriptor is closed when the last of them is released. */
   outlivesClose = false;
   whenIdle: (() => void) | null = null;
   /** Callbacks that wait for the open that is running; null if none is. */
@@ -37,7 +37,7 @@ export class RealFile implements DiskFile {
   /** Null before Preallocation has used the file. */
   growth: Growth | null = null;
 
-  /** Places in DescriptorCache's lists. */
+  /** Links in DescriptorCache's lists. */
   listed: 'clean' | 'dirty' | null = null;
   older: RealFile | null = null;
   newer: RealFile | null = null;
@@ -64,7 +64,7 @@ export class RealFile implements DiskFile {
 /** Closes a descriptor when the cache needs it back. */
 export interface DescriptorOwner {
   giveUpDescriptor(file: RealFile): void;
-  /** The last lent range of a file was given back. */
+  /** The last pinned region of a file was released. */
   lentNoMore(file: RealFile): void;
 }
 

@@ -1,7 +1,7 @@
 import type { VolumeSpace } from '../../base/disk.ts';
 import { volumeSpace } from './volume-space.ts';
 
-/** The space of a volume as of the last look, so that nobody waits for a disk that does not answer. */
+/** The space of a volume as of the last refresh, so that callers never wait for an unresponsive disk. */
 export class SpaceWatch {
   private readonly path: string;
   private isAsking = false;

@@ -17,7 +17,7 @@ export interface SpeedThresholds {
 }
 
 /**
- * Decides whether a directory answers at memory speed, so that an append may be synchronous, which takes 1 us instead
+ * Decides whether a directory responds at memory speed, so that an append may be synchronous, which takes 1 us instead
  * of 40 us through the pool. A synchronous call that stalls stops a whole thread, so the pool is used in case of doubt:
  * each directory starts there, and one that stalls now and then stays there longer each time.
  */

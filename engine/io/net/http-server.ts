@@ -17,9 +17,9 @@ export interface HttpServerOptions {
   readonly host: string;
   /** 0 means a free port. */
   readonly port: number;
-  /** Names besides those of this machine under which a loopback address also answers. */
+  /** Names besides those of this machine under which a loopback address is also served. */
   readonly allowedHosts?: readonly string[];
-  /** Answers GET for a path, without its query; undefined if there is no such page. */
+  /** Handles GET for a path, without its query; undefined if there is no such page. */
   readonly respond: (path: string, accept: string | undefined) => HttpResponse | Promise<HttpResponse> | undefined;
   /** Gets the error if a page could not be made, or a connection could not be accepted. */
   readonly failed: (error: unknown) => void;
@@ -50,7 +50,7 @@ export function serveHttp(options: HttpServerOptions): Promise<HttpServer> {
   );
   server.maxConnections = connections;
   server.maxRequestsPerSocket = requestsPerConnection;
-  // For invalid requests and headers that are too large: Node's own answer, then the connection is closed.
+  // For invalid requests and headers that are too large: Node's own response, then the connection is closed.
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
     if (!socket.writable || error.code === 'ECONNRESET') socket.destroy();
     else {
@@ -86,7 +86,7 @@ function bind(server: Server, { host, port, failed }: HttpServerOptions): Promis
 
 async function respond(options: HttpServerOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { method, headers } = request;
-  // A client that does not read its answer, or reads very slowly, would keep it in memory.
+  // A client that does not read its response, or reads very slowly, would keep it in memory.
   const limit = setTimeout(() => response.destroy(), httpLimits.requestMs);
   response.once('close', () => clearTimeout(limit));
   // Bodies are not read, and the next bytes on the connection would be taken for a request.

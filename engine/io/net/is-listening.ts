@@ -4,7 +4,7 @@ const timeoutMs = 1000;
 
 /**
  * Whether a process listens there: true if a connection is accepted, false if it is refused. Null if the host does not
- * answer, or its name is not found, because that says nothing about a process.
+ * respond, or its name is not found, because that says nothing about a process.
  */
 export function isListening(host: string, port: number, onResponse: (isListening: boolean | null) => void): void {
   let response: boolean | null = null;

@@ -35,7 +35,7 @@ export class SocketTransport extends Addressed implements Transport {
 
   /**
    * Sets the receiver of events. It must be set before a socket is attached, because that asks for the first landing
-   * place.
+   * buffer.
    */
   setEvents(events: TransportEvents): void {
     this.#events = events;
@@ -85,7 +85,7 @@ export class SocketTransport extends Addressed implements Transport {
     return this.#ending;
   }
 
-  /** Uses a socket. `lands`: it was made with `onread`; otherwise its chunks are copied to the landing place. */
+  /** Uses a socket. `lands`: it was made with `onread`; otherwise its chunks are copied to the landing buffer. */
   attach(socket: Socket, lands: boolean): void {
     const events = this.#events;
     assert(this.#socket === null && events !== null, 'one socket, and events for it');
@@ -243,7 +243,7 @@ export class SocketTransport extends Addressed implements Transport {
       }
       const landing = events.landing();
       const length = Math.min(landing.length, chunk.length - offset);
-      assert(length > 0, 'a landing place has room');
+      assert(length > 0, 'a landing buffer has room');
       landing.set(chunk.subarray(offset, offset + length));
       offset += length;
       events.received(length);

@@ -5,7 +5,7 @@ import { TlsServer } from './tls-server.ts';
 /** The log line for a refused handshake. */
 export const handshakeFailed = 'a TLS handshake failed, and the connection was closed';
 
-/** Gets the name of the listener, the client's address, and the reason for the refusal. */
+/** Gets the name of the listener, the client's address, and the reason for the rejection. */
 export type HandshakeRefused = (listener: string, client: string, reason: string) => void;
 
 /**

@@ -37,7 +37,7 @@ const maxNested = 32;
 export function element(bytes: Uint8Array, at = 0, depth = 0): Element {
   const tag = bytes[at];
   const first = bytes[at + 1];
-  if (tag === undefined || first === undefined) throw new DerError('it is cut short');
+  if (tag === undefined || first === undefined) throw new DerError('it is truncated');
   if ((tag & 0x1f) === 0x1f) throw new DerError(`it has an unknown element ${tag}`);
   if (first === 0x80) return endless(bytes, at, depth);
   let start = at + 2;
@@ -49,7 +49,7 @@ export function element(bytes: Uint8Array, at = 0, depth = 0): Element {
     for (; start < at + 2 + sizeBytes; start++) length = length * 256 + (bytes[start] ?? 0);
   }
   const end = start + length;
-  if (end > bytes.length) throw new DerError('it is cut short');
+  if (end > bytes.length) throw new DerError('it is truncated');
   return { tag, content: bytes.subarray(start, end), whole: bytes.subarray(at, end) };
 }
 

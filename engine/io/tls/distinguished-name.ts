@@ -25,8 +25,8 @@ const texts: Readonly<Record<number, (bytes: Buffer) => string>> = {
 };
 
 /**
- * The subject of a certificate as `CN=name,OU=unit,O=organisation`: the form of RFC 2253 that Java gives, which rules
- * and access control lists are written for. `certificate` is in DER.
+ * The subject of a certificate as `CN=name,OU=unit,O=organisation`: the form of RFC 2253 that Java gives, which
+ * principal mapping rules and ACLs are written for. `certificate` is in DER.
  */
 export function subjectOf(certificate: Uint8Array): string {
   return nameText(subjectElement(certificate));

@@ -27,7 +27,7 @@ class Fields {
   }
 
   take(length: number): Buffer {
-    if (length > this.bytes.length - this.at) throw new DerError('it is cut short');
+    if (length > this.bytes.length - this.at) throw new DerError('it is truncated');
     this.at += length;
     return this.bytes.subarray(this.at - length, this.at);
   }
@@ -80,7 +80,7 @@ export function unsealedKey(sealed: Uint8Array, password: string): Uint8Array {
   const id = oidOf(elementsOf(algorithm)[0]);
   if (id !== keyProtector) throw new DerError(`its key is protected with the unknown algorithm ${id}`);
   const stored = octetsOf(octets);
-  if (stored.length <= 2 * digestBytes) throw new DerError('its key is cut short');
+  if (stored.length <= 2 * digestBytes) throw new DerError('its key is truncated');
   const key = Buffer.from(stored.subarray(digestBytes, -digestBytes));
   let mask = stored.subarray(0, digestBytes);
   for (let at = 0; at < key.length; at++) {

@@ -50,8 +50,8 @@ export type WholeBatchVisitor = (
 ) => Promise<boolean> | boolean;
 
 /**
- * Passes every batch of a segment to `visit`, in order, as long as that returns true. Throws CleaningFault for bytes
- * that are no batch, and DiskError.
+ * Passes every batch of a segment to `visit`, in order, as long as that returns true. Throws CleaningError for bytes
+ * that are not a batch, and DiskError.
  */
 export async function readBatches(
   context: ReadContext,
@@ -104,7 +104,10 @@ function oldCodecOf({ bytes, at }: StoredHeader): CompressionCodec {
   return batchCodec(bytes, at) as CompressionCodec;
 }
 
-/** No checksum covers a base offset, so only the batch before and the segment's end can show that it is wrong. */
+/**
+ * The base offset is not covered by a checksum, so it can only be checked against the previous batch and the segment's
+ * end.
+ */
 function isInOrder({ bytes, at }: StoredHeader, nextOffset: number, endOffset: number): boolean {
   const isSane = batchOffsetsAreSafe(bytes, at) && batchLastOffsetDelta(bytes, at) >= 0;
   return isSane && batchBaseOffset(bytes, at) >= nextOffset && batchLastOffset(bytes, at) < endOffset;

@@ -30,8 +30,8 @@ export class BatchRecords {
   }
 
   /**
-   * Opens the whole batch at `at`. False: its records take more memory than a cleaning may use. Throws CleaningFault
-   * for broken records.
+   * Opens the whole batch at `at`. False: its records take more memory than a cleaning may use. Throws CleaningError
+   * for corrupt records.
    */
   open(bytes: Uint8Array, at: number): boolean {
     this.#header = bytes as Uint8Array<ArrayBuffer>;

@@ -48,8 +48,8 @@ export async function cleanLog(request: CleaningRequest, host: CleaningHost): Pr
 }
 
 /**
- * Removes the files of a cleaning that was interrupted. Otherwise, after a crash, they could make a later, half
- * finished replacement look as if it had not been ready.
+ * Removes the files of an interrupted cleaning. Otherwise, after a crash, they could make a later, half-finished swap
+ * look as if it had never been ready.
  */
 async function removeRemains(disk: Disk, directory: string): Promise<void> {
   const entries = await asPromise<readonly DirectoryEntry[]>((done) => disk.list(directory, done));
@@ -124,7 +124,7 @@ class Cleaning {
       isClosed = true;
       const sources = group.map((source) => source.baseOffset);
       const verdict = await this.#host.replace({ baseOffset, sources, ...written });
-      if (verdict === 'stop') throw new CleaningFault('stopped', 'its log is not to be cleaned now');
+      if (verdict === 'stop') throw new CleaningFault('stopped', 'its log cannot be cleaned now');
       if (verdict === 'gone') await writer.discard(isClosed);
     } catch (error) {
       await this.#discard(writer, isClosed);

@@ -9,5 +9,5 @@ import { ReasonedError } from '../../base/reasoned-error.ts';
 export type CleaningFaultReason = 'stopped' | 'corrupt' | 'too-large';
 
 export class CleaningFault extends ReasonedError<CleaningFaultReason> {
-  override readonly name = 'CleaningFault';
+  override readonly name = 'CleaningError';
 }

@@ -43,7 +43,7 @@ export interface CleaningRequest extends CleaningSettings {
   /** Wall clock, by which old tombstones are removed. */
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
-  /** Older records may lie in the tier, where no cleaning reaches them: tombstones and markers stay. */
+  /** Older records may be in tiered storage, which is never compacted, so tombstones and markers must be kept. */
   readonly keepsTombstones: boolean;
   readonly segmentBytes: number;
   readonly segmentIndexBytes: number;
@@ -70,7 +70,7 @@ export interface CleanedSegment {
 export type ReplaceVerdict = 'replaced' | 'gone' | 'stop';
 
 export interface CleaningReport {
-  /** `failed`: an error of the disk, or of the thread that did the work. For the others see CleaningFault. */
+  /** `failed`: an error of the disk, or of the thread that did the work. For the others see CleaningError. */
   readonly status: 'cleaned' | 'stopped' | 'corrupt' | 'too-large' | 'failed';
   /** What went wrong. */
   readonly detail: string;
@@ -84,7 +84,7 @@ export interface CleaningReport {
 export interface CleaningJobs {
   /**
    * Begins a cleaning in the log directory `root`. `replace` is called for each cleaned segment, and the next one
-   * begins when it has answered. `done` is called once, at the end.
+   * begins when it has returned its verdict. `done` is called once, at the end.
    */
   clean(
     root: string,

@@ -1,6 +1,6 @@
 /**
- * SipHash-2-4 with a 128-bit result (Aumasson and Bernstein). Without its key nobody can construct collisions. If two
- * record keys had the same hash, they would be taken for one, and the older record would be lost. So the hash is long,
+ * SipHash-2-4 with a 128-bit result (Aumasson and Bernstein). Collisions cannot be constructed without its key. If two
+ * record keys had the same hash, they would be treated as one, and the older record would be lost. So the hash is long,
  * and each cleaning uses a new random key.
  */
 export class KeyHash {

@@ -19,7 +19,7 @@ export interface CleaningPlan {
   readonly nextLookMs: number;
 }
 
-/** Delayed records may stop waiting without a new record in the log, so their log is looked at again after this time. */
+/** Delayed records can be settled without a new record in the log, so their log is checked again after this time. */
 const keptLookMs = 10_000;
 
 const nothingToDo: CleaningPlan = {

@@ -11,11 +11,11 @@ import { dataSuffixes, emptyIndexes, Segment } from '../segment.ts';
 import type { CleanedSegment, ReplaceVerdict } from './cleaning-request.ts';
 
 /**
- * Replaces segments by the cleaned one that was made from them. Its files are there, durable, as `.cleaned`. First they
- * are renamed to `.swap`. When the last of them is renamed, and that is durable, the cleaned segment counts: after a
- * crash from then on, the next start completes the remaining steps. Then the old files become `.deleted`, and the new
- * ones get their own names. Reads use the new segment as soon as it counts. Runs with `flushes` held; a failure takes
- * the directory offline.
+ * Replaces segments with the cleaned segment that was made from them. Its durable `.cleaned` files are first renamed to
+ * `.swap`. The swap is committed once the last of these renames is durable: after a later crash, the next start
+ * completes the remaining steps. Then the old files become `.deleted`, and the new ones get their final names. Reads
+ * use the new segment as soon as the swap is committed. Runs with `flushes` held; a failure takes the directory
+ * offline.
  */
 export function replaceSegments(state: LogState, cleaned: CleanedSegment, done: LogDone<ReplaceVerdict>) {
   if (!state.mayBeCleaned) return done(null, 'stop');
@@ -78,7 +78,7 @@ function isAnyThere({ segments }: LogState, { sources }: CleanedSegment): boolea
   return segments.some(({ baseOffset }) => sources.includes(baseOffset));
 }
 
-/** The new segment; its file has the name that it has when the segment begins to count. */
+/** The new segment, with the file name that it has when the swap is committed. */
 function segmentOf(state: LogState, cleaned: CleanedSegment): Segment {
   const name = offsetFileName(cleaned.baseOffset, fileSuffix.log) + fileSuffix.cleaned;
   const nowMs = state.environment.clock.wallMs();
@@ -93,7 +93,7 @@ function segmentOf(state: LogState, cleaned: CleanedSegment): Segment {
   return segment;
 }
 
-/** While files are renamed, indexes could not be found: they are loaded before that begins. */
+/** The indexes cannot be found while files are being renamed, so they are loaded beforehand. */
 function loadCleaned(state: LogState, segment: Segment, suffixes: readonly string[], done: Finished): void {
   const indexes = emptyIndexes(segment.baseOffset);
   const tables: Readonly<Record<string, EntryTable>> = {
@@ -124,5 +124,5 @@ function loadCleaned(state: LogState, segment: Segment, suffixes: readonly strin
  */
 function failed(state: LogState, segment: Segment, error: LogFailure): void {
   state.failure ??= error;
-  state.disk.fail(`${segment.file.path} could not be put in its place: ${error.message}`);
+  state.disk.fail(`${segment.file.path} could not be swapped in: ${error.message}`);
 }

@@ -16,7 +16,7 @@ import { replaceSegments } from './replace-segments.ts';
 
 /**
  * Runs a planned cleaning: `jobs` does the work, and the segments are replaced here. At most one cleaning of a log runs
- * at a time; `done` is called when nothing of it is under way any more.
+ * at a time; `done` is called when it has completely finished.
  */
 export function runCleaning(
   state: LogState,
@@ -26,7 +26,7 @@ export function runCleaning(
   done: (report: CleaningReport) => void,
 ): void {
   if (state.cleaning !== null || !state.mayBeCleaned) {
-    done(ended('stopped', 'the log is not to be cleaned now'));
+    done(ended('stopped', 'the log cannot be cleaned now'));
     return;
   }
   new RunningCleaning(state, plan, settings, jobs, done).start();

@@ -5,7 +5,7 @@ import { RateLimiter } from '../../base/rate-limiter.ts';
 /** The longest single wait, after which a cleaning notices that it was told to stop. */
 const sliceMs = 500;
 
-/** Limits bytes a second by waiting after they were used. */
+/** Throttles the cleaner's I/O by waiting after bytes were read or written. */
 export class CleanerThrottle {
   readonly #clock: Clock;
   readonly #limiter: RateLimiter;

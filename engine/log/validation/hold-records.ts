@@ -19,7 +19,7 @@ import type { RecordError, ValidationConfig, ValidationResult } from './validati
 const maxBatchBytes = 16 * 1024 * 1024;
 /** A delivered record has one more header, and must still fit into a segment. */
 const roomBytes = 64;
-/** Counting stops here: with one more digit the broker would not know its own header. */
+/** The count is capped here, because the broker could not parse its own header with one more digit. */
 const maxFailures = 999_999_999_999_999;
 const minusSign = 0x2d;
 
@@ -28,9 +28,9 @@ type Name = keyof typeof names;
 const nameBytes = new Map((Object.keys(names) as Name[]).map((name) => [name, asciiBytes(names[name])]));
 const namesByLength = Map.groupBy(nameBytes, ([, bytes]) => bytes.length);
 
-/** What the headers of one record ask for. */
+/** The delay and retry settings in the headers of one record. */
 class Wishes {
-  /** -1: no time is asked for. */
+  /** -1 if the record has no delay. */
   dueMs = -1;
   /** For retry topics: how often the record has failed before. */
   earlierFailures = 0;
@@ -154,15 +154,15 @@ function appendRecord(
   builder.append(timestampMs, key, value, headers).markLast(pauseMs === null ? recordMark.dead : recordMark.waiting);
 }
 
-/** Null: the record has had all its pauses, and is a dead letter. */
+/** Null if the record has used up its retries and is a dead letter. */
 function pauseAfter(failures: number, { pausesMs, deadLetterTopic }: RetryRules): number | null {
   if (failures > pausesMs.length && deadLetterTopic !== '') return null;
   return pausesMs[Math.min(failures, pausesMs.length) - 1];
 }
 
 /**
- * Applications send a record on with all its headers, and append those of the failure. What an earlier delivery has
- * added goes. Of a failure the first place stays, and the last group and message.
+ * Applications forward a failed record with all its headers and append those that describe the failure. Headers added
+ * by an earlier delivery are dropped. Of the failure headers, the first origin and the last group and message are kept.
  */
 function keptHeaders(headers: readonly RecordHeader[], isRetry: boolean): RecordHeader[] {
   const kept: RecordHeader[] = [];

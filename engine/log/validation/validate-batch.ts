@@ -99,7 +99,7 @@ function checkFrame(bytes: Uint8Array, at: number, length: number, out: Validati
     return refuse(out, CORRUPT_MESSAGE, 'magic', `there is no record format of magic ${magic}`);
   }
   const size = claimed + logOverheadBytes;
-  if (size > length) return refuse(out, INVALID_RECORD, 'batch cut short');
+  if (size > length) return refuse(out, INVALID_RECORD, 'truncated batch');
   if (magic !== view.magicV2) return refuse(out, INVALID_RECORD, 'magic');
   if (size < batchHeaderBytes) return refuse(out, CORRUPT_MESSAGE, 'batch smaller than its header');
   out.batchBytes = size;
@@ -198,7 +198,7 @@ function keepsCodec({ targetCodec }: ValidationConfig, codec: number): boolean {
   return targetCodec === null || targetCodec === codec;
 }
 
-/** Timestamps beyond ±2^53 milliseconds (the year 287,396) are not exact as numbers, and are refused. */
+/** Timestamps beyond ±2^53 milliseconds (the year 287,396) are not exact as numbers, and are rejected. */
 function isSafeRange(base: number, minDelta: number, maxDelta: number): boolean {
   return Number.isSafeInteger(base + minDelta) && Number.isSafeInteger(base + maxDelta);
 }

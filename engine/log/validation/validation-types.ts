@@ -46,7 +46,7 @@ export interface SchemaCheck {
  * - `needs-inflate`: header and checksum are good; the compressed records are not checked yet.
  * - `needs-payload-check`: all is good, but the records are not compared with their schemas yet.
  * - `needs-recompress`: the records are good, but the topic wants another codec.
- * - `rejected`: `errorCode`, `errorMessage` and `recordErrors` are the answer.
+ * - `rejected`: `errorCode`, `errorMessage` and `recordErrors` go into the response.
  */
 export type ValidationStatus = 'ok' | 'needs-inflate' | 'needs-payload-check' | 'needs-recompress' | 'rejected';
 
@@ -94,10 +94,10 @@ export class ValidationResult {
   held: Uint8Array | null = null;
   heldCount = 0;
   errorCode = 0;
-  /** For the answer; null if Apache Kafka's broker has no message either. */
+  /** For the response; null if Apache Kafka's broker has no message either. */
   errorMessage: string | null = null;
   recordErrors: readonly RecordError[] = noErrors;
-  /** What is missing, if a schema that is not known here yet would have the batch accepted. */
+  /** Names the schema if the batch was rejected only because that schema is not known here yet. */
   unknownSchema: string | null = null;
   /** What was wrong, for our own log and tests; never sent to clients. */
   reason = '';

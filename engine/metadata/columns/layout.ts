@@ -56,7 +56,7 @@ export const runtimeColumn = {
   highWatermark: 6,
   recoveryPoint: 8,
   sizeBytes: 10,
-  /** Wall clock milliseconds at which retention next looks; 0 = not set. */
+  /** Wall clock milliseconds at which retention is next checked; 0 = not set. */
   nextRetentionMs: 12,
   /** Below, a compacted log was cleaned; 0 = nowhere. */
   cleanedOffset: 14,

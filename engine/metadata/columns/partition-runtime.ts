@@ -5,7 +5,7 @@ import { runtimeColumn } from './layout.ts';
 /** In the place of a log's size: the log was found, and not opened yet. */
 export const unknownSize = -1;
 
-/** A log that a replica is copied to, in another log directory (KIP-113). */
+/** The future log of a replica that is moving to another log directory (KIP-113). */
 export interface FutureLogState {
   /** -1: there is none. */
   readonly directory: number;

@@ -46,7 +46,7 @@ export class PartitionTableWriter extends PartitionTable {
     return this.allocator.rows;
   }
 
-  /** Makes memory for `count` more partitions. Answers how many rows there must be in all. */
+  /** Makes memory for `count` more partitions. Returns how many rows there must be in all. */
   reserve(count: number): number {
     const rows = this.allocator.rows + this.allocator.fresh(count);
     while (rows > this.table.capacity) {

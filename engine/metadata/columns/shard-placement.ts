@@ -49,7 +49,7 @@ export class ShardPlacement {
     return buffer;
   }
 
-  /** The shards below this number answer questions. It never falls. */
+  /** The shards below this number respond to requests. It never decreases. */
   get runningShards(): number {
     return Atomics.load(this.words, word.runningShards);
   }

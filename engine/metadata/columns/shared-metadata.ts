@@ -60,10 +60,10 @@ export class SharedMetadata {
 }
 
 /**
- * The coordinator's side. To publish an image: add up what it needs, `reserve` it, hand the segments answered to every
+ * The coordinator's side. To publish an image: add up what it needs, `reserve` it, hand the returned segments to every
  * shard and wait for their acknowledgement; write; send the delta with the image's offset; when all shards have
  * acknowledged that offset, `reclaim` it. Once there are readers, writing what was not reserved is a broken invariant:
- * a reader without a segment would miss what lies behind it in a chain.
+ * a reader without a segment would miss what follows it in a chain.
  */
 export class SharedMetadataWriter {
   readonly topics: TopicDirectoryWriter;
@@ -107,8 +107,8 @@ export class SharedMetadataWriter {
   }
 
   /**
-   * Makes memory for what an image needs. What is answered must have been acknowledged by every shard before the image
-   * is written.
+   * Makes memory for what an image needs. The returned segments must have been acknowledged by every shard before the
+   * image is written.
    */
   reserve(needs: MetadataNeeds): readonly SegmentMessage[] {
     this.reserving = true;

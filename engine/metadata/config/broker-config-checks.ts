@@ -36,8 +36,8 @@ export function checkBrokerConfig(config: BrokerConfig): void {
 }
 
 /**
- * The gateway lets callers do what clients may do. If other machines can reach it, callers must log in, unless the
- * configuration says otherwise. Throws ConfigError.
+ * The gateway lets callers do what clients may do. If other machines can reach it, callers must authenticate, unless
+ * the configuration says otherwise. Throws ConfigError.
  */
 function checkGateway({ gatewayListeners, brokerListeners, values }: BrokerConfig): void {
   checkEditors(values.text('millrace.http.editors'));
@@ -46,7 +46,7 @@ function checkGateway({ gatewayListeners, brokerListeners, values }: BrokerConfi
   const open = gatewayListeners.find(({ host }) => !isLoopback(host));
   if (open === undefined || brokerListeners.some(({ securityProtocol }) => securityProtocol.startsWith('SASL'))) return;
   throw new ConfigError(
-    `millrace.http.listeners has ${httpAddress(open, open.port)}, which other machines can reach: callers must log in there, so one of the listeners must use SASL. To serve them without a log-in, set millrace.http.allow.anonymous=true`,
+    `millrace.http.listeners has ${httpAddress(open, open.port)}, which other machines can reach: callers must authenticate there, so one of the listeners must use SASL. To serve them without authentication, set millrace.http.allow.anonymous=true`,
   );
 }
 
@@ -68,7 +68,7 @@ function checkOpenId(values: ConfigValues, listeners: BrokerConfig['brokerListen
   );
   must(
     listeners.some(({ securityProtocol }) => securityProtocol.startsWith('SASL')),
-    'millrace.http.openid.issuer needs a listener where clients log in with SASL and OAUTHBEARER, because brokers check the tokens',
+    'millrace.http.openid.issuer needs a listener where clients authenticate with SASL and OAUTHBEARER, because brokers check the tokens',
   );
 }
 

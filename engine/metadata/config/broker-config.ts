@@ -169,7 +169,7 @@ export function brokerConfigWarnings(config: BrokerConfig): string[] {
     ofControllers.startsWith('SCRAM')
   ) {
     warnings.push(
-      `sasl.mechanism.controller.protocol is ${ofControllers}: when all controllers have stopped, none can log in at the others, because its users are in the metadata. Use PLAIN, OAUTHBEARER or certificates`,
+      `sasl.mechanism.controller.protocol is ${ofControllers}: when all controllers have stopped, none can authenticate to the others, because its users are in the metadata. Use PLAIN, OAUTHBEARER or certificates`,
     );
   }
   if (config.originals.has('broker.id') && !config.originals.has('node.id')) {

@@ -1,4 +1,4 @@
-/** DescribeConfigs: each key with its value, where the value comes from, and what stands behind it (KIP-226). */
+/** DescribeConfigs: each key with its value, where the value comes from, and its synonyms (KIP-226). */
 import { brokerKeys, clientMetricsKeys, dynamicOnlyBrokerKeys, groupKeys, nodeKeys, topicKeys } from './definitions.ts';
 import { keysOfStart } from './effect.ts';
 import { type EffectiveBrokerConfig, valueError } from './resolve.ts';
@@ -7,7 +7,7 @@ import { topicValues } from './topic-config.ts';
 import { type ConfigKey, configTypeCode, isSensitive, valueToString } from './types.ts';
 import { parseValue } from './values.ts';
 
-/** Numbers of the sources in DescribeConfigs answers. */
+/** Numbers of the sources in DescribeConfigs responses. */
 export const configSource = {
   unknown: 0,
   dynamicTopicConfig: 1,

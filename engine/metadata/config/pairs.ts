@@ -1,4 +1,4 @@
-/** The pairs in `a:1, b:2`, as Java splits them: what is empty behind the last comma is none. */
+/** The pairs in `a:1, b:2`, as Java splits them: empty items after the last comma are dropped. */
 export function splitPairs(text: string): string[] {
   const pairs = text.split(/\s*,\s*/);
   while (pairs.at(-1) === '') pairs.pop();

@@ -43,7 +43,7 @@ const table: Readonly<Record<string, readonly (string | readonly [string, number
   'unclean.leader.election.enable': ['unclean.leader.election.enable'],
 };
 
-/** The broker keys behind each topic key, strongest first. Topic keys that are not in it have no broker key. */
+/** The broker-level synonyms of each topic key, in order of precedence. Topic keys that are not listed have none. */
 export const topicSynonyms: ReadonlyMap<string, readonly TopicSynonym[]> = new Map(
   Object.entries(table).map(([name, list]) => [
     name,

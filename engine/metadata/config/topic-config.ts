@@ -56,7 +56,7 @@ function acceptable(parse: () => ConfigValue): ConfigValue | undefined {
   }
 }
 
-/** The value of a topic key where the topic has none: from the strongest of the broker's keys behind it that is set. */
+/** The value of a topic key that the topic does not override: that of its first broker-level synonym that is set. */
 function topicDefault(name: string, broker: ConfigValues): ConfigValue {
   const key = topicKeys.get(name);
   const fallback = key?.defaultValue ?? null;

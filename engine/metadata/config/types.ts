@@ -2,7 +2,7 @@
 
 export type ConfigType = 'BOOLEAN' | 'STRING' | 'INT' | 'SHORT' | 'LONG' | 'DOUBLE' | 'LIST' | 'CLASS' | 'PASSWORD';
 
-/** Numbers of the types in DescribeConfigs answers; 0 is a key that is not defined. */
+/** Numbers of the types in DescribeConfigs responses; 0 is a key that is not defined. */
 export const configTypeCode: Readonly<Record<ConfigType | 'UNKNOWN', number>> = {
   UNKNOWN: 0,
   BOOLEAN: 1,
@@ -24,7 +24,7 @@ export type UpdateMode = 'read-only' | 'per-broker' | 'cluster-wide';
 
 export type Importance = 'high' | 'medium' | 'low';
 
-/** Answers what is wrong with a value, in Kafka's words, or null. */
+/** Returns what is wrong with a value, in Kafka's words, or null. */
 export type Validator = (name: string, value: ConfigValue) => string | null;
 
 export interface ConfigKey {

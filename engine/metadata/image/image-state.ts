@@ -23,7 +23,7 @@ export class ImageState {
   readonly producerIds: VersionedMap<'next', ProducerIdsState>;
   /** Records kept as they are, by what they are the latest of: quotas, ACLs, credentials, tokens. */
   readonly retained: VersionedMap<string, MetadataRecord>;
-  /** Ids of access rules by their content. */
+  /** Ids of ACLs by their content. */
   readonly ruleIds: VersionedMap<string, Uuid>;
 
   constructor() {

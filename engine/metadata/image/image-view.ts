@@ -51,7 +51,7 @@ export class WrittenView {
     return this.#state.partitions.leader(topicId, index);
   }
 
-  /** The few shapes that the topic's partitions have. Null: only a look at each partition tells. */
+  /** The few shapes that the topic's partitions have. Null: each partition must be inspected. */
   partitionShapes(topicId: TopicId): readonly PartitionShape[] | null {
     return this.#state.partitions.shapes(topicId);
   }
@@ -108,7 +108,7 @@ export class WrittenView {
     return this.#state.retained.entries();
   }
 
-  /** The access rule with this content (`contentOf`). */
+  /** The ACL with this content (`contentOf`). */
   ruleId(content: string): Uuid | undefined {
     return this.#state.ruleIds.get(content);
   }

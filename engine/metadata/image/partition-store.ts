@@ -53,7 +53,9 @@ export class PartitionStore implements OverlayStore {
     return entry === undefined ? (this.#blocks.get(topicId)?.leader(index) ?? noLeader) : entry.state.leader;
   }
 
-  /** The shapes of the topic's partitions as last written; null: they are not known without a look. */
+  /**
+   * The shapes of the topic's partitions as last written; null: they are not known without inspecting the partitions.
+   */
   shapes(topicId: TopicId): readonly PartitionShape[] | null {
     if (this.#overlay.has(topicId)) return null;
     return this.#blocks.get(topicId)?.shapes ?? null;

@@ -4,7 +4,7 @@ import type { AccessRule, RuleChange } from '../access-rules.ts';
 import { type ClientQuota, entityOf, type QuotaChange, type QuotaEntity } from '../client-quotas.ts';
 import { retainedKey } from './retained-key.ts';
 
-/** Prefixes of the keys of access rules and quotas, among the records that the image keeps as they are. */
+/** Prefixes of the keys of ACLs and quotas, among the records that the image keeps as they are. */
 const kind = { rule: retainedKey.acl(''), quota: 'quota:' } as const;
 
 type Retained = Iterable<readonly [key: string, record: MetadataRecord]>;
@@ -29,7 +29,7 @@ export function quotaKey({ entity, key }: Omit<ClientQuota, 'value'>): string {
 
 type Committed = ReadonlyMap<string, MetadataRecord>;
 
-/** Null: no access rule changed. */
+/** Null: no ACL changed. */
 export function changedRules(retained: Committed, changed: ReadonlySet<string>): RuleChange | null {
   const set: AccessRule[] = [];
   const removed: string[] = [];

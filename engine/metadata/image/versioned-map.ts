@@ -1,6 +1,6 @@
 import type { OverlayStore, PendingWrite, WriteLog } from './write-log.ts';
 
-/** Told of a change of the committed state; undefined is absent. */
+/** Called for a change of the committed state; undefined is absent. */
 export type Changed<K, V> = (key: K, before: V | undefined, after: V | undefined) => void;
 
 interface OverlayEntry<V> {

@@ -1,4 +1,7 @@
-/** A rack as a number, for what has no room for names; 0 stands for none. Two racks of one number are taken for one. */
+/**
+ * A rack as a number, for places that have no room for names; 0 means none. Racks with the same hash are treated as
+ * one.
+ */
 export function rackHash(rack: string | null): number {
   if (rack === null || rack === '') return 0;
   let hash = 0;

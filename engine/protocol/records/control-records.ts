@@ -25,7 +25,7 @@ export function controlRecordKey(type: ControlRecordType): Uint8Array {
   return key;
 }
 
-/** The type that a control record's key names; -1 when it is no such key. Types unknown to us are answered as they are. */
+/** The type that a control record's key names; -1 when it is no such key. Unknown types are returned as they are. */
 export function readControlRecordType(bytes: Uint8Array, keyAt: number, keyLength: number): number {
   if (keyLength < controlKeyBytes || readInt16(bytes, keyAt) < 0) return -1;
   const type = readInt16(bytes, keyAt + 2);

@@ -18,7 +18,7 @@ export class BatchWalk {
   at: number;
   /** Size of the current batch. */
   sizeBytes = 0;
-  /** Why `next` answered false; null until then. */
+  /** Why `next` returned false; null until then. */
   stopped: BatchWalkEnd | null = null;
   readonly bytes: Uint8Array;
   readonly end: number;

@@ -73,7 +73,7 @@ function recordsOf(outer: OldRecord, compression: Compression, maxBytes: number)
   return firstOffset === 0 ? inner : inner.map((record) => ({ ...record, offset: firstOffset + record.offset }));
 }
 
-/** What is cut off at the end is passed over, as Apache Kafka does. */
+/** A truncated record at the end is skipped, as in Apache Kafka. */
 function readInner(inflated: Uint8Array, outerOffset: number): OldRecord[] {
   const records: OldRecord[] = [];
   for (let at = 0; at + logOverheadBytes <= inflated.length; ) {

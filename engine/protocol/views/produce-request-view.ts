@@ -75,7 +75,7 @@ export class ProduceRequestView {
     this.#insideTopic = false;
   }
 
-  /** Moves to the next topic, passing over what is left of the current one; false behind the last. */
+  /** Moves to the next topic, skipping what is left of the current one; false after the last. */
   nextTopic(): boolean {
     if (this.#insideTopic) this.#leaveTopic();
     if (this.#topicsLeft <= 0) return false;
@@ -93,7 +93,7 @@ export class ProduceRequestView {
     return true;
   }
 
-  /** Moves to the current topic's next partition; false behind the last. */
+  /** Moves to the current topic's next partition; false after the last. */
   nextPartition(): boolean {
     if (this.#partitionsLeft <= 0) return false;
     this.#partitionsLeft--;

@@ -28,21 +28,21 @@ export class AddressBook {
     this.#options = options;
   }
 
-  /** A leader told its endpoints. */
+  /** A leader announced its endpoints. */
   learn(leaderId: NodeId, endpoints: readonly VoterEndpoint[]): void {
     if (leaderId >= 0 && leaderId !== this.#options.localId && endpoints.length > 0) {
       this.#leader = { id: leaderId, endpoints };
     }
   }
 
-  /** Another node told the address of the leader, for the listener that it was asked on. */
+  /** Another node reported the address of the leader, for the listener that it was asked on. */
   learnAddress(leaderId: NodeId, { host, port }: ControllerAddress): void {
     this.learn(leaderId, [{ name: this.#options.listenerName, host, port }]);
   }
 
   /**
-   * The voter set changed: it is newer than the addresses that nodes told. A leader that is being removed leads until
-   * its removal is committed.
+   * The voter set changed: it is newer than the addresses that nodes reported. A leader that is being removed leads
+   * until its removal is committed.
    */
   votersChanged(): void {
     if (this.#options.voters().some(({ id }) => id === this.#leader?.id)) this.#leader = null;

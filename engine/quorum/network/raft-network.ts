@@ -36,7 +36,7 @@ export interface RaftNetworkOptions {
   readonly asker: RaftAsker;
 }
 
-/** More than an answer has beside the bytes of records or of a snapshot. */
+/** An upper bound for the size of a response without its records or snapshot bytes. */
 const responseOverheadBytes = 64 * 1024;
 /** A leader always sends at least one whole batch, whatever limit the request has. */
 const largestBatchBytes = 16 * 1024 * 1024;
@@ -49,7 +49,7 @@ interface Peer {
   complaint: string;
 }
 
-/** Sends the Raft machine's requests to other nodes, over one connection each, and brings the answers back. */
+/** Sends the Raft machine's requests to other nodes, over one connection each, and returns the responses. */
 export class RaftNetwork {
   readonly #options: RaftNetworkOptions;
   readonly #peers = new Map<NodeId, Peer>();
@@ -75,12 +75,12 @@ export class RaftNetwork {
 
   /**
    * Voters of releases before 4.0 do not know pre-votes (KIP-996), so only a real vote shows whether such a voter would
-   * vote for this node. It counts as granting the pre-vote if it can be reached; Apache Kafka's replicas stand for
-   * election at once.
+   * vote for this node. It counts as granting the pre-vote if it can be reached; Apache Kafka's replicas become
+   * candidates at once.
    */
   #askOlder(correlation: number, to: NodeId, peer: Peer, preVote: VoteRequest): void {
     const { asker } = this.#options;
-    // Since the node told its versions it may have gone away, or come back as a newer release.
+    // Since the node reported its versions it may have gone away, or come back as a newer release.
     peer.served.forget();
     peer.served.choose(rpcOf({ ...preVote, preVote: false }), (version) => {
       if (version === null) asker.pending(correlation);
@@ -98,7 +98,7 @@ export class RaftNetwork {
     this.#options.asker.pending(correlation);
   }
 
-  /** The levels of kraft.version that a possible new voter knows; null if it does not answer. */
+  /** The levels of kraft.version that a possible new voter knows; null if it does not respond. */
   kraftVersionsAt(address: ControllerAddress): Promise<VersionRange | null> {
     const { softwareVersion, requestTimeoutMs } = this.#options;
     return askKraftVersions(this.#client(address), softwareVersion, requestTimeoutMs);
@@ -186,7 +186,7 @@ export class RaftNetwork {
 const apiVersionsVersion = 4;
 const unsupported: VersionRange = { min: 0, max: 0 };
 
-/** Asks a node which levels of kraft.version it knows; null if it does not answer. Closes the client. */
+/** Asks a node which levels of kraft.version it knows; null if it does not respond. Closes the client. */
 function askKraftVersions(client: RpcClient, softwareVersion: string, timeoutMs: number): Promise<VersionRange | null> {
   return new Promise((resolve) => {
     askApiVersions(client, apiVersionsVersion, softwareVersion, timeoutMs, (response) => {

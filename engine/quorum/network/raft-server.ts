@@ -1,5 +1,5 @@
 /**
- * Serves Raft's requests of other nodes: turns messages into the Raft machine's requests, and its answers into
+ * Serves Raft's requests of other nodes: turns messages into the Raft machine's requests, and its responses into
  * messages.
  */
 import { type LeaderEpoch, type NodeId, type Uuid, zeroUuid } from '../../base/brands.ts';
@@ -32,7 +32,7 @@ export interface RaftServices {
   readonly raft: RaftReplica;
   /** Where a controller is reached, as far as this node knows. */
   endpointsOf(id: NodeId): readonly VoterEndpoint[];
-  /** A leader told its endpoints. */
+  /** A leader announced its endpoints. */
   learn(leaderId: NodeId, endpoints: readonly VoterEndpoint[]): void;
 }
 

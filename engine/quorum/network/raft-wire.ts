@@ -1,4 +1,4 @@
-/** Turns this node's Raft requests into messages, and the answers back. */
+/** Turns this node's Raft requests into messages, and the responses back. */
 import type { Uuid } from '../../base/brands.ts';
 import type { Checksum } from '../../base/codec.ts';
 import { apiKey } from '../../protocol/api-table.ts';
@@ -55,7 +55,7 @@ export interface RaftWireSettings {
 
 export interface RaftResponseMessage {
   readonly response: RaftResponse;
-  /** The leader's address for the listener that was asked; null if the answer does not have it. */
+  /** The leader's address for the listener that was asked; null if the response does not have it. */
   readonly leaderEndpoint: { readonly host: string; readonly port: number } | null;
 }
 
@@ -204,8 +204,8 @@ function wireEndpoint({ name, host, port }: VoterEndpoint) {
 }
 
 /**
- * Null: the answer is not about the metadata log, or is an error of the node as a whole; it counts as no answer. Throws
- * ProtocolError or MetadataCorruptError if the answer is broken.
+ * Null: the response is not about the metadata log, or is an error of the node as a whole; it counts as no response.
+ * Throws ProtocolError or MetadataCorruptError if the response is malformed.
  */
 export function decodeRaftResponse(
   request: RaftRequest,
@@ -254,7 +254,7 @@ export function decodeRaftResponse(
   }
 }
 
-/** These answers do not name the leader. */
+/** These responses do not name the leader. */
 function changed(code: number): RaftResponseMessage {
   return {
     response: { kind: 'change-voters', error: raftErrorOf(code), leaderId: -1, epoch: -1 },

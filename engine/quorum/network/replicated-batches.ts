@@ -5,7 +5,7 @@ import type { ReplicatedBatch } from '../../raft/types.ts';
 import { MetadataCorruptError, replicatedBatch } from '../raft-records.ts';
 
 /**
- * The batches that a leader sent, up to one that is cut off. Broken batches must not reach the log, nor compressed
+ * The batches that a leader sent, up to one that is incomplete. Corrupt batches must not reach the log, nor compressed
  * ones, which no node could replay (the metadata log is never compressed). Throws MetadataCorruptError or
  * ProtocolError.
  */

@@ -23,7 +23,7 @@ export interface VoterChangeServices {
     readonly kraftVersion: number;
     receive(request: ChangeVotersRequest, respond: (response: RaftResponse) => void): void;
   };
-  /** The levels of kraft.version that the node at the address knows; null if it does not answer. */
+  /** The levels of kraft.version that the node at the address knows; null if it does not respond. */
   kraftVersionsAt(address: ControllerAddress): Promise<VersionRange | null>;
 }
 

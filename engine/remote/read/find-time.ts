@@ -7,7 +7,7 @@ import type { SegmentRange, SegmentReader } from './segment-reader.ts';
 /** The time index leads close to the record, so little is read at a time. */
 const scanBytes = 256 * 1024;
 
-/** The first record in the tier with this time or a later one. The catalogue tells which segments cannot have it. */
+/** The first record in the tier with this time or a later one. The catalog tells which segments cannot have it. */
 export async function findTime(
   reader: SegmentReader,
   codecs: RecordCodecs,

@@ -25,7 +25,7 @@ export interface TieredPageRequest {
   /** How much the reader is expected to ask for after this page. */
   readonly aheadBytes: number;
   readonly readsCommitted: boolean;
-  /** Shared memory for the page, which belongs to the remote thread until it answers. Otherwise the page is copied. */
+  /** Shared memory for the page, which belongs to the remote thread until it responds. Otherwise the page is copied. */
   readonly into: Uint8Array | null;
 }
 

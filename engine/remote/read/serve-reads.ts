@@ -43,7 +43,7 @@ export type ReadHost = Pick<
   readonly metadata: Pick<TierMetadata, 'isReady' | 'partition' | 'catchUp' | 'provenLogStart'>;
 };
 
-/** Answers the shards' questions about records in the tier. */
+/** Serves the shards' requests for records in the tier. */
 export class TierReads {
   private readonly limiter: ReadLimiter;
   private readonly host: ReadHost;
@@ -90,7 +90,7 @@ export class TierReads {
     return withLostEpochs(this.host.metadata.partition(log), log);
   }
 
-  /** The log with all its epochs. The catalogue catches up first if it lacks the offset. */
+  /** The log with all its epochs. The catalog catches up first if it lacks the offset. */
   private async caughtUp(log: AskingLog, offset: number): Promise<AskingLog> {
     const { metadata } = this.host;
     if (segmentWith(metadata.partition(log), log, offset) === undefined) await metadata.catchUp(log);

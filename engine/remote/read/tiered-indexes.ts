@@ -60,9 +60,9 @@ export class TieredIndexes {
       const bytes = (await this.store.fetchIndex(segment, kind)) ?? new Uint8Array(0);
       const { entryBytes } = index.table;
       if (bytes.length % entryBytes !== 0) throw damaged(segment, `its ${kind} index ends within an entry`);
-      // The copy does not keep a larger answer of the store alive.
+      // The copy does not keep a larger response of the store alive.
       index.table.adopt(new Uint8Array(bytes));
-      // Apache Kafka may copy an index before it has cut off the zeros that it had reserved.
+      // Apache Kafka may upload an index before it has trimmed the zeros that it had reserved.
       const isBlank = (at: number) =>
         bytes.subarray(at * entryBytes, (at + 1) * entryBytes).every((byte) => byte === 0);
       while (kind !== 'transaction' && index.table.count > 0 && isBlank(index.table.count - 1)) {

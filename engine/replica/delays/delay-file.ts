@@ -26,7 +26,7 @@ const layout = {
 } as const;
 /** A producer id and two offsets. */
 const batchBytes = 24;
-/** More than the most records that may wait, each in a transactional batch of its own. */
+/** Enough for the maximum number of delayed records, even if each is in a transactional batch of its own. */
 const maxFileBytes = 1024 * 1024 * 1024;
 
 export function encodeDelayState(state: DelayState, leaderEpoch: number, checksum: Checksum): Uint8Array {
@@ -83,7 +83,10 @@ export function decodeDelayState(
   return { state, leaderEpoch: data.getFloat64(layout.leaderEpoch) };
 }
 
-/** The state in the checkpoint of a log that was just opened. If there is none of use, replay begins with the log. */
+/**
+ * Loads the state from the checkpoint of a log that was just opened. Without a usable checkpoint, replay begins at the
+ * log start.
+ */
 export function loadDelayState(
   disk: Disk,
   log: PartitionLog,
@@ -103,8 +106,8 @@ export function loadDelayState(
     else if (nextOffset <= log.logEndOffset && log.epochForOffset(nextOffset - 1) === found?.leaderEpoch) {
       done(found.state);
     } else {
-      const reason = error?.reason ?? (found === null ? 'it is damaged' : 'the log was cut since');
-      logger.warn({ file: path, reason }, 'the checkpoint of delayed records is of no use; the log is read instead');
+      const reason = error?.reason ?? (found === null ? 'it is damaged' : 'the log has been truncated since');
+      logger.warn({ file: path, reason }, 'the checkpoint of delayed records is unusable; the log is read instead');
       done(anew);
     }
   });

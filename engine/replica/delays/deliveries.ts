@@ -24,7 +24,7 @@ const longestSleepMs = 1000;
 /** After a failure: the first pause, and the longest. */
 const firstPauseMs = 50;
 const longestPauseMs = 5000;
-/** A dead letter that is too large for its topic is tried again after this time. Others pass it meanwhile. */
+/** A dead letter that is too large for its topic is tried again after this time. Others are delivered meanwhile. */
 const oversizedPauseMs = 30_000;
 
 const sentOffsetName = asciiBytes(delayHeader.sentOffset);
@@ -37,7 +37,7 @@ export interface DeliveriesOptions {
   readonly index: WaitingIndex;
   /** The records of `index` go to the dead-letter topic, and only receipts to this log. */
   readonly areDead: boolean;
-  /** A record is not where the index says. */
+  /** Called when a record is not where the index says it is. */
   misled(): void;
 }
 
@@ -57,7 +57,7 @@ export class Deliveries {
   private readonly leaderEpoch: number;
   private timer: Timer | undefined;
   private timerDueMs = Number.POSITIVE_INFINITY;
-  /** A round is under way, or the pause after one that failed. */
+  /** A round is in flight, or is backing off after a failure. */
   private isBusy = false;
   private isStopped = false;
   private failures = 0;

@@ -35,7 +35,7 @@ export class PartitionDelays {
   private readonly host: ReplicaHost;
   private state: DelayState;
   private timer: Timer | undefined;
-  /** The read that is under way. Its result counts only if it is still this one. */
+  /** The read in flight. Its result is used only if this still refers to it. */
   private reading: object | null = null;
   private isClosed = false;
   /** The epoch in which this node leads, and the end of the log when it began to; -1 for a follower. */
@@ -100,7 +100,7 @@ export class PartitionDelays {
 
   logCut(): void {
     this.reading = null;
-    // Only an unclean election cuts committed records away.
+    // Only an unclean leader election truncates committed records.
     if (this.target.log.logEndOffset < this.state.nextOffset) this.beginAnew();
     this.logChanged();
   }

@@ -18,10 +18,10 @@ const readsAtOnce = 16;
 /** Records of one batch with no more than this between them are read together. */
 const maxGapBytes = 1024;
 
-/** Places of so many batches are remembered: a search costs more than the read of a record. */
+/** How many batch positions are cached, because a search costs more than reading a record. */
 const maxPlaces = 1024;
 
-/** Where batches lie in one log, by their base offsets. The log must not be cut while this is kept. */
+/** The positions of batches in one log, by base offset. They are invalid after a truncation. */
 export type BatchPlaces = Map<number, ReadLocation>;
 
 const cursor = new RecordCursor();

@@ -4,7 +4,7 @@ import { assert } from '../../base/assert.ts';
 export interface WaitingRecord {
   readonly offset: number;
   readonly dueMs: number;
-  /** The base offset of its batch, and its place and size in that batch. */
+  /** The base offset of its batch, and its position and size in that batch. */
   readonly batchOffset: number;
   readonly positionBytes: number;
   readonly sizeBytes: number;

@@ -30,7 +30,7 @@ export class BlankLeaders {
     return this.joining.get(row)?.leadership ?? null;
   }
 
-  /** The partition has no log here, and no object. If nothing comes of it, the follower asks again. */
+  /** The partition has no log and no object here. If the change fails, the follower asks again. */
   join(row: PartitionRow, leaderEpoch: number, follower: NodeId, brokerEpoch: number): void {
     const { topics, partitions } = this.metadata;
     const { nodeId, brokers, lagTimeMaxMs } = this.host.replication;
@@ -60,7 +60,7 @@ export class BlankLeaders {
     askForIsr(holder, this.host, () => {});
   }
 
-  /** Forgets a change that the image has decided, or that the controller has refused. */
+  /** Forgets a change that the image has decided, or that the controller has rejected. */
   look(row: PartitionRow): void {
     const known = this.joining.get(row);
     if (known === undefined) return;

@@ -47,16 +47,16 @@ const version = 4;
  *
  * An error, or a new registration of the broker, leads back to `asking`. Invariants:
  * - Responses to requests from before the last return to `asking` are ignored.
- * - Only a listening one knows calls or sends joins.
+ * - Only a listening one receives wake-ups or sends joins.
  */
 export class CallListener {
-  /** unserved: the broker never calls, because it is Apache Kafka or an older Millrace. */
+  /** unserved: the broker sends no wake-ups, because it is Apache Kafka or an older Millrace. */
   state: 'asking' | 'listening' | 'unserved' = 'asking';
   private readonly options: CallListenerOptions;
-  /** The partitions that are called, with the leader's shard that calls them. */
+  /** The partitions on the wake list, each with the leader's shard that listed it. */
   private readonly wanted = new Map<string, number>();
   private cursors: WakeListCursor[] = [];
-  /** Grows when the listener begins again; answers to earlier requests are ignored. */
+  /** Grows when the listener begins again; responses to earlier requests are ignored. */
   private round = 0;
   private failures = 0;
   private timer: Timer | undefined;
@@ -73,11 +73,11 @@ export class CallListener {
     return this.wanted.has(partitionKey(name.topicId, name.partition));
   }
 
-  /** Finds out whether the broker calls, with a request that every broker understands. */
+  /** Finds out whether the broker supports wake-ups, with a request that every broker understands. */
   begin(): void {
     this.close();
     this.send(null, (response) => {
-      assert(this.state === 'asking', 'sleep: a listener learns only once whether its leader calls');
+      assert(this.state === 'asking', 'sleep: a listener learns only once whether its leader has a wake list');
       if (response === 'unserved') {
         this.close();
         this.state = 'unserved';
@@ -109,8 +109,8 @@ export class CallListener {
 
   private listen(): void {
     const { settings, lagTimeMaxMs } = this.options;
-    // A new call ends the long poll, but the end of a call is only reported to the next request. Each request involves
-    // all shards of the leader, so the poll is long while there is no call that could end.
+    // A new wake-up ends the long poll, but a removal from the wake list is only reported to the next request. Each
+    // request involves all shards of the leader, so the poll is long while the list is empty.
     const idleMs = this.hasCalls ? 0 : Math.min(sleepLimits.idleListenMs, Math.floor(lagTimeMaxMs() / 3));
     const maxWaitMs = Math.max(settings().maxWaitMs, sleepLimits.minListenMs, idleMs);
     this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs, cursors: this.cursors, joins: [] }, (response) => {

@@ -13,12 +13,12 @@ interface Waiter {
 }
 
 /**
- * The partitions of a shard whose leader wants its followers to fetch, as a log of changes. A partition is either
- * called or not. Invariants:
- * - Replaying the entries of a generation gives exactly the called partitions, so a follower that has read to the end
- *   misses no call, whenever it fell asleep.
- * - Entries are only appended within a generation. When the list is compacted, the generation changes and followers read it
- *   from the start.
+ * The wake list: the partitions of a shard whose leader wants its followers to fetch, kept as a log of changes.
+ * Invariants:
+ * - Replaying the entries of a generation gives exactly the listed partitions, so a follower that has read to the end
+ *   misses no wake-up, whenever it fell asleep.
+ * - Entries are only appended within a generation. When the list is compacted, the generation changes and followers
+ *   read it from the start.
  */
 export class Calls {
   private readonly shard: number;
@@ -33,7 +33,7 @@ export class Calls {
     this.generation = firstGeneration;
   }
 
-  /** Calls these replicas, and no others. */
+  /** Lists the partition for exactly these replicas. */
   call(row: PartitionRow, { topicId, partition }: WakeListPartition, replicas: readonly NodeId[]): void {
     const known = this.wanted.get(row)?.replicas;
     if (known?.length === replicas.length && known.every((id) => replicas.includes(id))) return;
@@ -46,7 +46,7 @@ export class Calls {
     }
   }
 
-  /** Followers hear of this with their next request. */
+  /** Followers learn of the removal with their next request. */
   dismiss(row: PartitionRow): void {
     const known = this.wanted.get(row);
     if (known === undefined) return;
@@ -55,16 +55,16 @@ export class Calls {
     if (this.entries.length > 2 * this.wanted.size + sleepLimits.outdatedCalls) this.beginGeneration();
   }
 
-  /** Followers forget this shard's calls and read them again. */
+  /** Followers discard this shard's wake list and read it again. */
   private beginGeneration(): void {
     this.entries = [...this.wanted.values()];
     this.generation = (this.generation % 0x7fffffff) + 1;
   }
 
   /**
-   * These partitions were handed off to another shard, so followers must forget the calls of this one. A dismissal
-   * would not do, because it could cancel a call of the new owner. All long polls end, because they may not include the
-   * new owner.
+   * These partitions were handed off to another shard, so followers must discard this shard's wake list. Removing
+   * single entries would not do, because it could cancel a wake-up from the new owner. All long polls end, because they
+   * may not include the new owner.
    */
   release(rows: ReadonlySet<PartitionRow>): void {
     for (const row of rows) this.wanted.delete(row);

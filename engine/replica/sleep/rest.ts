@@ -17,7 +17,7 @@ const longAgo = Number.NEGATIVE_INFINITY;
 /**
  * Whether an open partition is asleep or awake. A sleeping leader does not need its followers to fetch, and a sleeping
  * follower does not fetch. A new object starts asleep. A leader wakes when its log changes or a request needs its
- * followers; a follower wakes when its leader calls it or the metadata changes. Invariants:
+ * followers; a follower wakes when its leader puts it on the wake list or the metadata changes. Invariants:
  * - A partition falls asleep only with its high watermark at the log end offset.
  * - A partition with other replicas is closed only while it is asleep.
  *

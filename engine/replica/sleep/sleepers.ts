@@ -25,7 +25,7 @@ export class Sleepers implements RestKeeper {
   private readonly host: ReplicaHost;
   private readonly options: SleepOptions;
   private readonly blank: BlankLeaders;
-  /** When each broker last asked for calls. */
+  /** When each broker last polled the wake list. */
   private readonly heardMs = new Map<NodeId, number>();
   /**
    * An upper bound for the time of the last transaction marker in any closed partition, on the clock that all threads
@@ -64,7 +64,7 @@ export class Sleepers implements RestKeeper {
     this.blank.look(row);
   }
 
-  /** This node leads the partition. If it was awake as a follower, it stays awake and calls the other replicas. */
+  /** This node leads the partition. If it was awake as a follower, it stays awake and wakes the other replicas. */
   leads(partition: Partition, replicas: readonly NodeId[]): void {
     const { identity, rest } = partition;
     this.followers.opened(identity.row);
@@ -91,7 +91,7 @@ export class Sleepers implements RestKeeper {
     return this.blank.leadershipOf(row) !== null;
   }
 
-  /** Another shard calls and fetches for these partitions from now on. */
+  /** Another shard wakes followers and fetches for these partitions from now on. */
   released(rows: readonly PartitionRow[]): void {
     this.calls.release(new Set(rows));
     for (const row of rows) this.followers.forget(row);
@@ -113,7 +113,7 @@ export class Sleepers implements RestKeeper {
     return this.replicas.idleMs;
   }
 
-  /** A follower waits for calls: see `Calls.wait`. */
+  /** A follower waits for wake-ups: see `WakeList.wait`. */
   wait(follower: NodeId, cursor: WakeListCursor, moved: () => void): (() => void) | undefined {
     if (this.host.replication.brokers.isAlive(follower)) this.heardMs.set(follower, this.host.clock.monotonicMs());
     return this.calls.wait(follower, cursor, moved);

@@ -17,11 +17,11 @@ interface Leader {
 
 /**
  * Decides which follower replicas of a shard are opened and fetch. A follower sleeps only while all of these hold:
- * - Its leader supports wake-up calls, and this shard is listening to it.
- * - The leader is not calling it.
+ * - Its leader supports wake-ups, and this shard is listening to it.
+ * - It is not on the leader's wake list.
  * - It is in the ISR and has caught up.
  *
- * Some replicas must fetch without being called: those outside the ISR, and after a start all that have a log. They are
+ * Some replicas must fetch without being woken: those outside the ISR, and after a start all that have a log. They are
  * queued, so that only a limited number is opened at a time.
  */
 export class SleepingFollowers {
@@ -101,7 +101,7 @@ export class SleepingFollowers {
     for (const [id, leader] of this.leaders) {
       const epoch = this.options.brokerEpochOf(id);
       if (epoch === leader.epoch) continue;
-      // Another program may have taken the broker's place.
+      // The broker may have been replaced by another implementation.
       leader.epoch = epoch;
       if (epoch === -1) leader.listener.close();
       else leader.listener.begin();
@@ -181,7 +181,7 @@ export class SleepingFollowers {
     return topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
   }
 
-  /** Ignores a call that is ahead of the metadata on this broker. It is noticed when the metadata has caught up. */
+  /** Ignores a wake-up that is ahead of the metadata on this broker. It is noticed when the metadata has caught up. */
   private ifLedBy(leader: NodeId, row: PartitionRow, action: (row: PartitionRow) => void): void {
     const { partitions } = this.replicas.metadata;
     if (row >= 0 && partitions.isLive(row) && partitions.leader(row) === leader && this.isOwn(row)) action(row);

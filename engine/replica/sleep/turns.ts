@@ -1,10 +1,10 @@
 import type { PartitionRow } from '../../base/brands.ts';
 
-/** Rows take turns, so that only a limited number of them is worked on at a time. The others wait in order. */
+/** A queue of partition rows that limits how many are being opened or joined at a time. The others wait in order. */
 export class RowTurns {
   private readonly max: number;
   private readonly waiting = new Set<PartitionRow>();
-  /** When each turn began. */
+  /** When each running row was started. */
   private readonly running = new Map<PartitionRow, number>();
 
   constructor(max: number) {
@@ -21,7 +21,7 @@ export class RowTurns {
     this.waiting.add(row);
   }
 
-  /** Begins the row's turn if no other row waits and there is room; otherwise the row waits. */
+  /** Starts the row if no other row is waiting and there is room; otherwise queues it. */
   tryAtOnce(row: PartitionRow, nowMs: number): boolean {
     const hasRoom = this.running.has(row) || (this.waiting.size === 0 && this.running.size < this.max);
     if (hasRoom) this.running.set(row, nowMs);
@@ -29,7 +29,7 @@ export class RowTurns {
     return hasRoom;
   }
 
-  /** Begins the turns of up to `count` rows. */
+  /** Starts up to `count` rows. */
   begin(count: number, nowMs: number): PartitionRow[] {
     const rows = this.waiting
       .values()
@@ -42,7 +42,7 @@ export class RowTurns {
     return rows;
   }
 
-  /** Ends the row's turn. If it waits for one, it goes on waiting. */
+  /** Ends the row's run. If it is queued, it stays queued. */
   end(row: PartitionRow): void {
     this.running.delete(row);
   }
@@ -52,7 +52,7 @@ export class RowTurns {
     this.waiting.delete(row);
   }
 
-  /** Ends the turns that began at `beganMs` or earlier, and returns their rows. */
+  /** Ends the runs that began at `beganMs` or earlier, and returns their rows. */
   expire(beganMs: number): PartitionRow[] {
     const rows: PartitionRow[] = [];
     for (const [row, sinceMs] of this.running) if (sinceMs <= beganMs) rows.push(row);

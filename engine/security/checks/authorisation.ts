@@ -29,7 +29,7 @@ export function checkedBy(check: AnyCheck, ...permissions: readonly Permission[]
 /** Passes every request. */
 export const unchecked: AnyCheck = (request) => ({ request });
 
-/** The handler checks the request itself, because it answers in parts or does not decode all of it. */
+/** The handler checks the request itself, because it responds in parts or does not decode all of it. */
 export function inHandler(...permissions: readonly Permission[]): Authorization {
   return checkedBy(unchecked, ...permissions);
 }

@@ -17,10 +17,10 @@ export interface CheckContext {
 
 /** The result of a check. */
 export type Checked<Req, Res> =
-  /** The whole request is refused with this error code. The API has its own form of answer for that. */
+  /** The whole request is refused with this error code. The API has its own form of response for that. */
   | { readonly errorCode: number }
   | { readonly response: Init<Res> }
-  /** The parts that the sender may request. `complete` adds the answers for the others. */
+  /** The parts that the sender may request. `complete` adds the results for the others. */
   | { readonly request: Req; readonly complete?: (response: Init<Res>) => Init<Res> };
 
 /**
@@ -47,7 +47,7 @@ export function divide<T>(
   return { allowed, refused };
 }
 
-/** Merges the answers for refused items into the others, in the order of the request. */
+/** Merges the results for refused items into the others, in the order of the request. */
 export function inOrder<T, A>(items: readonly T[], responses: readonly A[], errorOf: (item: T) => A | null): A[] {
   const left = responses.values();
   const all: A[] = [];
@@ -66,7 +66,7 @@ type ElementOf<L> = L extends readonly (infer E)[] ? E : never;
 
 /**
  * For requests and responses with a list of topics. `nameOf` returns undefined for a topic that does not exist, which
- * the API itself refuses. `refuse` makes the answer for a topic that the client may not use.
+ * the API itself refuses. `refuse` makes the result for a topic that the client may not use.
  */
 export function eachTopic<T, Req extends WithTopics<T>, Res extends { readonly topics: readonly object[] }>(
   operation: AclOperation,

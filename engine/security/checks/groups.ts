@@ -19,11 +19,11 @@ import { type Check, type CheckContext, divide, eachTopic } from './check.ts';
 const groupRefused = errorCode.GROUP_AUTHORIZATION_FAILED;
 const topicRefused = errorCode.TOPIC_AUTHORIZATION_FAILED;
 
-/** For requests of members whose answer has one error code: Heartbeat, LeaveGroup, SyncGroup and others. */
+/** For requests of members whose response has one error code: Heartbeat, LeaveGroup, SyncGroup and others. */
 export const checkMember: Check<{ readonly groupId: string }, never> = (request, { access }) =>
   access.allows('Read', 'Group', request.groupId) ? { request } : { errorCode: groupRefused };
 
-/** The first version in which the answer may have no protocol. */
+/** The first version in which the response may have no protocol. */
 const nullProtocolSince = 7;
 
 export const checkJoinGroup: Check<JoinGroupRequest, JoinGroupResponse> = (request, { access, version }) => {
@@ -37,7 +37,7 @@ interface CommittedTopic {
   readonly partitions: readonly { readonly partitionIndex: number }[];
 }
 
-/** The answer for a topic of a commit. `idsSince`: the first version in which topics have ids instead of names. */
+/** The result for a topic of a commit. `idsSince`: the first version in which topics have ids instead of names. */
 export function refuseCommit(idsSince: number, code: number) {
   return ({ name, topicId, partitions }: CommittedTopic, { version }: CheckContext) => ({
     ...(version >= idsSince ? { topicId } : { name }),

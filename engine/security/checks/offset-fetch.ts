@@ -38,7 +38,7 @@ function refuseTopic({ name, topicId, partitionIndexes }: AskedTopic, version: n
 }
 
 /**
- * A request may name some topics of a group, or none for all. In the second case the answer has only visible topics.
+ * A request may name some topics of a group, or none for all. In the second case the response has only visible topics.
  */
 export const checkOffsetFetch: Check<OffsetFetchRequest, OffsetFetchResponse> = (request, context) =>
   context.version >= severalSince ? checkGroups(request, context) : checkOne(request, context);

@@ -119,7 +119,7 @@ export const checkCreateTopics: Check<CreateTopicsRequest, CreateTopicsResponse>
   return { request: { ...request, topics: allowed }, complete };
 };
 
-/** The first version whose answer has the configuration of the new topic. */
+/** The first version whose response has the configuration of the new topic. */
 const configsSince = 5;
 
 interface Wanted {

@@ -12,7 +12,7 @@ import { tokenHmac } from './tokens.ts';
 /** How many tokens have their credentials remembered. To compute one takes a few milliseconds of another thread. */
 const rememberedTokens = 10_000;
 
-/** Users and delegation tokens that can log in with SCRAM. */
+/** Users and delegation tokens that can authenticate with SCRAM. */
 export class StoredScramUsers implements ScramUsers {
   private readonly records: CredentialRecords;
   private readonly digests: Digests;
@@ -46,7 +46,7 @@ export class StoredScramUsers implements ScramUsers {
   }
 
   /**
-   * A credential for a name that does not exist. It looks the same on every node and at each log-in, because salt and
+   * A credential for a name that does not exist. It looks the same on every node and in each attempt, because salt and
    * keys follow from the name and a secret that all nodes have: the credential of the first user in alphabetical order.
    */
   decoy(mechanism: ScramMechanism, name: string): ScramCredential {
@@ -75,7 +75,7 @@ export class StoredScramUsers implements ScramUsers {
     return first;
   }
 
-  /** A token logs in with its HMAC as the password. */
+  /** A token authenticates with its HMAC as the password. */
   private credentialOfToken(mechanism: ScramMechanism, id: string, secret: string): Promise<ScramCredential> {
     const key = `${mechanism.number}:${id}`;
     const known = this.ofTokens.get(key);

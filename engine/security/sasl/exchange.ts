@@ -3,7 +3,7 @@ import type { Principal } from '../principal.ts';
 
 /** The server's reaction to a client's message. */
 export type SaslStep =
-  /** The log-in continues with this answer. */
+  /** Authentication continues with this challenge. */
   | { readonly kind: 'challenge'; readonly bytes: Uint8Array }
   | { readonly kind: 'authenticated'; readonly bytes: Uint8Array; readonly session: SaslSession }
   | {
@@ -23,23 +23,23 @@ export interface SaslSession {
   readonly expiresAtMs?: number | undefined;
 }
 
-/** The server's side of one log-in. After a refusal or a success it accepts no further message. */
+/** The server's side of one SASL exchange. After a failure or a success it accepts no further message. */
 export interface SaslServer {
   next(message: Uint8Array): SaslStep | Promise<SaslStep>;
 }
 
-/** The client's side of one log-in. */
+/** The client's side of one SASL exchange. */
 export interface SaslClient {
   readonly mechanism: string;
   first(): Uint8Array;
   /**
-   * Takes the server's answer and returns the next message. Null: the log-in is complete on this side, and the server
-   * has proved its identity if the mechanism requires that. Throws SaslRefusal.
+   * Takes the server's response and returns the next message. Null: the exchange is complete on this side, and the
+   * server has proved its identity if the mechanism requires that. Throws SaslRejection.
    */
   next(challenge: Uint8Array): Uint8Array | null | Promise<Uint8Array | null>;
 }
 
-/** The server refused the log-in (with its error code), or cannot be trusted. */
+/** Authentication failed: the server rejected it (with its error code), or cannot be trusted. */
 export class SaslRejection extends Error {
   readonly errorCode: number;
 

@@ -1,4 +1,4 @@
-/** The client's side of a log-in over Kafka's protocol (KIP-152). */
+/** The client's side of SASL authentication over Kafka's protocol (KIP-152). */
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { encodeSaslAuthenticateRequest } from '../../protocol/generated/sasl-authenticate-request.js';
@@ -9,7 +9,7 @@ import { Reader } from '../../protocol/reader.ts';
 import { Writer } from '../../protocol/writer.ts';
 import { type SaslClient, SaslRejection } from './exchange.ts';
 
-/** Sends a request on the connection and resolves to the body of its answer. */
+/** Sends a request on the connection and resolves to the body of its response. */
 export type AskBroker = (apiKey: number, version: number, body: Uint8Array) => Promise<Uint8Array>;
 
 const handshakeVersion = 1;
@@ -20,14 +20,14 @@ const authenticateVersion = 1;
 const maxMessages = 10;
 
 /**
- * Logs in on a new connection, or renews the session of one. Resolves to the length of the session; Infinity: it lasts
- * as long as the connection. Throws SaslRefusal, and what `ask` throws.
+ * Authenticates a new connection, or re-authenticates an existing one. Resolves to the length of the session; Infinity:
+ * it lasts as long as the connection. Throws SaslRejection, and what `ask` throws.
  */
 export async function authenticate(ask: AskBroker, client: SaslClient): Promise<number> {
   await shakeHands(ask, client.mechanism);
   let message: Uint8Array | null = client.first();
   for (let count = 0; message !== null; count++) {
-    if (count === maxMessages) throw new SaslRejection('the log-in takes too many messages');
+    if (count === maxMessages) throw new SaslRejection('authentication takes too many messages');
     const writer = new Writer();
     encodeSaslAuthenticateRequest(writer, { authBytes: message }, authenticateVersion);
     const body = await ask(apiKey.SaslAuthenticate, authenticateVersion, writer.toBytes());

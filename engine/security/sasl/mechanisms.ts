@@ -14,8 +14,8 @@ export const scramMechanisms: readonly ScramMechanism[] = [
 ];
 
 /**
- * With fewer iterations it is easy to guess passwords from stored credentials; more would keep clients' processors
- * busy.
+ * With fewer iterations it is easy to guess passwords from stored credentials; more would cost clients too much CPU
+ * time.
  */
 export const scramIterations = { min: 4096, max: 16_384 } as const;
 

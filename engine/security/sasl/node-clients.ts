@@ -16,11 +16,11 @@ export interface NodeClientsOptions {
     options: ReadonlyMap<string, string>,
     wasRefused?: boolean,
   ) => Promise<string>;
-  /** Another node refused the last log-in. */
+  /** Another node rejected the last authentication attempt. */
   readonly wasRefused?: boolean;
 }
 
-/** How this node logs in at other nodes; undefined if their listener does not use SASL. Throws JaasError. */
+/** How this node authenticates to other nodes; undefined if their listener does not use SASL. Throws JaasError. */
 export function nodeClients({
   config,
   listenerName,

@@ -18,7 +18,7 @@ const invalidToken = '{"status":"invalid_token"}';
 
 export class OauthServer implements SaslServer {
   private readonly tokens: TokenChecker;
-  /** Set when the client was told that its token is invalid. The client then ends the log-in itself. */
+  /** Set when the client was told that its token is invalid. The client then ends the exchange itself. */
   private reason: string | null = null;
 
   constructor(tokens: TokenChecker) {

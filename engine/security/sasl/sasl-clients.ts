@@ -6,7 +6,7 @@ import { oauthClient } from './oauth-client.ts';
 import { plainClient } from './plain.ts';
 import { ScramClient } from './scram-client.ts';
 
-/** Makes the client's side of a log-in, which can be used once. */
+/** Makes the client's side of a SASL exchange, which can be used once. */
 export type SaslClients = () => Promise<SaslClient>;
 
 export interface ClientAuthentication {

@@ -21,7 +21,7 @@ export interface SaslListenersOptions {
   readonly config: () => SaslConfig;
 }
 
-/** How clients log in on one listener. */
+/** How clients authenticate on one listener. */
 export interface SaslListener {
   /** Names of the mechanisms that clients may use. */
   readonly mechanisms: readonly string[];

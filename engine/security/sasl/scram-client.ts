@@ -25,7 +25,7 @@ export class ScramClient implements SaslClient {
   private readonly digests: Digests;
   private readonly nonce: string;
   private readonly bare: string;
-  /** The answer that proves that the server knows the credential. */
+  /** The response that proves that the server knows the credential. */
   private expected: Uint8Array | null = null;
 
   constructor(kind: ScramMechanism, login: ScramLogin, digests: Digests) {
@@ -55,10 +55,10 @@ export class ScramClient implements SaslClient {
   private async prove(serverFirst: string): Promise<Uint8Array> {
     const { digests, kind, login } = this;
     const parsed = parseServerFirst(serverFirst);
-    if (parsed === null) throw new SaslRejection("the server's answer is not one of SCRAM");
+    if (parsed === null) throw new SaslRejection("the server's response is not a SCRAM message");
     const { nonce, salt, iterations } = parsed;
     if (!nonce.startsWith(this.nonce) || nonce === this.nonce) {
-      throw new SaslRejection("the server's nonce does not belong to this log-in");
+      throw new SaslRejection("the server's nonce does not belong to this exchange");
     }
     if (iterations < scramIterations.min || iterations > maxIterations) {
       const range = `${scramIterations.min} to ${maxIterations}`;
@@ -74,5 +74,5 @@ export class ScramClient implements SaslClient {
   }
 }
 
-/** Other servers may use more than Kafka allows. More than this would only keep the client's processor busy. */
+/** Other servers may use more than Kafka allows. More than this would only waste the client's CPU time. */
 const maxIterations = 1_000_000;

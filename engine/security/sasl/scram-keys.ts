@@ -3,7 +3,7 @@ import type { Digests } from '../../base/digests.ts';
 import { utf8 } from '../../protocol/utf8-bytes.ts';
 import type { ScramMechanism } from './mechanisms.ts';
 
-/** What a server stores for a password: enough to check a log-in, but not enough to log in. */
+/** What a server stores for a password: enough to verify a client, but not enough to authenticate as it. */
 export interface ScramCredential {
   readonly salt: Uint8Array;
   readonly storedKey: Uint8Array;

@@ -21,11 +21,11 @@ export interface ScramUsers {
   find(mechanism: ScramMechanism, name: string): ScramUser | undefined;
   /** The same for the id of a delegation token. */
   findToken(mechanism: ScramMechanism, id: string): Promise<ScramUser | undefined>;
-  /** A credential for a name that does not exist. It is the same at each log-in, and looks like a real one. */
+  /** A credential for a name that does not exist. It is the same in each attempt, and looks like a real one. */
   decoy(mechanism: ScramMechanism, name: string): ScramCredential;
 }
 
-/** Set by clients that log in with a delegation token: its id is the name, its HMAC the password. */
+/** Set by clients that authenticate with a delegation token: its id is the name, its HMAC the password. */
 const tokenExtension = 'tokenauth';
 const nonceBytes = 24;
 
@@ -57,7 +57,7 @@ export class ScramServer implements SaslServer {
 
   private begin(text: string): SaslStep | Promise<SaslStep> {
     const first = parseClientFirst(text);
-    if (first === null) return refused('the first message of the client is not one of SCRAM');
+    if (first === null) return refused('the client\'s first message is not a SCRAM message');
     const { mechanism, users } = this;
     if (first.authorizationId !== '' && first.authorizationId !== first.name) {
       const told = 'Authentication failed: Client requested an authorization id that is different from username';
@@ -84,10 +84,10 @@ export class ScramServer implements SaslServer {
     const { digests, mechanism } = this;
     const { digest } = mechanism;
     const final = parseClientFinal(text);
-    if (final === null) return refused('the last message of the client is not one of SCRAM');
+    if (final === null) return refused('the client\'s final message is not a SCRAM message');
     // librdkafka 2.0 and earlier put their own nonce before the server's, which already begins with it.
     if (!this.isSame(final.nonce, nonce) && !this.isSame(final.nonce, `${first.nonce}${nonce}`)) {
-      return refused('the last message has another nonce than this log-in');
+      return refused('the nonce of the final message does not match this exchange');
     }
     if (!this.isSame(final.channelBinding, toBase64(utf8(first.gs2Header)))) {
       return refused('the last message has another header than the first');

@@ -7,9 +7,7 @@ export function originOf({ clientId, identity }: Request): ForwardOrigin {
   return { clientId, identity };
 }
 
-/**
- * Takes requests that the controller decides to the coordinator, as the bytes that came, and brings the answers back.
- */
+/** Forwards controller requests to the coordinator thread as raw bytes, and returns the responses. */
 export class Forwarder {
   private readonly mesh: Mesh;
   private readonly coordinator: ThreadIndex;
@@ -40,7 +38,8 @@ export class Forwarder {
 
   /**
    * Sends a request that the broker makes itself (AlterPartition, AllocateProducerIds, AssignReplicasToDirs).
-   * `answered` gets null if no controller answered within half a minute: the request may have been carried out or not.
+   * `onResponse` gets null if no controller responded within half a minute: the request may have been carried out or
+   * not.
    */
   sendOwn(apiKey: number, version: number, body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void {
     this.sendFrom(ownOrigin, true, apiKey, version, body, onResponse);

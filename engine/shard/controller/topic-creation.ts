@@ -21,7 +21,7 @@ export async function createTopicsFor(
   config: Pick<BrokerConfig, 'originals' | 'values'>,
   forwarder: Forwarder,
 ): Promise<ReadonlyMap<string, number>> {
-  // The controller has defaults of its own for what this broker's file does not say.
+  // The controller applies its own defaults for values that this broker's configuration file does not set.
   const given = (key: string): number => (config.originals.has(key) ? config.values.number(key) : -1);
   const sizes = { numPartitions: given('num.partitions'), replicationFactor: given('default.replication.factor') };
   const topics = names.map((name) => ({ name, ...sizes }));

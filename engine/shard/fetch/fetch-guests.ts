@@ -17,7 +17,7 @@ import type { ShardFetchMemory } from './shard-fetch-memory.ts';
 
 const noChunk = -1;
 
-/** A part of another thread's fetch that is watched here. */
+/** A part of another thread's fetch that waits here. */
 interface Guest extends Listed {
   readonly link: Link;
   /** The part's number on that thread. */
@@ -27,16 +27,16 @@ interface Guest extends Listed {
   readonly list: ChunkRef;
 }
 
-/** The owner's side of fetches that other threads lead: looks, watches and reads for them. */
+/** The owner's side of fetches that other threads coordinate: it probes, waits and reads for them. */
 export class FetchGuests {
   private readonly mesh: Mesh;
   private readonly source: PartitionSource;
   private readonly memory: ShardFetchMemory;
   private readonly waiters: Waiters;
   private readonly loans: FileLoans;
-  /** Guests by thread and number of the part. */
+  /** Peer fetches by thread and number of the part. */
   private readonly guests = new FreshMap<string, Guest>();
-  /** Guests with partitions that moved since their threads were last told. */
+  /** Peer fetches whose partitions have changed since their threads were last notified. */
   private readonly movedGuests = new Roster<Guest>();
 
   constructor(mesh: Mesh, source: PartitionSource, memory: ShardFetchMemory, waiters: Waiters, loans: FileLoans) {
@@ -66,7 +66,10 @@ export class FetchGuests {
     }
   }
 
-  /** A step of every turn: tells other threads once what moved since the last turn, however often it moved. */
+  /**
+   * A step of every turn: notifies other threads once of what has changed since the last turn, however often it
+   * changed.
+   */
   tellGuests(): void {
     this.movedGuests.each((guest) => {
       const { link, part, group } = guest;
@@ -117,7 +120,7 @@ export class FetchGuests {
   private lookForGuest(link: Link, words: Int32Array, position: number): void {
     const token = words[position + descriptorWord.token]!;
     const guest = this.guests.get(`${link.thread}/${words[position + fetchArgument.part]!}`);
-    assert(guest !== undefined, 'fetch: a look at nothing that was probed');
+    assert(guest !== undefined, 'fetch: sizes are requested without a probe');
     guest.group.lookAtSizes(() => this.respondToGuest(link, token, guest.group));
   }
 
@@ -157,7 +160,7 @@ export class FetchGuests {
     });
   }
 
-  /** Only the first batch of an answer is read whatever its size, so at most one is that large. */
+  /** Only the first batch of a response is read whatever its size, so at most one is that large. */
   private respondOversize(link: Link, token: number, group: FetchGroup, at: number): void {
     const { oversize } = this.mesh;
     const { arenaWords } = link;

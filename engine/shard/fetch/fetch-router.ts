@@ -32,14 +32,17 @@ const noChunk = -1;
 interface SentFetch {
   readonly call: RoutedFetch;
   readonly part: FetchPart;
-  /** After a read the owner is done with the list once it has answered. After any other request it goes on watching. */
+  /**
+   * After a read the owner is done with the list once it has responded. After any other request it keeps its waiters.
+   */
   readonly isRead: boolean;
 }
 
 /**
- * Serves a Fetch over the threads that own its partitions. Each owner first says what there is to read and keeps
- * watching; when the sum reaches min_bytes, or something must be answered, or the wait is over, the budgets are dealt
- * out in the order of the request and the owners read into memory of theirs, which is sent from where it lies.
+ * Serves a Fetch across the threads that own its partitions. Each owner first reports what there is to read and
+ * registers waiters. When the sum reaches min_bytes, an error must be reported, or the wait is over, the budgets are
+ * allocated in request order. The owners then read into their own memory, from which the response is sent without
+ * copying.
  */
 export class FetchRouter implements FetchPort {
   private readonly mesh: Mesh;
@@ -114,7 +117,7 @@ export class FetchRouter implements FetchPort {
     return end > fetchOffset;
   }
 
-  /** A thread died: fetches are answered without its partitions, and what it had asked is dropped. */
+  /** A thread died: fetches complete without its partitions, and its requests are dropped. */
   failPeer(link: Link): void {
     for (let slot = 0; slot < link.pending.length; slot++) {
       const sent = link.pending[slot];
@@ -126,7 +129,7 @@ export class FetchRouter implements FetchPort {
     this.loans.failPeer(link);
   }
 
-  /** A step of every turn: tells other threads which of their partitions moved. */
+  /** A step of every turn: tells other threads which of their partitions have changed. */
   tellGuests(): void {
     this.guests.tellGuests();
   }
@@ -141,7 +144,7 @@ export class FetchRouter implements FetchPort {
         for (const part of parts) this.ask(fetch, part, kind.fetchProbe);
         return;
       case 'sizes':
-        // An answer that comes at once makes other parts busy.
+        // An immediate response makes other parts busy.
         for (const part of parts.filter(({ isBusy }) => isBusy)) this.ask(fetch, part, kind.fetchSizes);
         return;
       case 'readAtOnce':
@@ -288,7 +291,7 @@ export class FetchRouter implements FetchPort {
     words[position + fetchArgument.part] = part.number;
     putReader(words, position, call.call.reader);
     words[position + fetchArgument.takesFiles] = call.call.takesFiles ? 1 : 0;
-    // The owner writes into the list as long as it works or watches.
+    // The owner writes into the list as long as it works or waits.
     const isRead = what === kind.fetchRead || what === kind.fetchAtOnce;
     if (what === kind.fetchProbe || what === kind.fetchAtOnce) this.mesh.arena.hold(part.list, link.thread);
     const sent: SentFetch = { call, part, isRead };

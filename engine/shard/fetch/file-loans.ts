@@ -6,7 +6,7 @@ import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
 import type { Link, Mesh } from '../../threads/mesh.ts';
 
-/** A range of a file that another thread has lent to this one. */
+/** A file region that another thread has pinned for this one. */
 class BorrowedRange implements LentRange {
   readonly fd: number;
   readonly positionBytes: number;
@@ -34,15 +34,15 @@ class BorrowedRange implements LentRange {
 }
 
 /**
- * Lends ranges of this shard's files to the shards that send them, and borrows those of others, so that `sendfile`
- * works whichever thread owns a partition. A loan lasts until its borrower gives it back or dies.
+ * Shares pinned file regions between shards, so that `sendfile` works whichever thread owns a partition. A region stays
+ * pinned until the sending shard releases it or dies.
  */
 export class FileLoans {
   private readonly mesh: Mesh;
   private readonly lent = new FreshMap<number, { readonly link: Link; readonly range: LentRange }>();
-  /** By lender, then by the number of the loan. */
+  /** By owning thread, then by region id. */
   private readonly borrowed = new Map<Link, FreshMap<number, BorrowedRange>>();
-  /** Loans that were truncated while their fetch still waited for other shards. */
+  /** Regions that were truncated while their fetch still waited for other shards. */
   private readonly truncatedEarly = new Set<string>();
   private lastLoan = 0;
 
@@ -57,12 +57,12 @@ export class FileLoans {
     });
   }
 
-  /** The loans that this shard has given and taken. */
+  /** The regions that this shard has pinned for others, and others for it. */
   get size(): number {
     return this.borrowed.values().reduce((sum, loans) => sum + loans.size, this.lent.size);
   }
 
-  /** Writes the loan into an entry of the borrower's list. The range must be shared. */
+  /** Writes the region into an entry of the peer's list. The region must be shared. */
   lend(link: Link, at: number, range: LentRange): void {
     if (link.isDead) {
       range.giveBack();
@@ -90,7 +90,7 @@ export class FileLoans {
     return range;
   }
 
-  /** What the dead thread has lent stays valid: nobody closes its shared descriptors. */
+  /** The regions that the dead thread pinned stay valid, because its shared descriptors are not closed. */
   failPeer(dead: Link): void {
     this.borrowed.delete(dead);
     for (const [loan, { link }] of this.lent.entries()) if (link === dead) this.end(loan);

@@ -26,7 +26,7 @@ export interface FetchPart {
   readonly list: ChunkRef;
   readable: number;
   mustRespond: boolean;
-  /** Asked, and not answered yet. */
+  /** A request is in flight. */
   isBusy: boolean;
   /** Its thread died; nothing more will come. */
   isDead: boolean;
@@ -46,13 +46,13 @@ export const newPart = {
 
 /**
  * What the router does next for a fetch:
- * - probe: ask every part what there is to read, and have it watch its partitions
+ * - probe: ask every part what there is to read, and have it wait for its partitions
  * - sizes: ask the busy parts how large their first batches are
- * - readAtOnce: have every part look and read in one go
+ * - readAtOnce: have every part probe and read in one go
  * - read: have every part read within its budgets
  * - wait: call `timeUp` after `waitMs`
  * - retryLater: call `retry` when there may be memory again
- * - cancel: end what the parts watch, then finish
+ * - cancel: remove the parts' waiters, then finish
  * - finish: hand the results over
  */
 export type FetchStep =
@@ -66,7 +66,10 @@ export type FetchStep =
   | 'cancel'
   | 'finish';
 
-/** The course of one fetch. Each event returns the next step; the router carries it out and reports back. */
+/**
+ * The state machine of one fetch (Kafka's DelayedFetch). Each event returns the next step; the router carries it out
+ * and reports back.
+ */
 export class RoutedFetch implements Listed {
   place = -1;
   readonly call: FetchCall;
@@ -75,7 +78,7 @@ export class RoutedFetch implements Listed {
   timer: Timer | undefined;
   private state: 'probing' | 'sizing' | 'waiting' | 'reading' | 'readingAtOnce' | 'starved' | 'done' = 'probing';
   private outstanding = 0;
-  /** Sizes are asked for to deal budgets, or before that, to see whether there is enough to read. */
+  /** Sizes are asked for to allocate budgets, or before that, to see whether there is enough to read. */
   private isWeighing = false;
   private timedOut = false;
   isCancelled = false;
@@ -109,7 +112,7 @@ export class RoutedFetch implements Listed {
     return this.state === 'probing';
   }
 
-  /** A part has told what there is to read, or how large its first batches are. */
+  /** A part has reported what there is to read, or how large its first batches are. */
   probed(part: FetchPart): FetchStep {
     part.isBusy = false;
     this.outstanding -= 1;
@@ -122,7 +125,9 @@ export class RoutedFetch implements Listed {
     return mayExceed(this.call, this.parts) ? this.askSizes(true) : 'wait';
   }
 
-  /** An owner has more to read than at the probe. That also counts while other owners have not answered the probe. */
+  /**
+   * An owner has more to read than at the probe. That also counts while other owners have not responded to the probe.
+   */
   moved(part: FetchPart, readable: number, mustRespond: boolean): FetchStep {
     if (this.state !== 'waiting' && this.state !== 'probing' && this.state !== 'sizing') return 'none';
     part.readable = readable;
@@ -134,7 +139,7 @@ export class RoutedFetch implements Listed {
     return this.timedOut ? 0 : this.call.maxWaitMs;
   }
 
-  /** The reader wants the answer without more waiting. It is not given within this event. */
+  /** The reader wants the response without further waiting. It is not sent within this event. */
   hurry(): FetchStep {
     this.timedOut = true;
     return this.state === 'waiting' ? 'wait' : 'none';
@@ -154,8 +159,8 @@ export class RoutedFetch implements Listed {
     const mayContinue = !this.isCancelled && (this.isStarved || this.state === 'readingAtOnce');
     if (!mayContinue || this.saysSomething()) return this.finish();
     if (!this.isStarved) return this.probe();
-    // An empty answer would make the client ask again at once. The fetch holds no memory while it waits, or two fetches
-    // that each have a part of what they need could wait for each other.
+    // An empty response would make the client ask again at once. The fetch holds no memory while it waits, or two
+    // fetches that each have a part of what they need could wait for each other.
     this.state = 'starved';
     this.isStarved = false;
     return 'retryLater';
@@ -206,7 +211,7 @@ export class RoutedFetch implements Listed {
     return some && asked + (targets.length > 1 ? limits.usualBatchBytes : 0) <= maxBytes;
   }
 
-  /** Whether the results answer the client; if not, the fetch waits after all. */
+  /** Whether the results are worth a response; if not, the fetch waits after all. */
   private saysSomething(): boolean {
     return this.parts.some((part) =>
       part.targets.some((_target, index) => {

@@ -7,8 +7,7 @@ import type { Waiters } from '../../threads/waiters.ts';
 import type { HeapBudget } from '../shard-ingress.ts';
 
 /**
- * Blocks on the heap have names from here downwards; the names above stand for chunks, for no chunk, and for the
- * oversize region.
+ * Blocks on the heap have names from here downwards; the names above denote chunks, no chunk, and the oversize region.
  */
 const firstHeapBlock = -3;
 

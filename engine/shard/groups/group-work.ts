@@ -12,7 +12,7 @@ import { topicsOfPatterns } from './topics-of-patterns.ts';
 
 export type GroupWorkEnvironment = Pick<ShardEnvironment, 'patterns' | 'assignPartitions' | 'assignTasks'>;
 
-/** Does work that would take too long on a shard's thread, in the background if the environment supports that. */
+/** Runs work that would take too long on a shard's thread, in the background if the environment supports that. */
 export function groupWork(
   environment: GroupWorkEnvironment,
   topics: ShardTopics,

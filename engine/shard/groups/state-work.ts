@@ -3,7 +3,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { StateJob, StateJobDone } from '../../groups/share/state-jobs.ts';
 import type { ShareStateClient, StateOutcome } from '../../protocol/share-state.ts';
 
-/** Has the share coordinators initialise or delete the state of a share group's partitions. */
+/** Asks the share coordinators to initialize or delete the state of a share group's partitions. */
 export function doStateJob(
   client: ShareStateClient,
   job: StateJob,

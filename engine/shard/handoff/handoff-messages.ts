@@ -29,7 +29,7 @@ export type HandoffReport =
   | { readonly kind: 'slotsAdopted'; readonly slots: readonly Slot[] }
   | { readonly kind: 'trafficSampled'; readonly flows: readonly Flow[] };
 
-/** Answered when every write that the asked shard had routed before is in its ring. */
+/** Completes when every write that the receiving shard had routed before is in its ring. */
 export interface BarrierRequest {
   readonly kind: 'barrier';
 }

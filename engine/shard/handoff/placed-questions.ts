@@ -7,7 +7,7 @@ import { topicNameHashOfString } from '../../metadata/columns/placement.ts';
 import type { ShardPlacement, Slot } from '../../metadata/columns/shard-placement.ts';
 import type { ShardRequests } from '../partitions/questions.ts';
 
-/** A question that has one answer for each of its partitions. */
+/** A request that has one result for each of its partitions. */
 export type ItemRequest = PartitionRequest | MarkerRequest;
 type ResponseCallback = (responses: unknown) => void;
 
@@ -20,8 +20,8 @@ export interface PlacedRequestsOptions {
 }
 
 /**
- * Hides handoffs from those who ask about partitions. A question waits while one of its partitions is being handed
- * off, and items that have another owner by now are passed on to it.
+ * Hides handoffs from requests about partitions. A request waits while one of its partitions is being handed off, and
+ * items whose owner has changed are forwarded to the new one.
  */
 export class PlacedRequests {
   private readonly options: PlacedRequestsOptions;
@@ -31,7 +31,7 @@ export class PlacedRequests {
     this.options = options;
   }
 
-  /** The slots of the questions that this shard is answering. */
+  /** The slots of the requests that this shard is serving. */
   busySlots(): Slot[] {
     return [...this.pending].flat();
   }

@@ -23,12 +23,12 @@ export interface BrokerConnectionOptions {
 }
 
 export interface ConnectionUse {
-  /** The next request is sent only when the last answer is no longer needed, so all answers share one buffer. */
+  /** The next request is sent only when the last response is no longer needed, so all responses share one buffer. */
   readonly sharesBuffer: boolean;
   canBeHurried?(): boolean;
 }
 
-/** Room for what surrounds the records in an answer. */
+/** Room for what surrounds the records in a response. */
 const responseOverheadBytes = 1024 * 1024;
 
 /** The connection to one broker, at the address that the last image gives. */
@@ -40,7 +40,7 @@ export class BrokerConnection implements LeaderConnection {
   private address = '';
   /** Of the last request. */
   private timeoutMs = 0;
-  /** Another request follows the last one, and its answer will take the same buffer. */
+  /** Another request follows the last one, and its response will take the same buffer. */
   private isHurried = false;
 
   constructor(options: BrokerConnectionOptions, leader: NodeId, use: ConnectionUse) {
@@ -82,7 +82,7 @@ export class BrokerConnection implements LeaderConnection {
     });
   }
 
-  /** Any request behind a follower's waiting one ends the wait. This one costs least. */
+  /** Any request that follows a follower's waiting fetch ends the wait. This one is the cheapest. */
   hurry(): boolean {
     if (this.client === undefined || this.use.canBeHurried?.() !== true) return false;
     if (!this.isHurried) this.client.send(keys.ApiVersions, 0, emptyBytes, this.timeoutMs, () => {});

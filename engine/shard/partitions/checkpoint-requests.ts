@@ -4,7 +4,7 @@
  */
 export class CheckpointRequests {
   private readonly ask: () => void;
-  /** Callbacks that the write under way will answer. */
+  /** Callbacks that wait for the write in flight. */
   private asked: (() => void)[] = [];
   /** Callbacks that came after that write was asked for: it may not contain what they wait for. */
   private waiting: (() => void)[] = [];

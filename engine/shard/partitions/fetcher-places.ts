@@ -1,15 +1,15 @@
 /**
- * The most partitions of one fetcher. Each of its requests looks at all of them, and so does the leader: with many more,
- * one request would hold a thread for too long.
+ * The maximum number of partitions of one fetcher. Each of its requests iterates over all of them, and so does the
+ * leader: with many more, one request would hold a thread for too long.
  */
 const partitionsPerFetcher = 2000;
 
-/** Spreads the partitions that are copied from a broker over as many fetchers as needed. */
+/** Spreads the partitions that are replicated from a broker over as many fetchers as needed. */
 export class FetcherPlaces {
   /** How many partitions each fetcher has, by the group of fetchers that it belongs to. */
   private readonly groups = new Map<string, number[]>();
 
-  /** Takes a place at a fetcher of the group. Returns the fetcher's number in the group. */
+  /** Assigns a partition to a fetcher of the group. Returns the fetcher's number in the group. */
   take(group: string): number {
     const counts = this.groups.get(group) ?? [];
     this.groups.set(group, counts);

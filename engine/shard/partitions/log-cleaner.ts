@@ -25,7 +25,7 @@ export interface LogCleanerOptions {
   readonly slices: Slices;
 }
 
-/** What a look at a log found that is not dirty enough. */
+/** The result of checking a log that is not dirty enough. */
 interface Look {
   readonly topicGeneration: number;
   /** Records above the high watermark are not cleaned. */
@@ -45,7 +45,7 @@ interface Candidate {
 /**
  * Cleans the compacted logs of a shard, the dirtiest first, and last those whose cleaning failed. It looks for logs
  * that are due, lets the background pool do the work, as many at a time as `log.cleaner.threads` allows on the node,
- * and rests for `log.cleaner.backoff.ms` when there is nothing to do.
+ * and backs off for `log.cleaner.backoff.ms` when there is nothing to do.
  */
 export class LogCleaner {
   private readonly options: LogCleanerOptions;
@@ -53,7 +53,7 @@ export class LogCleaner {
   private nextLookMs = 0;
   /** Monotonic. */
   private lookedMs: number;
-  /** The dirty share of the dirtiest log, as of the last look. */
+  /** The dirty ratio of the dirtiest log, as of the last check. */
   private dirtiestRatio = 0;
   private looks = new Map<PartitionRow, Look>();
   private readonly cleaning = new Set<PartitionRow>();
@@ -193,7 +193,7 @@ export class LogCleaner {
     const slot = slots.take(this.threads);
     if (slot < 0) return false;
     this.cleaning.add(row);
-    // Other logs do not wait because one fails: they are looked at right after its first failure.
+    // Other logs do not wait because one fails: they are checked right after its first failure.
     const isFirstTry = !this.tried.has(row);
     this.tried.set(row, clock.monotonicMs());
     this.visit(

@@ -17,7 +17,7 @@ export class MoveShares {
     return new SharedArrayBuffer(shards * 4);
   }
 
-  /** The shard died, and its moves rest until its successor continues them. */
+  /** The shard died, and its moves pause until its successor continues them. */
   static forget(buffer: SharedArrayBuffer, shard: ThreadIndex): void {
     Atomics.store(new Int32Array(buffer), shard, 0);
   }

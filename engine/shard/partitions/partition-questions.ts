@@ -29,7 +29,7 @@ import type { Partition } from '../../replica/partition.ts';
 import { consumerError, restoreStep } from '../../replica/restore.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 
-/** Answers other threads' questions about partitions that this shard owns: one answer for each item, in order. */
+/** Serves other threads' requests about partitions that this shard owns: one result for each item, in order. */
 export function respondToPartitionRequest(
   replicas: ShardReplicas,
   request: PartitionRequest,
@@ -176,7 +176,7 @@ function lookUpOffset(
       done(failedLookup(found));
       return;
     }
-    // For this reader, records above the bound do not exist yet. Places in the log always do.
+    // For this reader, records above the bound do not exist yet. Named positions in the log always do.
     const hidden = searchesRecord(item.timestampMs) && found.offset >= bound;
     done(
       hidden

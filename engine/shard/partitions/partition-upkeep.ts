@@ -15,7 +15,7 @@ import type { ShardConfig } from '../shard-config.ts';
  * closing logs that are not in use, and recovery of logs that the last process did not close.
  */
 export class PartitionMaintenance {
-  /** What waited in the partitions that this shard leads, at the last look. */
+  /** The delayed records and dead letters in the partitions that this shard leads, as of the last check. */
   gauges = { delayedRecords: 0, retryDeadLetters: 0 };
   private readonly replicas: ShardReplicas;
   private readonly config: ShardConfig;
@@ -29,9 +29,9 @@ export class PartitionMaintenance {
   private nextIdleCheckMs: number;
   /** Retention is going through logs that are not open; the next round waits for its end. */
   private isWalking = false;
-  /** The configuration changed: the times planned for the next looks no longer hold. */
+  /** The configuration changed: the times planned for the next checks no longer hold. */
   private isPlanStale = false;
-  /** A look at all open partitions is under way. */
+  /** A check of all open partitions is in progress. */
   private isLooking = false;
   private hasWarnedOfTier = false;
   private readonly offline = new Set<number>();
@@ -118,7 +118,7 @@ export class PartitionMaintenance {
   }
 
   /**
-   * Producers whose connections were cut send again what was not answered, up to five batches. A snapshot holds only
+   * Producers that lost their connections retry what was not acknowledged, up to five batches. A snapshot holds only
    * one batch of each; the others are found only in the last part of the last segment. So a log with producers stays
    * open for a while.
    */
@@ -184,7 +184,7 @@ export class PartitionMaintenance {
     return rows;
   }
 
-  /** Requests that wait for a partition in a directory that went offline are answered now. */
+  /** Requests that wait for a partition in a directory that went offline fail now. */
   private noticeOffline(): void {
     this.replicas.directories.forEach(({ disk }, index) => {
       if (disk.isOnline() || this.offline.has(index)) return;

@@ -4,22 +4,22 @@ import type { AskMessage, CancelMessage, ResponseMessage } from '../../threads/m
 import type { ShardRequest, ShardResponse } from './shard-requests.ts';
 
 /**
- * Answers a question that another thread (or this one) asks, at once or later. The function returned cancels the
- * question: it may be called until there is an answer, and then none is needed.
+ * Serves a request from another thread (or this one), at once or later. The returned function cancels the request: it
+ * may be called until there is a response, and then none is needed.
  */
 export type Responder = (request: ShardRequest, respond: (response: unknown) => void) => (() => void) | undefined;
 
-/** Cancels a question: its answer is no longer waited for. */
+/** Cancels a request, so that its response is no longer awaited. */
 export interface Asked {
   cancel(): void;
 }
 
-/** Questions between threads: rare ones, each a control message with an answer. */
+/** Infrequent requests between threads, each a control message with a response. */
 export class ShardRequests {
   private readonly mesh: Mesh;
   private readonly responder: Responder;
   private readonly waiting = new Map<number, { thread: ThreadIndex; onResponse: (response: unknown) => void }>();
-  /** Questions of other threads that can be cancelled, by thread and number. */
+  /** Requests from other threads that can be cancelled, by thread and number. */
   private readonly open = new Map<ThreadIndex, Map<number, () => void>>();
   private nextId = 1;
 
@@ -29,7 +29,8 @@ export class ShardRequests {
   }
 
   /**
-   * `onResponse` gets undefined if the thread died before it could answer, or if the question or the answer is too large.
+   * `onResponse` gets undefined if the thread died before it could respond, or if the request or the response is too
+   * large.
    */
   ask<Request extends ShardRequest>(
     thread: ThreadIndex,
@@ -60,7 +61,7 @@ export class ShardRequests {
     let hasResponse = false;
     const cancel = this.responder(request as ShardRequest, (response) => {
       hasResponse = true;
-      // The questions of the dead thread's successor have the same numbers.
+      // The requests of the dead thread's successor have the same numbers.
       if (asker.isDead) return;
       this.open.get(thread)?.delete(id);
       const sent = this.mesh.sendControl(thread, { type: 'answer', id, response } satisfies ResponseMessage);

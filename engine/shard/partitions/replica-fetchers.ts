@@ -18,7 +18,7 @@ export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
   readonly quota: ReplicationQuota;
   /** How many fetchers this thread has for each leader, if none of them gets too many partitions. */
   fetchersPerLeader(): number;
-  /** Whether the broker answers a waiting fetch at once when another request follows it. */
+  /** Whether the broker responds to a waiting fetch at once when another request follows it. */
   canBeHurried(leader: NodeId): boolean;
 }
 
@@ -26,7 +26,7 @@ interface Following {
   readonly leader: NodeId;
   readonly isInIsr: boolean;
   readonly log: FollowedPartition;
-  /** The fetchers that may copy the partition; undefined: it has no leader. */
+  /** The fetchers that may replicate the partition; undefined: it has no leader. */
   readonly group: string | undefined;
   /** The number of its fetcher in the group. */
   readonly place: number;
@@ -34,8 +34,8 @@ interface Following {
 
 /**
  * The fetchers of one shard: some for each broker that leads partitions which this shard follows. A fetcher asks again
- * only when it has copied all of an answer. So replicas outside the ISR have fetchers of their own, and producers with
- * acks=all do not wait while these catch up.
+ * only when it has appended a whole response. So replicas outside the ISR have fetchers of their own, and producers
+ * with acks=all do not wait while these catch up, as in a reassignment.
  */
 export class ReplicaFetchers implements Followers {
   private readonly options: ReplicaFetchersOptions;
@@ -57,7 +57,7 @@ export class ReplicaFetchers implements Followers {
     return this.following.size;
   }
 
-  /** How many committed records are missing in the partition that is furthest behind. */
+  /** The maximum follower lag: the most committed records that any partition is missing. */
   maxLag(): number {
     let max = 0;
     for (const { log } of this.following.values()) max = Math.max(max, log.partition.replication.lag);
@@ -74,7 +74,8 @@ export class ReplicaFetchers implements Followers {
     if (isSame || this.isClosed) return;
     this.remove(row);
     const place = group === undefined ? -1 : this.places.take(group);
-    // A leader that has lost records soon removes its followers from the ISR, which must not end their refusal.
+    // A leader that has lost records soon removes its followers from the ISR, which must not end their refusal to
+    // truncate.
     const hasRefused = known?.leader === leader && known.log.hasRefusedTruncation;
     const mustHaveCommitted = isInIsr || hasRefused;
     const log = new FollowedPartition(partition, leaderEpoch, this.options.checksum, { id: leader, mustHaveCommitted });

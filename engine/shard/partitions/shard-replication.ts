@@ -73,7 +73,7 @@ class ClusterBrokers implements BrokerStates {
 /** What a shard's partitions need from the cluster: fetchers, and a way to change their ISRs. */
 export class ShardReplication {
   readonly host: ReplicationHost;
-  /** How this shard logs in at other brokers. */
+  /** How this shard authenticates to other brokers. */
   readonly authentication: RpcAuthentication;
   readonly fetchers: ReplicaFetchers | undefined;
   readonly sleep: SleepOptions | undefined;
@@ -144,7 +144,7 @@ export class ShardReplication {
     };
   }
 
-  /** Lets idle partitions sleep, and removes replicas from ISRs that have been behind for too long. */
+  /** Lets idle partitions sleep, and removes replicas from ISRs that have lagged for too long. */
   tick(replicas: ShardReplicas, slices: Slices): void {
     replicas.sleepers?.tick();
     this.fetchers?.keepConnectedTo(replicas.sleepers?.followers.callingLeaders() ?? []);
@@ -175,7 +175,7 @@ function fetcherSettings(config: ShardConfig) {
   };
 }
 
-/** How this shard logs in at other brokers. */
+/** How this shard authenticates to other brokers. */
 function brokerAuthentication(environment: ShardEnvironment, config: ShardConfig): RpcAuthentication {
   const { digests, fetchToken, random, logger } = environment;
   const listenerName = config.fixed.interBrokerListenerName;

@@ -17,8 +17,8 @@ import type { MachineResponse } from '../topic-machines/machine-kind.ts';
 import type { UnreadResponse } from '../watch/local-unread.ts';
 
 export type WatchRequest =
-  | { readonly kind: 'watch'; readonly about: 'load'; readonly withGroups: boolean }
-  | { readonly kind: 'watch'; readonly about: 'unread'; readonly positions: readonly ReadPosition[] };
+  | { readonly kind: 'monitoring'; readonly about: 'load'; readonly withGroups: boolean }
+  | { readonly kind: 'monitoring'; readonly about: 'unread'; readonly positions: readonly ReadPosition[] };
 
 export type ShardRequest =
   | PartitionRequest
@@ -35,7 +35,7 @@ type PartitionResponses = { readonly [Kind in keyof PartitionResults]: readonly 
 
 /** By the kind of the request. */
 interface ShardResponses extends PartitionResponses {
-  readonly calls: WakeListResult;
+  readonly wakeList: WakeListResult;
   readonly groups: GroupResponse;
   readonly transactions: TransactionResponse;
   readonly markers: readonly number[];
@@ -52,4 +52,4 @@ export type ShardResponse<Request extends ShardRequest> = Request extends ShareP
   ? ShareResponses[Request['step']]
   : Request extends WatchRequest
     ? WatchResponses[Request['about']]
-    : ShardResponses[Exclude<Request['kind'], 'share' | 'watch'>];
+    : ShardResponses[Exclude<Request['kind'], 'share' | 'monitoring'>];

@@ -30,7 +30,7 @@ export type SendPiece = (
  * any chunk or none was free; it names more batches than a descriptor may; or there is no chunk to list them in.
  *
  * Pieces fit chunks. If there is no chunk for a piece, its batches go one by one, from where they lie or through the
- * oversize region. While the request is under way, no other request of this thread starts, so that none overtakes it.
+ * oversize region. While the request is in flight, no other request of this thread starts, so that none overtakes it.
  * It must not wait for memory, which may be held by requests that wait for it.
  */
 export class ProduceInPieces {

@@ -3,7 +3,7 @@ import { putWide } from '../../base/words.ts';
 import type { AppendSink } from '../../replica/append.ts';
 import type { Link } from '../../threads/mesh.ts';
 
-/** In place of the name of a wait: nothing waits, the answer is complete. */
+/** Used instead of a wait id when nothing waits and the response is complete. */
 export const noWait = 0;
 /** In place of an entry: all entries that still wait. */
 export const allLeft = -1;
@@ -21,15 +21,15 @@ export interface ResultSender {
 }
 
 /**
- * The results of another thread's request. Most waits for replicas are short, and one answer costs less than two: so a
- * few requests of each thread wait unanswered, and keep their credit and their memory. Further ones are answered before
- * the wait, because it may be long and the thread has other requests to send.
+ * The results of another thread's request. Most waits for replicas are short, and one response costs less than two, so
+ * a few requests of each thread wait without a response, keeping their credit and their memory. Further ones get a
+ * response before the wait, because it may be long and the thread has other requests to send.
  */
 class PeerResults {
   protected readonly sender: ResultSender;
   protected readonly link: Link;
   protected readonly token: number;
-  /** The name of the wait that the thread was told. */
+  /** The wait id that was sent to the thread. */
   private wait = noWait;
 
   constructor(sender: ResultSender, link: Link, token: number) {
@@ -54,7 +54,7 @@ class PeerResults {
   }
 
   /**
-   * The wait of one batch is over, perhaps the last one. False: the result goes into the answer, which has not been
+   * The wait of one batch is over, perhaps the last one. False: the result goes into the response, which has not been
    * sent yet.
    */
   protected tellEnd(tag: number, code: number, isLast: boolean): boolean {

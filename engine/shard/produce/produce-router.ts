@@ -38,7 +38,7 @@ interface WrittenBatch {
 }
 
 /**
- * What is left of a request whose owner has answered while batches still wait for replicas. It holds no credit and no
+ * What is left of a request whose owner has responded while batches still wait for replicas. It holds no credit and no
  * memory of an arena.
  */
 interface WrittenProduce {

@@ -73,7 +73,7 @@ export class ShardTier {
     link.serve(services.raiseLogStart, ({ offset, ...term }, reply) => {
       this.leading(term, (partition) => {
         if (partition === null || offset > partition.log.highWatermark) reply(null, false);
-        // Followers are not waited for: one that becomes the leader finds the log start in the catalogue.
+        // Followers are not waited for: one that becomes the leader finds the log start in the catalog.
         else partition.deleteRecordsBefore(offset, 0, (_, lowWatermark) => reply(null, lowWatermark >= 0));
       });
     });
@@ -103,7 +103,7 @@ export class ShardTier {
     this.imageOffset = delta.imageOffset;
     const changes = delta.lead.length + delta.topicConfigs.length + delta.removedTopics.length;
     if (changes === 0 && !delta.hasNewTopics && delta.brokerConfigs === null) return;
-    // A thread that is not there looks at everything when it starts.
+    // A thread that is not running checks everything when it starts.
     this.link.ask(services.somethingChanged, null, () => {});
   }
 
@@ -192,7 +192,7 @@ export class ShardTier {
 
   private setTiered(partition: Partition, offset: number, epoch: number): Backlog | null {
     const { log } = partition;
-    // A follower may have cut its log since it was looked at.
+    // A follower may have truncated its log since it was checked.
     const isOnDisk = offset >= log.localLogStartOffset;
     if (isOnDisk && (offset >= log.logEndOffset || log.epochForOffset(offset) !== epoch)) return null;
     const hasRisen = offset > log.highestTieredOffset;

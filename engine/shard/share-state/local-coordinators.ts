@@ -28,7 +28,7 @@ export interface LocalCoordinatorsOptions {
   ): void;
 }
 
-/** The steps of one question, and their results, must fit a message between threads. */
+/** The steps of one request, and their results, must fit a message between threads. */
 const stepsPerRequest = 100;
 
 /** Finds the share coordinator of a key, and asks those of this node. */

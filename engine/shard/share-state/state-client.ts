@@ -38,7 +38,7 @@ interface Call {
   readonly giveUpAtMs: number;
 }
 
-/** The calls of one share partition. Only the first is under way, which keeps their order through retries. */
+/** The calls of one share partition. Only the first is in flight, which keeps their order through retries. */
 interface Line {
   readonly id: string;
   readonly calls: Call[];
@@ -61,14 +61,14 @@ const passing: ReadonlySet<number> = new Set([
 ]);
 const unavailable = stateResult(errorCode.COORDINATOR_NOT_AVAILABLE);
 
-/** A shard's client of the share coordinators. Steps of one turn travel together. */
+/** A shard's client of the share coordinators. Steps of one turn are batched. */
 export class StateClient implements ShareStateService {
   private readonly options: StateClientOptions;
   private readonly lines = new Map<string, Line>();
   private ready: Line[] = [];
   /**
-   * Requests to other brokers that are under way, by broker, operation and group, with the lines that wait to be in the
-   * next. Apache Kafka handles the requests of a connection one after the other, so small ones would queue up.
+   * Requests to other brokers that are in flight, by broker, operation and group, with the queues that wait for the
+   * next request. Apache Kafka handles the requests of a connection one after the other, so small ones would queue up.
    */
   private readonly requests = new Map<string, Line[]>();
   private isClosed = false;
@@ -193,7 +193,7 @@ function requestName(node: NodeId, line: Line): string {
   return `${node} ${op} ${key.groupId}`;
 }
 
-/** One write with the effect of two; null if there is none. */
+/** Merges two writes into one; null if they cannot be merged. */
 function together(first: StateStep, second: StateStep): StateStep | null {
   if (first.op !== 'write' || second.op !== 'write') return null;
   const [a, b] = [first.change, second.change];

@@ -65,7 +65,7 @@ export class DeadLetterSender {
     if (records.count(recordState.deadLetter) === 0 || this.isSending || this.retry !== undefined) return;
     const { deadLetterTopic: topic, copiesDeadLetters } = settings();
     const due = records.deadLetters();
-    // A group that reads its own dead-letter topic would get a new letter to reject for each that it rejects.
+    // A group that reads its own dead-letter topic would get a new dead letter to reject for each that it rejects.
     if (topic === null || topic === partition.identity.topic) {
       for (const { first, last } of due) records.archive(first, last);
       this.problem = null;
@@ -116,7 +116,7 @@ export class DeadLetterSender {
     this.write(topic, due, at < bytes.length ? next : pageEnd, copies);
   }
 
-  /** Writes the first of the letters below `upTo`. */
+  /** Writes the first of the dead letters below `upTo`. */
   private write(topic: string, due: readonly GivenUp[], upTo: number, copies: ReadonlyMap<number, Letter>): void {
     assert(this.isSending && this.retry === undefined, 'dead letters: a write outside of a send');
     const { groupId, partition, records, host, resume } = this.options;

@@ -16,14 +16,14 @@ import type { ShardConfig } from '../shard-config.ts';
 
 const produceCodecs = { apiKey, lowestVersion, highestVersion, encode, decode };
 const replicationTimeoutMs = 20_000;
-/** The limit of a batch of dead letters, unless its topic has a lower one or a single letter is larger. */
+/** The limit of a batch of dead letters, unless its topic has a lower one or a single dead letter is larger. */
 const maxBatchBytes = 1024 * 1024;
 const enableKey = 'errors.deadletterqueue.group.enable';
 const nameKey = 'errors.deadletterqueue.topic.name';
 /** A dead-letter topic may have a dead-letter topic of its own. This is the max length of such a chain. */
 const longestChain = 8;
 
-/** Null: all is committed. Otherwise why not; some of the letters may have been written. */
+/** Null if everything is committed. Otherwise the reason; some of the dead letters may have been written. */
 export type LettersWritten = (problem: string | null, isTooLarge?: boolean) => void;
 
 export interface DeadLetterOptions {
@@ -35,14 +35,14 @@ export interface DeadLetterOptions {
   readonly metadata: SharedMetadata;
   readonly config: ShardConfig;
   readonly produce: ProducePort;
-  /** Undefined for a node without others. */
+  /** Undefined on a single node. */
   readonly calls: Pick<BrokerCalls, 'call'> | undefined;
   overridesOf(topicRow: number): ReadonlyMap<string, string>;
   /** Resolves to an error code; 0 also if the topic exists. */
   createTopic(topic: InternalTopic): Promise<number>;
 }
 
-/** Writes dead letters (KIP-1191) to their topic, on this broker or on another. Its callers repeat what fails. */
+/** Writes dead letters (KIP-1191) to their topic, on this broker or on another. Its callers retry failures. */
 export class DeadLetterWriter {
   private readonly options: DeadLetterOptions;
 
@@ -50,7 +50,7 @@ export class DeadLetterWriter {
     this.options = options;
   }
 
-  /** The room for letters in one batch of the topic. */
+  /** The room for dead letters in one batch of the topic. */
   maxBytes(topic: string): number {
     const { metadata, config } = this.options;
     const row = metadata.topics.findByNameString(topic);
@@ -58,7 +58,7 @@ export class DeadLetterWriter {
     return max - batchHeaderBytes;
   }
 
-  /** The letters of one partition go to one partition, in their order. `done` may be called at once. */
+  /** The dead letters of one partition go to one partition, in their order. `done` may be called at once. */
   write(topic: string, sourcePartition: number, letters: readonly Letter[], done: LettersWritten): void {
     const topicRow = this.options.metadata.topics.findByNameString(topic);
     const problem = this.problemOf(topic, topicRow);
@@ -86,7 +86,7 @@ export class DeadLetterWriter {
           else this.write(topic, sourcePartition, rest, done);
         });
       } else if (withoutRecord === undefined) {
-        done(`a letter of ${batch.length} bytes is larger than max.message.bytes of ${topic}`, true);
+        done(`a dead letter of ${batch.length} bytes is larger than max.message.bytes of ${topic}`, true);
       } else {
         logger.warn(
           { topic, bytes: batch.length },
@@ -98,7 +98,7 @@ export class DeadLetterWriter {
     if (builder.sizeBytes - batchHeaderBytes <= maxBytes) send(builder.build(checksum));
     else {
       // Its producer may have compressed the record too. All clients can read gzip.
-      const failed = (error: unknown): void => done(`a letter could not be compressed: ${error}`);
+      const failed = (error: unknown): void => done(`a dead letter could not be compressed: ${error}`);
       builder.buildCompressed(checksum, compression, compressionCodec.gzip).then(send, failed);
     }
   }
@@ -122,7 +122,7 @@ export class DeadLetterWriter {
     return `${nameKey} leads from ${topic} in a circle, or through more than ${longestChain} topics`;
   }
 
-  /** In a circle one letter would be written again and again, until the disk is full. */
+  /** In a cycle, one dead letter would be written again and again until the disk is full. */
   private chainEnds(topicRow: number): boolean {
     const { metadata, overridesOf } = this.options;
     let row = topicRow;
@@ -197,7 +197,7 @@ class OneBatch extends ProduceCall {
     this.code = code;
   }
 
-  /** The batch is on the heap, so nothing has to be given back. */
+  /** The batch is on the heap, so nothing has to be released. */
   protected override allWritten(): void {}
 
   protected override allCompleted(): void {

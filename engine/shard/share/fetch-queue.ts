@@ -5,7 +5,7 @@ import type { Seat } from './waiting-fetch.ts';
  * position from one fetch to the next until it is served, so a fetch that times out loses nothing.
  */
 export class FetchQueue {
-  /** By rising ticket. */
+  /** In ascending order of their tickets. */
   readonly seats: Seat[] = [];
   private readonly tickets = new Map<string, number>();
   private nextTicket = 0;

@@ -104,7 +104,7 @@ export class LedShare implements FetchSource {
     return this.loaded?.records;
   }
 
-  /** No member uses it and nothing is under way. Meanwhile an administrator may change the group's offsets. */
+  /** No member uses it and nothing is in flight. In this state an administrator may change the group's offsets. */
   get isAbandoned(): boolean {
     const { loaded, queue } = this;
     if (queue.memberCount > 0 || loaded === undefined) return false;

@@ -66,7 +66,7 @@ export class ReadAheads {
 
 /**
  * The part of a log from which a share partition hands out records. Members take little at a time, often less than a
- * batch, so one read serves many fetches. The bytes never change, and answers refer to them.
+ * batch, so one read serves many fetches. The bytes never change, and responses refer to them.
  */
 export class ReadAhead {
   batches = new Batches();
@@ -152,7 +152,7 @@ export class ReadAhead {
       end = last < batches.length && batches.firsts[last]! <= lastOffset ? last + 1 : last;
     }
     const tail = bytes.subarray(positions[from], positions[end]);
-    // A small answer that its client does not read must not keep a large page alive.
+    // A small response that its client does not read must not keep a large page alive.
     return parts.length === 0 && tail.length * 8 >= bytes.buffer.byteLength ? tail : joinedBytes([...parts, tail]);
   }
 

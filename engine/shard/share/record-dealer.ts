@@ -22,7 +22,7 @@ export interface DealerOptions {
   readonly aheads: ReadAheads;
   readonly clock: Clock;
   settings(): ShareSettings;
-  /** `deal` can go on. */
+  /** `dispatch` can continue. */
   resume(): void;
 }
 

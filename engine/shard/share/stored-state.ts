@@ -39,7 +39,7 @@ export interface StoredStateOptions {
   leaderEpoch(): number;
   /** A write is committed, or a check has found the state unchanged. */
   written(): void;
-  /** The coordinator takes no more writes of this share partition. */
+  /** The coordinator accepts no more writes for this share partition. */
   refused(outcome: ShareOutcome): void;
 }
 
@@ -75,11 +75,11 @@ export class StoredState {
   isFailing = false;
   /** The group may have been without members, so its offsets may have changed. A check comes before the next write. */
   isInDoubt = false;
-  /** Monotonic: when the check began that is under way. */
+  /** Monotonic: when the check in progress began. */
   checkingSinceMs = Number.POSITIVE_INFINITY;
   private readonly options: StoredStateOptions;
   private known: Known;
-  /** Null while no write or check is under way. */
+  /** Null while no write or check is in flight. */
   private waitingForThis: Told[] | null = null;
   private waitingForNext: Told[] = [];
   private retry: Timer | undefined;
@@ -94,7 +94,9 @@ export class StoredState {
     return this.waitingForThis === null && !this.options.records.hasChanges;
   }
 
-  /** Stores what has changed. `told` is called when everything that changed until now is stored, or with an error. */
+  /**
+   * Stores what has changed. `onStored` is called when everything that changed until now is stored, or with an error.
+   */
   store(told?: Told): void {
     if (told !== undefined) {
       if (this.options.records.hasChanges) this.waitingForNext.push(told);
@@ -106,7 +108,9 @@ export class StoredState {
     else this.write();
   }
 
-  /** Reads the stored state again. If nobody has replaced it, it is no longer in doubt, and the changes are written. */
+  /**
+   * Reads the stored state again. If it has not been replaced, it is no longer in doubt, and the changes are written.
+   */
   check(): void {
     if (!this.mayAsk) return;
     const { client, clock, key, records, leaderEpoch } = this.options;

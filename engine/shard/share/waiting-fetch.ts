@@ -17,12 +17,12 @@ export interface FetchSource {
   readableBytes(): number;
 }
 
-/** The place of one fetch in the queue of one partition. */
+/** The entry of one fetch in the queue of one partition. */
 export class Seat {
   readonly fetch: WaitingFetch;
   readonly source: FetchSource;
   private readonly index: number;
-  /** The lowest ticket is served first. -1: the seat is in no queue. */
+  /** The lowest ticket is served first. -1: the entry is in no queue. */
   ticket = -1;
   /** The partition has been asked for records, and has not called `settle` yet. */
   isAsked = false;
@@ -153,7 +153,7 @@ export class WaitingFetch {
     else this.finish();
   }
 
-  /** Answers with what it has. */
+  /** Responds with the records acquired so far. */
   finish(): void {
     if (this.isOver) return;
     this.isOver = true;

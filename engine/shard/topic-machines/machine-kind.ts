@@ -5,14 +5,14 @@ import type { TopicMachine } from '../../base/topic-machine.ts';
 export interface MessageSource<Call> {
   /** The leader epoch of the machine's partition: messages of an older one are outdated. */
   readonly leaderEpoch: number;
-  /** Whether the machine is gone: nobody needs the result any more. */
+  /** Whether the state machine has been unloaded, so that the result is no longer needed. */
   readonly isOver: () => boolean;
-  /** Tells the machine the result, if it is still there. */
+  /** Passes the result to the state machine, if it is still loaded. */
   call(call: Call): void;
 }
 
 export interface PrunableSource<Call> extends MessageSource<Call> {
-  /** Moves the start of the machine's partition forward to a committed offset, as DeleteRecords does. */
+  /** Advances the log start offset of the machine's partition to a committed offset, as DeleteRecords does. */
   prune(offset: number): void;
 }
 
@@ -23,7 +23,7 @@ export interface MachineKind<Call, Reply, Rec, Message, Machine extends TopicMac
   readonly subject: string;
   createMachine(): Machine;
   encode(record: Rec): { readonly key: Uint8Array; readonly value: Uint8Array | null };
-  /** Null: a record of another kind. Throws a ProtocolError for a record that makes no sense. */
+  /** Null: a record of another kind. Throws a ProtocolError for a malformed record. */
   decode(key: Uint8Array, value: Uint8Array | null): Rec | null;
   /** The codec of the batches that are appended. */
   codec(): CompressionCodec;
@@ -35,7 +35,7 @@ export interface MachineKind<Call, Reply, Rec, Message, Machine extends TopicMac
   sizeOf(machine: Machine): number;
 }
 
-/** `errorCode` not 0: the machine was not asked, for that reason. */
+/** A non-zero `errorCode` is the reason why the call did not reach the state machine. */
 export type MachineResponse<Reply> =
   | { readonly errorCode: 0; readonly reply: Reply }
   | { readonly errorCode: number; readonly reply: null };

@@ -51,13 +51,13 @@ class MachineLoadError extends Error {
 }
 
 /**
- * How long the loader waits for a high watermark that does not advance, before it reads beyond it. Right after an election
- * the high watermark is behind until the followers fetch again.
+ * How long the loader waits for a high watermark that does not advance, before it reads beyond it. Right after an
+ * election the high watermark lags until the followers fetch again.
  */
 const watermarkWaitMs = 500;
-/** How often the loader looks at a high watermark that it waits for. */
+/** How often the loader polls the high watermark while waiting for it. */
 const watermarkPollMs = 10;
-/** Records between two looks at the clock. */
+/** The number of records between two checks of the clock. */
 const recordsPerLook = 64;
 
 /** Reads a partition from its beginning into a machine, in slices between which the shard does other work. */
@@ -66,12 +66,12 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   private readonly partition: Partition;
   private readonly done: (error: Error | null) => void;
   private offset = 0;
-  /** The end of the log, appends under way included, when reading began. */
+  /** The end of the log, appends in flight included, when reading began. */
   endOffset = 0;
   /** Monotonic: the end of the wait for the high watermark. */
   private waitsUntilMs = 0;
   private isStopped = false;
-  /** Upkeep does not close a partition that is watched, however long the load takes. */
+  /** Maintenance does not close a partition that has a waiter, however long the load takes. */
   private watch: Watch | undefined;
   private readonly cursor = new RecordCursor();
 
@@ -135,15 +135,15 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
     log.locate(this.offset, bytes, endOffset, true, (error, location) => {
       if (error !== null) this.failed(log, error);
       else if (location.status === 'out-of-range') this.finish(new MachineLoadError('the log moved while it was read'));
-      // Compaction may have taken what was at the end.
+      // Compaction may have removed the last records.
       else if (location.status === 'empty') this.skipTo(endOffset);
       else this.readLocated(location, endOffset);
     });
   }
 
   /**
-   * The end of what can be read now; the present offset while the loader waits for more. While too few replicas are in
-   * sync the high watermark does not advance, and clients are served all the same, by what the log has.
+   * The end of what can be read now; the current offset while the loader waits for more. While the partition is under
+   * min ISR the high watermark does not advance, but clients are still served from what the log has.
    */
   private readableEnd(): number {
     const { machine, clock } = this.options;
@@ -193,7 +193,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   }
 
   private failed(log: PartitionLog, error: Error): void {
-    // A cleaned segment has taken the place of the one that was read.
+    // A cleaned segment has replaced the one that was read.
     const isReplaced = error instanceof LogError && error.reason === 'gone';
     if (isReplaced || this.partition.hasLeft(log, error)) {
       this.read(0);
@@ -284,7 +284,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
     }
   }
 
-  /** Null: a record of another kind, or one that makes no sense. Administrators can write such records to the topic. */
+  /** Null: a record of another kind, or a malformed one. Administrators can write such records to the topic. */
   private decode(key: Uint8Array, value: Uint8Array | null, offset: number): Rec | null {
     try {
       return this.options.kind.decode(key, value);

@@ -40,7 +40,7 @@ const longestSleepMs = 24 * 60 * 60 * 1000;
 
 /** A batch with one committed offset fits. */
 const batchBytes = 256;
-/** The waiter of calls that get no answer. */
+/** The waiter of calls that need no response. */
 const nobody = 0;
 const batchMemory = new BlockMemory();
 
@@ -52,7 +52,7 @@ const losses: ReadonlySet<number> = new Set([
 
 type AppendEffect<Rec> = Extract<MachineEffect<never, Rec>, { readonly kind: 'append' }>;
 
-/** A machine with its partition's log, its clock, and the calls that wait for its answers. */
+/** A machine with its partition's log, its clock, and the calls that wait for its responses. */
 export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMachine<Call, Reply, Rec, Message>>
   implements AppendSink
 {
@@ -61,7 +61,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   isLoaded = false;
   /** Topics that were deleted while the partition was read. */
   private deletedTopics: DeletedTopic[] = [];
-  /** Transactions that ended meanwhile: their markers may lie behind what is read. */
+  /** Transactions that ended meanwhile: their markers may come after the range that is loaded. */
   private endedTransactions: { readonly producerId: bigint; readonly isCommitted: boolean }[] = [];
   private readonly waiters = new Map<number, (response: MachineResponse<Reply>) => void>();
   private nextWaiter = 1;
@@ -101,7 +101,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     this.endedTransactions = [];
   }
 
-  /** Some records that were read lie beyond the high watermark: they count when that reaches `endOffset`. */
+  /** Some loaded records are above the high watermark: they take effect when it reaches `endOffset`. */
   awaitTail(partition: Partition, endOffset: number): void {
     if (this.isOver) return;
     const look = (): void => {
@@ -113,7 +113,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     look();
   }
 
-  /** Returns a function that gives the call up: its answer is dropped. */
+  /** Returns a function that cancels the call, so that its response is dropped. */
   call(call: Call, respond: (response: MachineResponse<Reply>) => void): () => void {
     const waiter = this.nextWaiter;
     this.nextWaiter += 1;
@@ -136,7 +136,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     else this.endedTransactions.push({ producerId, isCommitted });
   }
 
-  /** Every waiting call is told to look for its coordinator. */
+  /** Fails every waiting call, so that its client looks for the coordinator again. */
   unload(): void {
     if (this.isOver) return;
     if (this.isLoaded) this.take((now) => this.machine.unload(now));
@@ -180,7 +180,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     for (const respond of waiters) respond({ errorCode: errorCode.NOT_COORDINATOR, reply: null });
   }
 
-  /** Followers move their starts when they fetch, so nothing waits for them. */
+  /** Followers advance their log start offsets when they fetch, so nothing waits for them. */
   private prune(offset: number): void {
     const { replicas, row, topicGeneration, leaderEpoch } = this.options;
     const partition = replicas.find(row, topicGeneration);
@@ -239,7 +239,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     }
   }
 
-  /** Null if the records take more than `mostBytes`: a few bytes of a request can be a record with a long group id. */
+  /** Null if the records take more than `maxBytes`: a few bytes of a request can be a record with a long group id. */
   private gather({ records, producer }: AppendEffect<Rec>, maxBytes: number): BatchBuilder | null {
     const { clock } = this.options;
     const identity =
@@ -272,7 +272,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     if (this.isOver) return;
     const lateMs = this.options.clock.monotonicMs() - dueMs;
     this.take((now) => {
-      // The shard did not run for so long: requests that came meanwhile are still to be read.
+      // The shard was stalled for this long, so requests that arrived meanwhile have not been read yet.
       if (lateMs > limits.heldUpMs) this.machine.putOff(lateMs + limits.heldUpMs);
       this.machine.advance(now);
     });

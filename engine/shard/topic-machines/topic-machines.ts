@@ -61,7 +61,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     this.topicHash = topicNameHashOfString(kind.topic);
   }
 
-  /** Answers a call. The function returned gives the call up. */
+  /** Handles a call. Returns a function that cancels it. */
   ask(
     { row, topicGeneration, call }: MachineRequest<Call>,
     respond: (response: MachineResponse<Reply>) => void,
@@ -79,11 +79,11 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     return kept.partition.call(call, respond);
   }
 
-  /** This node leads the partition, perhaps already before. */
+  /** This node leads the partition; it may have led it before. */
   lead(row: PartitionRow): void {
     const { topics, partitions, runtime } = this.options.replicas.metadata;
     const topicRow = partitions.topicRow(row);
-    // The hash spares nearly all partitions the search for a name.
+    // Comparing the hash avoids a name lookup for nearly all partitions.
     if (topics.nameHashOf(topicRow) !== this.topicHash) return;
     if (topics.findByNameString(this.kind.topic) !== topicRow) return;
     const known = this.kept.get(row);
@@ -129,7 +129,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     this.kept.get(row)?.partition.endTransaction(producerId, isCommitted);
   }
 
-  /** The machines whose partitions are read. */
+  /** The machines whose partitions are loaded. */
   *loaded(): Iterable<Machine> {
     for (const { partition } of this.kept.values()) if (partition.isLoaded) yield partition.machine;
   }
@@ -239,7 +239,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     return loader;
   }
 
-  /** Even if no call comes: transactions that are open there must end. */
+  /** The partition is loaded even if no call arrives, because its open transactions must be ended. */
   private loadLater(row: PartitionRow): void {
     const { clock } = this.options;
     const atMs = clock.monotonicMs() + limits.loadRetryMs;

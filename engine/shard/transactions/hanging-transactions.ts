@@ -30,10 +30,10 @@ interface Open {
 }
 
 /**
- * Finds transactions that no coordinator will end. They are open in a partition, but the producer's coordinator does
- * not count the partition to any transaction. They hold back all consumers that read only committed records. Such a
- * transaction is aborted when it has been open here for longer than any transaction may be, and when all coordinators
- * of the cluster have said twice that they do not know it.
+ * Finds hanging transactions, which no coordinator will end. They are open in a partition, but the producer's
+ * coordinator does not have the partition in any transaction. They block all read_committed consumers. Such a
+ * transaction is aborted when it has been open here for longer than the maximum transaction timeout, and all
+ * coordinators of the cluster have twice reported that they do not know it.
  *
  * Apache Kafka leaves such transactions to an administrator (`kafka-transactions.sh find-hanging`, KIP-664).
  */
@@ -98,7 +98,7 @@ export class HangingTransactions {
     const { row, topicGeneration } = partition.identity;
     const openForMs = Math.round(clock.monotonicMs() - sinceMs);
     const fields = { partition: partition.name, producerId: String(producerId), epoch: entry.epoch, firstOffset };
-    logger.warn({ ...fields, openForMs }, 'a transaction that no coordinator knows is open, and is aborted');
+    logger.warn({ ...fields, openForMs }, 'aborting a hanging transaction that no coordinator knows');
     const marker: MarkerItem = {
       row,
       topicGeneration,

@@ -13,11 +13,11 @@ export interface MarkerAppenderOptions {
   readonly clock: Clock;
   readonly checksum: Checksum;
   readonly sharedMs: () => number;
-  /** The end of a transaction is committed in a partition: offsets in it count from now on, or never. */
+  /** A transaction marker is committed in a partition: the transaction's offsets now take effect, or are discarded. */
   ended(row: PartitionRow, producerId: bigint, isCommit: boolean): void;
 }
 
-/** Writes the ends of transactions into partitions that this shard owns. */
+/** Writes transaction markers to partitions that this shard owns. */
 export class MarkerAppender {
   private readonly options: MarkerAppenderOptions;
 
@@ -25,7 +25,7 @@ export class MarkerAppender {
     this.options = options;
   }
 
-  /** Answers one error code for each marker when all are committed or refused. */
+  /** Responds with one error code for each marker, when all are committed or rejected. */
   write(items: readonly MarkerItem[], respond: (codes: readonly number[]) => void): void {
     const codes: number[] = new Array(items.length).fill(0);
     const oneDone = countdown(items.length, () => respond(codes));

@@ -17,7 +17,7 @@ export interface MarkerWriterOptions {
   /** Runs an action after the events that are waiting now. A timer would take a millisecond. */
   readonly defer: (run: () => void) => void;
   readonly metadata: SharedMetadata;
-  /** Undefined for a node without others. */
+  /** Undefined on a single node. */
   readonly calls: BrokerCalls | undefined;
   ask(owner: ThreadIndex, request: MarkerRequest, onResponse: (codes: readonly number[] | undefined) => void): void;
 }
@@ -29,19 +29,19 @@ interface Missing {
   readonly partition: number;
 }
 
-/** The end of one transaction. */
+/** The markers of one transaction. */
 interface End {
   readonly markers: TransactionMarkers;
   readonly source: MessageSource<TransactionCall>;
-  /** Markers that are missing, and those that were overtaken and may still come. */
+  /** The number of markers that are missing, plus superseded ones that may still be written. */
   left: number;
 }
 
-/** Markers that travelled to another broker together and are not answered yet. */
+/** Markers that were sent to another broker in one request, which has no response yet. */
 interface PendingRequest {
   readonly leader: NodeId;
   markers: readonly Missing[];
-  /** Their partitions have other leaders by now, which get them too. */
+  /** Markers whose partitions have a new leader, to which they are sent as well. */
   readonly overtaken: Missing[];
 }
 
@@ -54,8 +54,8 @@ const isOutdated: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * Has the ends of transactions written into all their partitions, wherever their leaders are, and tries again until each
- * partition has its marker. Markers of one turn for the same thread or broker travel together.
+ * Sends transaction markers to the leaders of all partitions of a transaction, and retries until each partition has its
+ * marker. Markers of one turn for the same thread or broker are batched.
  */
 export class MarkerWriter {
   private readonly options: MarkerWriterOptions;
@@ -78,8 +78,8 @@ export class MarkerWriter {
   }
 
   /**
-   * A new image was published. A broker that is gone may never answer, so markers for partitions that have another
-   * leader by now are sent to that one, and a late answer does not count for them.
+   * A new image was published. A broker that is gone may never respond, so markers for partitions that have another
+   * leader by now are sent to that one, and a late response does not count for them.
    *
    * If the earlier broker leads again before it gets its marker, that would end the producer's next transaction, unless
    * that has a higher epoch. So a client that keeps its epoch gets no next transaction until the request is over.
@@ -136,7 +136,7 @@ export class MarkerWriter {
     }
   }
 
-  /** Null: the topic was deleted, and nobody needs the marker. */
+  /** Null: the topic was deleted, and the marker is not needed. */
   private leaderOf({ topic, partition }: Missing): NodeId | null {
     const row = this.rowOf(topic, partition);
     return row < 0 ? null : this.options.metadata.partitions.leader(row);
@@ -201,11 +201,11 @@ export class MarkerWriter {
 
   private onResponse(missing: Missing, code: number): void {
     if (code === 0 || code === errorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT) this.written(missing);
-    // The transaction stays as it is recorded. The coordinator of today has told the partitions already.
+    // The transaction stays as recorded. The current coordinator has already written the markers.
     else if (!isOutdated.has(code)) this.retry(missing);
   }
 
-  /** The marker is there, or one that was overtaken cannot come late any more. */
+  /** The marker is written, or a superseded one can no longer arrive late. */
   private written({ end }: Missing): void {
     end.left -= 1;
     if (end.left > 0) return;

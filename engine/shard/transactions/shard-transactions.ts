@@ -20,7 +20,7 @@ export interface ShardTransactionsOptions {
   readonly start: ShardStart;
   readonly environment: ShardEnvironment;
   readonly metadata: SharedMetadata;
-  /** The listener by which brokers talk to each other. */
+  /** The inter-broker listener. */
   readonly listener: string;
   readonly authentication: RpcAuthentication;
   readonly groups: GroupMachines;
@@ -31,7 +31,7 @@ export interface ShardTransactionsOptions {
 /** What a shard does for transactions: it keeps transactional ids, and writes markers for those of any node. */
 export class ShardTransactions {
   readonly machines: TransactionMachines;
-  /** Undefined for a node without others. */
+  /** Undefined on a single node. */
   readonly calls: BrokerCalls | undefined;
   private readonly markers: MarkerWriter;
   private readonly appender: MarkerAppender;

@@ -19,7 +19,7 @@ import {
 import type { Init } from '../../protocol/types.ts';
 import type { BrokerCalls } from '../broker-calls.ts';
 
-/** For each producer id, the partitions that its coordinator counts to its transaction. */
+/** For each producer id, the partitions that its coordinator has in its transaction. */
 export type CoordinatedPartitions = ReadonlyMap<bigint, ReadonlySet<string>>;
 
 export interface TransactionSearchOptions {
@@ -44,7 +44,7 @@ interface Coordinator {
 
 type Listed = readonly { readonly transactionalId?: string; readonly producerId?: bigint }[];
 type Described = NonNullable<Init<DescribeTransactionsResponse>['transactionStates']>;
-/** `isWhole`: every question was answered. */
+/** `isWhole`: every request got a response. */
 type Done = (isWhole: boolean) => void;
 
 const listCodecs = { ...listRequests, decode: decodeList };
@@ -62,7 +62,7 @@ export class TransactionSearch {
     this.options = options;
   }
 
-  /** `answered` gets null if a coordinator did not answer, or changed during the search. */
+  /** `onResponse` gets null if a coordinator did not respond, or changed during the search. */
   search(producerIds: readonly bigint[], onResponse: (found: CoordinatedPartitions | null) => void): void {
     const coordinators = this.coordinators();
     const found = new Map<bigint, Set<string>>();
@@ -159,7 +159,7 @@ function idsOf(listed: Listed): string[] {
   return listed.map(({ transactionalId = '' }) => transactionalId);
 }
 
-/** Returns whether the answer describes every listed transaction. */
+/** Returns whether the response describes every listed transaction. */
 function note(listed: Listed, described: Described, found: Map<bigint, Set<string>>): boolean {
   const byId = new Map(described.map((transaction) => [transaction.transactionalId, transaction]));
   return listed.every(({ transactionalId, producerId = -1n }) => {

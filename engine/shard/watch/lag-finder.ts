@@ -26,9 +26,9 @@ export interface LagFinderOptions {
   ): void;
 }
 
-/** Leaders that have not answered by then are left out. */
+/** Leaders that have not responded by then are left out. */
 export const leaderWaitMs = 5000;
-/** A report is given again for this long, so that many watchers cost no more than one. */
+/** A report is cached for this long, so that many scrapers cost no more than one. */
 export const reportLifeMs = 1000;
 
 /** Each sample repeats the id of its group, so groups with longer ids are left out. */
@@ -40,7 +40,7 @@ interface Gathered {
   readonly leftOut: number;
 }
 
-/** Finds out how far the groups of one shard are behind. It works only when it is asked. */
+/** Computes the consumer lag of the groups that one shard coordinates, on demand. */
 export class LagFinder {
   private readonly options: LagFinderOptions;
   private waiting: ((report: LagReport) => void)[] = [];

@@ -8,7 +8,7 @@ import { type ReadPosition, type Unread, unreadTime } from '../../protocol/unrea
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 
-/** What follows a position, or an error code. */
+/** The end offset and the timestamp of the first unread record, or an error code. */
 export type UnreadResponse = Unread | number;
 type ResponseCallback = (responses: readonly UnreadResponse[]) => void;
 
@@ -18,10 +18,10 @@ interface Owner {
   readonly replicas: ShardReplicas;
 }
 
-/** Reads from the disk that one question has under way at a time. */
+/** The maximum number of concurrent disk reads for one request. */
 const readsAtOnce = 8;
 
-/** Sends each position to the shard that owns its partition. The answers have the order of the positions. */
+/** Sends each position to the shard that owns its partition. The responses have the order of the positions. */
 export function askOwnersOf(
   positions: readonly ReadPosition[],
   { topics, placement }: SharedMetadata,
@@ -52,7 +52,9 @@ export function askOwnersOf(
   }
 }
 
-/** The answers of the shard that owns the partitions. `pace` lets other work run between two positions. */
+/**
+ * Computes the results on the shard that owns the partitions. `yieldThen` lets other work run between two positions.
+ */
 export function findUnread(
   positions: readonly ReadPosition[],
   owner: Owner,

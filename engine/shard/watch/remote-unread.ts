@@ -19,7 +19,7 @@ const codecs: CallCodecs<ListOffsetsRequest, ListOffsetsResponse> = {
   decode: decodeListOffsetsResponse,
 };
 
-/** Asks another broker about partitions that it leads. Apache Kafka tells their ends, but no times. */
+/** Asks another broker about partitions that it leads. Apache Kafka returns their end offsets, but no timestamps. */
 export function askLeader(
   calls: Pick<BrokerCalls, 'call'>,
   node: NodeId,

@@ -28,7 +28,7 @@ import { askOwnersOf, findUnread, type UnreadResponse } from './local-unread.ts'
 import { askLeader } from './remote-unread.ts';
 import { watchedGroups } from './watched-groups.ts';
 
-/** The parts of a shard that are watched. */
+/** The parts of a shard that are monitored. */
 export interface WatchedShard {
   readonly config: ShardConfig;
   readonly replicas: ShardReplicas;
@@ -42,7 +42,7 @@ export interface WatchedShard {
   readonly tier: ShardTier | undefined;
 }
 
-/** Traffic is counted by partition and client until this long after the last question about it. */
+/** Traffic is counted by partition and client until this long after the last request about it. */
 const countingMs = 15 * 60_000;
 /** For all shards together: what the thread that serves metrics can hold, and read with ease. */
 const positionsOfNode = 200_000;
@@ -54,7 +54,7 @@ interface Counting {
   readonly requests: number;
 }
 
-/** What a shard does for those that watch the node: lag of its groups, its load, and the metrics of clients. */
+/** A shard's monitoring: the consumer lag of its groups, its load, and client telemetry. */
 export class ShardWatch implements WatchServices {
   traffic: TrafficCounts | undefined;
   readonly telemetry: ClientTelemetry | undefined;
@@ -85,7 +85,7 @@ export class ShardWatch implements WatchServices {
     const shards: (ShardLoad | null)[] = Array.from({ length: placement.runningShards }, () => null);
     const oneDone = countdown(shards.length, () => onResponse({ shards, handoffs: placement.handoffs }));
     for (const shard of shards.keys()) {
-      this.shard.requests.ask(shard, { kind: 'watch', about: 'load', withGroups }, (load) => {
+      this.shard.requests.ask(shard, { kind: 'monitoring', about: 'load', withGroups }, (load) => {
         shards[shard] = load ?? null;
         oneDone();
       });
@@ -102,7 +102,7 @@ export class ShardWatch implements WatchServices {
     askOwnersOf(
       positions,
       metadata,
-      (owner, own, done) => requests.ask(owner, { kind: 'watch', about: 'unread', positions: own }, done),
+      (owner, own, done) => requests.ask(owner, { kind: 'monitoring', about: 'unread', positions: own }, done),
       onResponse,
     );
   }

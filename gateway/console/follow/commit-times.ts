@@ -23,7 +23,7 @@ interface Commit extends TopicPartition {
   readonly atMs: number;
 }
 
-/** A group that has committed a place behind a record. */
+/** A group that has committed a place after a record. */
 export interface Passing extends TopicPartition {
   readonly group: string;
   /** Of the record. */
@@ -33,7 +33,7 @@ export interface Passing extends TopicPartition {
 export const passingName = (passing: Passing): string => `${partitionName(passing)} ${passing.offset} ${passing.group}`;
 
 /**
- * When groups first committed a place behind records, by `passingName`, as far as the brokers still have the commits.
+ * When groups first committed a place after records, by `passingName`, as far as the brokers still have the commits.
  * Null if the caller may not read them.
  */
 export async function commitTimes(

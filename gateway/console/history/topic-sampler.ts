@@ -10,7 +10,7 @@ import type { TopicHistory, TopicState } from './topic-history.ts';
 
 /** The topics with the first names are looked at, until they have so many partitions. */
 const maxPartitions = 10_000;
-/** So that a broker answers others in between. */
+/** So that a broker responds to others in between. */
 const partitionsAtOnce = 1000;
 /** After a look that takes long, the pause is so many times as long, but at most so many usual pauses. */
 const pauseFactor = 10;
@@ -50,7 +50,7 @@ export class TopicSampler implements AsyncDisposable {
     this.isClosed = true;
     clearTimeout(this.timer);
     const { client } = this;
-    // This ends the look that is under way, unless that is still connecting.
+    // This ends the look that is in progress, unless that is still connecting.
     await client?.close();
     await this.running;
     if (this.client !== client) await this.client?.close();
@@ -71,7 +71,7 @@ export class TopicSampler implements AsyncDisposable {
       const topics = await this.sample(this.client);
       this.options.history.note(Date.now(), topics);
     } catch (error) {
-      // The cluster does not answer, or not yet. The next look comes anyway, and the charts show the gap.
+      // The cluster does not respond, or not yet. The next look comes anyway, and the charts show the gap.
       if (!isOfCluster(error)) {
         this.options.failed(error);
         return;

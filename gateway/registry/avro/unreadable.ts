@@ -25,11 +25,11 @@ export function unreadableByAvro(reader: AvroSchema, writer: AvroSchema, steps =
   return reasons;
 }
 
-/** Reasons are added to `into`; null if only the answer matters. */
+/** Reasons are added to `into`; null if only the result matters. */
 type Reasons = Incompatibility[] | null;
 
 /**
- * Each pair of records is compared once for its reasons and once for the answer, because a record may contain itself
+ * Each pair of records is compared once for its reasons and once for the result, because a record may contain itself
  * and may be used many times.
  */
 class Comparison {

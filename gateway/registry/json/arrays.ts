@@ -62,7 +62,7 @@ function isOpen({ rest: others, unevaluated }: ArrayPart): boolean {
   return others === undefined && unevaluated === undefined;
 }
 
-/** The schema for items behind the first ones; undefined if there may be none. */
+/** The schema for items after the first ones; undefined if there may be none. */
 function otherItem({ rest: others, unevaluated }: ArrayPart): Shape | undefined {
   const schema = others ?? unevaluated;
   return schema?.kind === 'none' ? undefined : schema;

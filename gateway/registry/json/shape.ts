@@ -66,7 +66,7 @@ export interface ArrayPart {
   readonly first: readonly Shape[];
   /** For all items, if there is none for the first. */
   readonly each: Shape | undefined;
-  /** For those behind the first. */
+  /** For those after the first. */
   readonly rest: Shape | undefined;
   readonly unevaluated: Shape | undefined;
   readonly contains: Shape | undefined;

@@ -257,7 +257,7 @@ function reservedOf(reserved: readonly (readonly Reserved[])[], beyond: number) 
   };
 }
 
-/** Ranges of fields end behind their last number, those of enums with it. */
+/** Ranges of fields end after their last number, those of enums with it. */
 function rangeOf(range: Exclude<Reserved, string>, beyond: number): { start: number; end: number } {
   const { first, last } = typeof range === 'number' ? { first: range, last: range } : range;
   return { start: first, end: last + beyond };

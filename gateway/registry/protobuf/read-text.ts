@@ -254,7 +254,7 @@ class TextReader {
     return { name, input: input.type, output: output.type, ...streams, options };
   }
 
-  /** Options in brackets behind a field or value; none if there are no brackets. */
+  /** Options in brackets after a field or value; none if there are no brackets. */
   private fieldOptions(): Option[] {
     const options: Option[] = [];
     if (!this.tokens.takeIf('[')) return options;

@@ -166,8 +166,8 @@ async function read(
 }
 
 /**
- * The records before the first that is not of the consumer's format. The next read answers what is wrong with that one, and
- * the read after it goes on behind it.
+ * The records before the first that is not of the consumer's format. The next read returns what is wrong with that one,
+ * and the read after it goes on after it.
  */
 async function decoded(payloads: Payloads, consumer: Consumer, records: readonly ReadRecord[]): Promise<object[]> {
   const { format } = consumer.settings;

@@ -28,7 +28,7 @@ export const production = object({
 
 type Production = ValueOf<typeof production>;
 
-/** Writes records, to one partition if the address names it. Answers each, with an error for those that failed. */
+/** Writes records, to one partition if the address names it. Responds to each, with an error for those that failed. */
 export async function produce(services: RestServices, call: Call<Production>, partition?: number): Promise<Reply> {
   const { payloads } = services;
   const topic = call.part('topic');

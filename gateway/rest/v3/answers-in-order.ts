@@ -4,7 +4,7 @@ export interface Begun<Response> {
   readonly size: number;
 }
 
-/** For items without an answer, and those whose answer was not taken yet. One item is always allowed. */
+/** For items without a response, and those whose response was not taken yet. One item is always allowed. */
 export interface InOrderLimits {
   readonly maxItems: number;
   readonly maxSize: number;
@@ -19,8 +19,9 @@ interface Waiting<Response> {
 }
 
 /**
- * Begins items one after the other as they arrive, without waiting for their answers. Yields the answers in the order of
- * the items: all that are there at once. An error, of an item or of `items`, is thrown after the answers before it.
+ * Begins items one after the other as they arrive, without waiting for their responses. Yields the responses in the
+ * order of the items: all that are there at once. An error, of an item or of `items`, is thrown after the responses
+ * before it.
  */
 export async function* responsesInOrder<Item, Response>(
   items: AsyncIterable<Item>,
@@ -54,7 +55,7 @@ class Line<Response> {
     this.#limits = limits;
   }
 
-  /** Resolves when there may be more answers, or room for more items. */
+  /** Resolves when there may be more responses, or room for more items. */
   get changed(): Promise<void> {
     return this.#change.promise;
   }
@@ -73,7 +74,7 @@ class Line<Response> {
     this.#tell();
   }
 
-  /** The answers that are next and there; null after the last. Throws the error that is next. */
+  /** The responses that are next and there; null after the last. Throws the error that is next. */
   take(): Response[] | null {
     const responses: Response[] = [];
     for (let next = this.#waiting[0]; next?.result !== undefined; next = this.#waiting[0]) {

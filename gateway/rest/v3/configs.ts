@@ -21,7 +21,7 @@ const alterationOfTopics = object({
   validate_only: optional(flag),
 });
 
-/** A kind of resource with configs: the beginning of its routes, and its name in answers. */
+/** A kind of resource with configs: the beginning of its routes, and its name in responses. */
 interface Configured {
   readonly path: string;
   readonly kind: string;

@@ -31,7 +31,7 @@ type Given = ValueOf<typeof recordData>;
 
 export interface EncodedData {
   readonly bytes: Uint8Array | null;
-  /** The answer's description of the data. */
+  /** The response's description of the data. */
   readonly described: object | undefined;
 }
 

@@ -33,20 +33,20 @@ interface Response {
   readonly [field: string]: unknown;
 }
 
-/** Writes records to a topic: one; a stream of many in one body; or a batch with an answer for each. */
+/** Writes records to a topic: one; a stream of many in one body; or a batch with a response for each. */
 export function recordRoutes(services: RestServices): Route[] {
   return [
     withBody(newRecord, {
       method: 'POST',
       path: '/clusters/:cluster/topics/:topic/records',
-      summary: 'Writes records: JSON objects, one after the other, each answered when it is written',
+      summary: 'Writes records: JSON objects, one after the other, each acknowledged when it is written',
       isStreamed: true,
       handle: ofCluster(services, (request) => writeStream(services, request)),
     }),
     withBody(batch, {
       method: 'POST',
       path: '/clusters/:cluster/topics/:topic/records:batch',
-      summary: 'Writes several records, with an answer for each',
+      summary: 'Writes several records, with a response for each',
       handle: ofCluster(services, async (request) => {
         const { entries } = await request.call.body();
         const ids = checkedIds(entries.map(({ id }) => id));
@@ -71,7 +71,7 @@ export function recordRoutes(services: RestServices): Route[] {
   ];
 }
 
-/** The answers name their records by these. Throws HttpError. */
+/** The responses name their records by these. Throws HttpError. */
 function checkedIds(ids: readonly unknown[]): string[] {
   const refused = (reason: string) => new HttpError(42208, `Error: the batch is invalid: ${reason}`);
   if (ids.length === 0 || ids.length > maxEntries) throw refused(`it must have 1 to ${maxEntries} entries`);
@@ -103,7 +103,7 @@ async function writeStream(services: RestServices, request: ClusterCall): Promis
     },
     () => undefined,
   );
-  // Some callers wait for this answer before they send the next record.
+  // Some callers wait for this response before they send the next record.
   const only = await (await begin(first.value)).response;
   if (isOnly) return new Reply(200, writeJson(only), { 'Content-Type': 'application/json' });
   const rest = async function* (): AsyncGenerator<string, void, void> {
@@ -115,7 +115,7 @@ async function writeStream(services: RestServices, request: ClusterCall): Promis
   return new Reply(200, linesOf(only, further), { 'Content-Type': 'application/json' });
 }
 
-/** A line for each answer. */
+/** A line for each response. */
 async function* linesOf(first: Response, further: AsyncIterable<Response[]>): AsyncGenerator<Uint8Array, void, void> {
   const lines = (responses: readonly object[]): Uint8Array =>
     Buffer.from(responses.map((each) => `${writeJson(each)}\n`).join(''));

@@ -83,7 +83,7 @@ class KafkaJsClient implements LibraryClient {
   async #consume(): Promise<void> {
     const { topic, seen, surprised } = this.#place;
     const consumer = this.#consumer;
-    // It promises each record at least once. What it had fetched before it joined anew may come after that, with no
+    // It promises each record at least once. What it had fetched before it joined again may come after that, with no
     // sign that it goes back then: so going back begins a session here, and only what it passes over is wrong.
     const sessions = new Map<number, { number: number; next: number }>();
     consumer.on(consumer.events.CRASH, ({ payload: { error, restart } }) => {

@@ -49,7 +49,7 @@ export class LibraryLoad {
     return this.#client.close();
   }
 
-  /** As applications do, at their own pace: what the cluster does not take waits in the library. */
+  /** As applications do, at their own rate: what the cluster does not take waits in the library. */
   async #produceTo(partition: number): Promise<void> {
     const { library, paceMs } = this.#options;
     for (let next = 0; !this.#recorder.isStopping; next++) {

@@ -44,7 +44,7 @@ function ruleFor(user: string, operation: keyof typeof aclOperation, resource: k
   return { ...codes, resourceName, principal: `User:${user}`, host: '*', permissionType: aclPermission.allow };
 }
 
-test('a backup has topics, waiting records, groups, rules, users and quotas', async () => {
+test('a backup has topics, waiting records, groups, ACLs, users and quotas', async () => {
   await client.admin.createTopic({ name: 'orders', partitions: 3, configs: { 'retention.ms': '123456789' } });
   await client.admin.createTopic({ name: 'later', partitions: 1, configs: { 'millrace.delayed.delivery': 'true' } });
   await fill(client, 'orders', 100);
@@ -102,7 +102,7 @@ test('a backup has topics, waiting records, groups, rules, users and quotas', as
   assert.equal(users[0]!.serverKey, keyOf('Server Key').toString('base64'));
 });
 
-test('keys of users and the hold on commits need ClusterAction, and the documented rules are enough', async () => {
+test('keys of users and the hold on commits need ClusterAction, and the documented ACLs are enough', async () => {
   const login = ownAuthentication('PLAIN', { username: 'alice', password: 'alice-secret' });
   await using alice = await connect({ bootstrap: node.bootstrap, authenticate: login });
   const plain = await alice.call(apiKey.DescribeUserScramCredentials, { users: null });
@@ -217,7 +217,7 @@ test('a topic that is deleted and made again under a backup is left out, and the
   assert.equal(committed.filter(({ value }) => textOf(value).startsWith('new')).length, 250);
 });
 
-/** Writes the keys 0 … 199 anew, and waits until the cleaner has removed their older records. */
+/** Writes the keys 0 … 199 again, and waits until the cleaner has removed their older records. */
 async function rewrite(label: string): Promise<void> {
   const from = { topic: 'table', partition: 0 };
   await fill(client, 'table', 200, label);
@@ -236,7 +236,7 @@ test('compaction under a backup loses no key, and backups of a compacted topic d
   const { committed } = await backups.read(await backups.createWhile(() => rewrite('new')));
   const table = new Map(committed.map(({ key, value }) => [textOf(key), textOf(value).slice(0, 3)]));
   assert.equal([...table.values()].filter((value) => value === 'new').length, 200);
-  // One copy has about 210 kB. A backup may grow to three copies before it is made anew, and these rounds write five.
+  // One copy has about 210 kB. A backup may grow to three copies before it is recreated, and these rounds write five.
   for (let round = 0; round < 4; round++) {
     await rewrite('next');
     const { sizeBytes } = (await backups.create()).topics[0]!;

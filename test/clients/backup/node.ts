@@ -1,4 +1,4 @@
-/** One node with log-ins and access rules, for all stories of the file. */
+/** One node with authentication and ACLs, for all scenarios of the file. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after } from 'node:test';

@@ -30,7 +30,7 @@ test('ApiVersions names every API that Apache Kafka names', async (t) => {
   }
 });
 
-test('a version of ApiVersions that is too new is answered, other strange requests end the connection', async (t) => {
+test('a version of ApiVersions that is too new gets a response, other strange requests end the connection', async (t) => {
   const node = nodes?.ours ?? (await startMillrace({}, t));
   const connect = async (): Promise<TestConnection> => {
     const client = await TestConnection.connect(node.port);
@@ -73,7 +73,7 @@ test('BrokerApiVersionsCommand shows the ranges that it shows of Apache Kafka', 
   assert.deepEqual(await addressed(t, nodes.ours.port), await addressed(t, nodes.theirs.port));
 });
 
-/** What a node answers to clients that name the node they mean, and its feature levels. */
+/** What a node returns to clients that name the node they mean, and its feature levels. */
 async function addressed(t: TestContext, port: number): Promise<object[]> {
   const client = await TestConnection.connect(port);
   t.after(() => client.close());

@@ -26,7 +26,7 @@ test("Java's consumer passes waiting records, and gets each when it is due", asy
   await send({ last: 0 });
   for (const level of ['read_committed', 'read_uncommitted']) {
     const flags = ['--from-beginning', '--max-messages', '3', '--group', level, '--isolation-level', level];
-    // One batch in each answer, so that some answers have no record.
+    // One batch in each response, so that some responses have no record.
     const small = ['--command-property', 'max.partition.fetch.bytes=1'];
     assert.equal(await tools.output(tool.consoleConsumer, [...common, ...flags, ...small]), 'plain\ndue\nlast\n');
     assert.equal((await groupOffsets(client, level))[0]!.offset, 6);

@@ -29,7 +29,7 @@ test('figures stand where those of Apache Kafka stand', async (t) => {
         [/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:\d{3}/g, 'TIME'],
         [/"timestamp":\d+/g, '"timestamp":TIME'],
         [/("avg_throughput":)[\d.E-]+/g, '$1N'],
-        // The number of digits behind the point counts, except where Java writes all that it has.
+        // The number of digits after the point counts, except where Java writes all that it has.
         [/^0\t[\d.E-]+$/gm, '0\tN'],
         [/\d+\.\d+(?= (records\/sec|MB\/sec|ms))/g, (found) => found.replace(/^\d+/, '').replace(/\d/g, 'N')],
         [/\d+ ms (?=\d+(\.9)?th)/g, 'N ms '],

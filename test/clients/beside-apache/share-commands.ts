@@ -68,7 +68,7 @@ test('a share group is made, read, described, reset and deleted', async (t) => {
       await using producer = client.producer();
       for (let n = 0; n < 6; n++) await producer.send({ topic: `jobs${side}`, key: `k${n}`, value: `job ${n}` });
     }
-    /** The lag is written a moment after the answer to an acknowledgement. */
+    /** The lag is written a moment after the response to an acknowledgement. */
     const settled = async (lag: number): Promise<void> => {
       for (const side of sides) {
         await until(async () => (await shareGroupOffsets(client, `workers${side}`))[0]?.lag === lag);

@@ -1,4 +1,4 @@
-/** The same requests to the coordinators of share groups, ours and Apache Kafka's: answers and records agree. */
+/** The same requests to the coordinators of share groups, ours and Apache Kafka's: responses and records agree. */
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
@@ -200,7 +200,7 @@ async function groupScenario(witness: ShareWitness, random: SeededRandom, member
     () => member(() => ({ memberEpoch: -1 })),
     () => witness.ask('ShareGroupDescribe', { groupIds: [groupId], includeAuthorizedOperations: true }),
     () => {
-      // For a partition that a topic does not have, Apache Kafka gives the same answer, but only after half a minute.
+      // For a partition that a topic does not have, Apache Kafka gives the same response, but only after half a minute.
       const known = (name: string) =>
         partitions().filter((index) => index < (witness.topics.get(name)?.partitions ?? 9));
       const named = someNames().map((topicName) => ({ topicName, partitions: [...new Set([0, ...known(topicName)])] }));
@@ -229,7 +229,7 @@ async function groupScenario(witness: ShareWitness, random: SeededRandom, member
   for (let step = 0; step < 70; step++) await steps[random.below(steps.length)]!();
 }
 
-test(`random courses of share groups, MILLRACE_SEED=${firstSeed}`, async (t) => {
+test(`random scenarios of share groups, MILLRACE_SEED=${firstSeed}`, async (t) => {
   if (!requireApacheKafka(t)) return;
   for (let seed = firstSeed; seed < firstSeed + byLength(2, 40); seed++) {
     await compare(t, `course-${seed}`, (witness) =>

@@ -1,4 +1,4 @@
-/** ShareFetch and ShareAcknowledge, sent to both brokers: the answers are to be the same. */
+/** ShareFetch and ShareAcknowledge, sent to both brokers: the responses are to be the same. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -167,7 +167,7 @@ test('random steps of three members lock the same records as in Apache Kafka', a
         for (const { members } of sides)
           await members[index]!.close().then(() => members[index]!.fetch({ maxRecords: 0 }));
         held[index] = [];
-        // Apache Kafka answers before it has released the records.
+        // Apache Kafka responds before it has released the records.
         await sleep(300);
       }
     }

@@ -1,4 +1,6 @@
-/** Things go wrong in the cluster and are mended. Each alert must fire, and go out again, on what the nodes then say. */
+/**
+ * Things go wrong in the cluster and are repaired. Each alert must fire, and go out again, on what the nodes then say.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +32,7 @@ async function written(t: TestContext): Promise<{ rules: string; queries: string
   return { rules: join(out, 'millrace-alerts.yml'), queries: targets.map(({ expr }) => expr) };
 }
 
-test('every metric that an alert or the dashboard names is in the catalogue', async (t) => {
+test('every metric that an alert or the dashboard names is in the catalog', async (t) => {
   const { rules, queries } = await written(t);
   const endings = { info: '_info', histogram: '_bucket', summary: '', counter: '', gauge: '' };
   const known = new Set(metricDefinitions.map(({ name, type }) => `${name}${endings[type]}`));
@@ -126,7 +128,7 @@ async function diskFillsUp(t: TestContext): Promise<Phase> {
   return pages;
 }
 
-test('each alert fires when its trouble comes, and goes out when it is mended', async (t) => {
+test('each alert fires when its trouble comes, and goes out when it is repaired', async (t) => {
   if (findProgram('promtool') === null) return void skipForWant(t, 'promtool');
   const { rules, queries } = await written(t);
   await promtool('check', 'rules', '--lint-fatal', rules);

@@ -18,7 +18,7 @@ import { mountSmall, unmount } from '../../support/nodes/small-file-system.ts';
 import { makeTempDir, removeTempDir } from '../../support/nodes/temp-dir.ts';
 import { eventually, patienceMs } from '../../support/nodes/until.ts';
 
-/** The last export of each node, and the status with which the next is answered. */
+/** The last export of each node, and the status of the response to the next one. */
 export const collector = {
   status: 200,
   last: new Map<number, { path: string | undefined; headers: IncomingHttpHeaders; body: Buffer }>(),

@@ -83,7 +83,7 @@ test('a member that reads everything ends the lag, and a deleted group has no me
   await scrapeUntil(await coordinatorOf('b'), (one) => !one.types.has('kafka_consumergroup_lag'));
 });
 
-test('a leader answers offsets that are out of range, and partitions that it lacks, each on its own', async () => {
+test('a leader responds to offsets that are out of range, and partitions that it lacks, each on its own', async () => {
   const asked = [0, 2, 77].map((partitionIndex) => ({
     partitionIndex,
     timestamp: -1n,

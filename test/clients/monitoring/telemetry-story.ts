@@ -1,4 +1,4 @@
-/** Requests of KIP-714, with their answers as lines. Run this file to store those of Apache Kafka. */
+/** Requests of KIP-714, with their responses as lines. Run this file to store those of Apache Kafka. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

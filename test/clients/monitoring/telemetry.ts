@@ -56,7 +56,7 @@ test('the context of a trace in headers reaches consumers unchanged, from anothe
   assert.deepEqual(found, [headers, []]);
 });
 
-test('requests for client metrics are answered as Apache Kafka answers them', async () => {
+test('requests for client metrics get Apache Kafka\'s responses', async () => {
   assert.deepEqual(await runScenario(cluster.portOf(2)), readFileSync(apacheResponses, 'utf8').trimEnd().split('\n'));
 });
 

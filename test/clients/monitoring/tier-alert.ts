@@ -9,7 +9,7 @@ import { skipForWant } from '../../support/nodes/skip.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { phaseMinutes, replay } from './replay.ts';
 
-test('the alert for tiered storage fires while copies fail', async (t) => {
+test('the alert for tiered storage fires while uploads fail', async (t) => {
   if (findProgram('promtool') === null) return void skipForWant(t, 'promtool');
   const rules = join(tempDirFor(t), 'rules.yml');
   writeFileSync(rules, rulesFile());

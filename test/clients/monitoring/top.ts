@@ -9,7 +9,7 @@ import { deleteGroup, setGroupOffsets } from '../../../client/groups.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { client, cluster, createTopic, millrace } from './cluster.ts';
 
-test('top shows each broker, the busiest partition and client, and the group that is furthest behind', async () => {
+test('top shows each broker, the busiest partition and client, and the group with the largest lag', async () => {
   const topic = 'hot';
   await createTopic(topic, [[2], [3]]);
   await using producer = client.producer();

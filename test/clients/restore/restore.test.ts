@@ -126,7 +126,7 @@ test('a deleted topic is back with one command: its batches, start, configuratio
   const restored = await client.admin.topic('orders');
   assert.notEqual(restored.id, id);
   assert.equal(restored.partitions[0]!.leaderEpoch, restoreEpochStep);
-  // The producer begins its sequence anew in a new topic. Its batch is no duplicate of the restored one.
+  // The producer begins its sequence again in a new topic. Its batch is no duplicate of the restored one.
   assert.equal(await produce(client, first('orders'), batchOf(['g'], { ...producer, baseSequence: 0 })), 4);
   assert.equal(await produce(client, { topic: 'orders', partition: 1 }, batchOf(['h'])), 2);
 });
@@ -332,7 +332,7 @@ test('after a total loss a new node has all of the old one', async () => {
   assert.deepEqual(await values(), ['soon', 'next']);
 });
 
-test('a cluster with tiered storage serves the records from the backup, and copies only what --at cuts', async () => {
+test('a cluster with tiered storage serves the records from the backup, and copies only what --at splits', async () => {
   const topic = `random-${seeds[0]}`;
   const printed = await restore(`--topics ${topic} --as borrowed`);
   assert.match(printed, /at once.*Pin .* 0 B were copied/s);

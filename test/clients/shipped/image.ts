@@ -63,7 +63,7 @@ describe('the image', () => {
     await node.prints(/"msg"/);
     const { code, stderr } = await node.exec(image.config.Healthcheck.Test.slice(1));
     assert.equal(code, 1);
-    assert.match(stderr, /quorum has no leader|does not answer on port 9644/);
+    assert.match(stderr, /quorum has no leader|does not respond on port 9644/);
     assert.ok([0, 143].includes((await node.stop())!));
   });
 

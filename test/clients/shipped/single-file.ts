@@ -41,7 +41,7 @@ describe('the single file', () => {
     const { bootstrap } = JSON.parse((await node.prints(/^.*"bootstrap".*\n/m))[0]);
     const [, gateway] = await node.prints(/REST proxy on (http:[^"]+)/);
     await node.prints(/"natives":"all"/);
-    // The broker compresses these records anew, in a background thread.
+    // The broker compresses these records again, in a background thread.
     await output([
       'kafka-topics.sh',
       '--bootstrap-server',
@@ -100,7 +100,7 @@ millrace.metrics.listener=\nmillrace.http.listeners=\n`;
     }
   });
 
-  test('mends its unpacked files, and refuses a folder that others can change', async (t) => {
+  test('repairs its unpacked files, and refuses a folder that others can change', async (t) => {
     const user = newUser(t);
     if (user === null) return;
     const { program, cwd, env, run, output, cache } = user;

@@ -17,7 +17,7 @@ export interface RecordedLife<M> {
   /** Starts again from what a crash left, and throws unless all is there that was promised. */
   check(state: CrashState<M>): Promise<void>;
   /**
-   * Starts on the disk as the next process does that follows a killed one, and makes all durable that it found. Answers
+   * Starts on the disk as the next process does that follows a killed one, and makes all durable that it found. Returns
    * what holds from then on.
    */
   restart(disk: SimulatedDisk, marks: readonly M[]): Promise<M>;

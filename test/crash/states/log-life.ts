@@ -84,7 +84,7 @@ class LogLife {
   }
 
   async #append(): Promise<void> {
-    // Answered when it is durable, or when it is written.
+    // Acknowledged when it is durable, or when it is written.
     const flushMessages = this.#random.oneIn(6) ? 1 : Number.MAX_SAFE_INTEGER;
     this.#log.setConfig({ ...defaultLogConfig, ...config, flushMessages });
     for (let batches = 1 + this.#random.below(3); batches > 0; batches--) this.#stage();

@@ -141,7 +141,7 @@ async function check(state: CrashState<MovesMark>, appended: readonly Uint8Array
   const disk = new SimulatedDisk(state.image);
   const node = await SmallNode.start(disksOf(disk), [topic], config);
   await checkRecords(node, mark, appended);
-  // Moves that were under way come to their end, and take everything along.
+  // Moves that were in progress come to their end, and take everything along.
   const ends = all.map((partition) => node.append('t', partition, testBatch({ count: 2 })) + 2);
   node.step(200);
   await checkRecords(node, mark, appended, ends);

@@ -212,7 +212,7 @@ export class SmallNode {
     assert.equal(code, 0, `${topic}-${partition} can not be moved`);
   }
 
-  /** So much of the moves that are under way as takes that long. */
+  /** So much of the moves that are in progress as takes that long. */
   step(ms: number): void {
     for (let at = 0; at < ms; at++) this.fixture.clock.advance(1);
     this.#replicas.moves.tick();

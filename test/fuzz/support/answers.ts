@@ -22,7 +22,9 @@ interface Suspect {
   readonly resources?: readonly { readonly configs?: readonly { readonly configOperation?: number }[] }[];
 }
 
-/** Where Apache Kafka itself answers UNKNOWN_SERVER_ERROR, without a word, and so do we: why, in a request of this API. */
+/**
+ * Where Apache Kafka itself returns UNKNOWN_SERVER_ERROR, without a word, and so do we: why, in a request of this API.
+ */
 export function unknownErrorCause(key: number, request: object | undefined): string | undefined {
   const { isolationLevel, topics, resources } = (request ?? {}) as Suspect;
   const isRead = key === apiKey.Fetch || key === apiKey.ListOffsets;
@@ -54,7 +56,9 @@ function commitBytes({ groupId = '', topics = [] }: Commit = {}): number {
   return bytes;
 }
 
-/** Error codes anywhere in an answer are Kafka's, and one that says "unknown" says what, or there is a known `cause`. */
+/**
+ * Error codes anywhere in a response are Kafka's, and one that says "unknown" says what, or there is a known `cause`.
+ */
 export function checkErrorCodes(response: unknown, what: string, cause: string | undefined): void {
   if (Array.isArray(response)) {
     for (const one of response) if (typeof one === 'object') checkErrorCodes(one, what, cause);

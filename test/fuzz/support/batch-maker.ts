@@ -177,7 +177,7 @@ function headerChanged(batch: Uint8Array, random: SeededRandom): Uint8Array {
   return batch;
 }
 
-/** A batch in a batch's records, or several behind each other. */
+/** A batch in a batch's records, or several after each other. */
 function nested(outer: Uint8Array, inner: Uint8Array, random: SeededRandom): Uint8Array {
   if (random.oneIn(2))
     return Uint8Array.from(Buffer.concat([outer, inner.subarray(0, random.below(inner.length + 1))]));

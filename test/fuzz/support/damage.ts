@@ -1,6 +1,6 @@
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 
-/** What happens to files: cut, lengthened, overwritten, with a few bytes changed. */
+/** What happens to files: truncated, lengthened, overwritten, with a few bytes changed. */
 export function damage(bytes: Uint8Array, random: SeededRandom): Uint8Array {
   const kind = random.below(5);
   if (kind === 0) return bytes.slice(0, random.below(bytes.length + 1));

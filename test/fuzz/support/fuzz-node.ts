@@ -87,7 +87,7 @@ const jobsAtOnce = (logger: MemoryLogger, disk: SimulatedDisk): ShardEnvironment
 
 /** The quorum that the controller's listener is part of. It has a log of its own: the controller's is in memory. */
 async function startQuorum(): Promise<TestNode> {
-  // Requests make it believe that there are others; none of them answers.
+  // Requests make it believe that there are others; none of them responds.
   const send = (correlation: number): void => void setImmediate(() => node.driver.pending(correlation));
   const node: TestNode = await openNode(new SimulatedDisk(), { staticVoters: [testVoter()], send });
   await node.driver.start();
@@ -295,7 +295,7 @@ export class FuzzNode {
     for (let idle = 0; idle < idleLooks && !isDone(); idle++) {
       while (group.turn()) idle = 0;
       if (isDone()) break;
-      // Long answers are made in steps.
+      // Long responses are made in steps.
       for (const clock of [group.clock, this.controllerClock]) if (clock.fireDue()) idle = 0;
       await new Promise((resolve) => setImmediate(resolve));
     }

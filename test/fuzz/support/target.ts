@@ -6,7 +6,7 @@ export interface CaseOutcome {
   readonly decoded: boolean;
 }
 
-/** One world, made anew for every round: the same seed and number of a round give the same cases in it. */
+/** One world, recreated for every round: the same seed and number of a round give the same cases in it. */
 export interface FuzzRound {
   /** Throws FuzzFailure, or whatever the code under test threw. */
   run(random: SeededRandom): CaseOutcome | Promise<CaseOutcome>;

@@ -192,7 +192,7 @@ class RequestRound implements FuzzRound {
     return true;
   }
 
-  /** Sends, and looks at what comes back: answers in order, or the end of the connection. */
+  /** Sends, and looks at what comes back: responses in order, or the end of the connection. */
   private async exchange(sent: readonly Sent[], bytes: Uint8Array, random: SeededRandom): Promise<void> {
     const client = this.client!;
     const waiting = sent.filter((one) => !isSilent(one));
@@ -212,7 +212,7 @@ class RequestRound implements FuzzRound {
     }
     for (const [index, response] of responses.entries()) this.checkResponse(waiting[index]!, response);
     const refused = waiting[responses.length];
-    // A produce of an earlier case, to which there is no answer, may have failed meanwhile.
+    // A produce of an earlier case, to which there is no response, may have failed meanwhile.
     const isSilentFailure = this.node.closedFor === 'a produce with acks=0 failed';
     if (refused?.read?.canBeWritten === true && !mayBeRefused(sent) && !isSilentFailure && !isGivenUp) {
       throw new FuzzFailure(
@@ -263,7 +263,7 @@ class RequestRound implements FuzzRound {
     return { decoded: false };
   }
 
-  /** The connection goes in the middle of a frame, or right behind it, with its answers under way. */
+  /** The connection goes in the middle of a frame, or right after it, with its responses in progress. */
   private async cutShort(bytes: Uint8Array, random: SeededRandom): Promise<void> {
     const client = this.client!;
     const end = random.oneIn(2) ? bytes.length : random.below(bytes.length);
@@ -342,17 +342,19 @@ function bodyStartOf(frame: Uint8Array, api: ServedApi, version: number): number
   }
 }
 
-/** Nothing is answered to a Produce with acks=0. */
+/** Nothing gets a response to a Produce with acks=0. */
 function isSilent({ api, read }: Sent): boolean {
   return api?.row.key === apiKey.Produce && (read?.message as { acks?: number } | undefined)?.acks === 0;
 }
 
-/** An error under acks=0 closes the connection, as does anything that makes no sense, together with what came behind it. */
+/**
+ * An error under acks=0 closes the connection, as does anything that makes no sense, together with what came after it.
+ */
 function mayBeRefused(sent: readonly Sent[]): boolean {
   return sent.some((one) => one.read?.canBeWritten !== true || isSilent(one));
 }
 
-/** As long as it says, or as the other members of its group may take: its client goes before it is answered. */
+/** As long as it says, or as the other members of its group may take: its client goes before it gets a response. */
 function mayWaitLong({ api, read }: Sent): boolean {
   const key = api?.row.key;
   if (key === apiKey.JoinGroup || key === apiKey.SyncGroup) return true;

@@ -25,7 +25,7 @@ import { serverProperties } from '../../support/worlds/controller-fixture.ts';
 import { damage, damageText } from '../support/damage.ts';
 import { FuzzFailure, type FuzzTarget, hex } from '../support/target.ts';
 
-/** One kind of file. `read` answers undefined where the bytes are no such file. */
+/** One kind of file. `read` returns undefined where the bytes are no such file. */
 interface FileKind {
   readonly name: string;
   make(random: SeededRandom): Uint8Array;

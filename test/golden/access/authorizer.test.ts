@@ -1,4 +1,4 @@
-/** Compares our authorizer with Apache Kafka's, on random sets of rules. */
+/** Compares our authorizer with Apache Kafka's, on random sets of ACLs. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -27,7 +27,7 @@ function randomCase(random: SeededRandom): Case {
   };
 }
 
-/** Apache Kafka's authorizer refuses a rule that it already has. */
+/** Apache Kafka's authorizer refuses an ACL that it already has. */
 function distinct(rules: readonly AccessRule[]): AccessRule[] {
   return [...new Map(rules.map((rule) => [contentOf(rule), rule])).values()];
 }
@@ -60,7 +60,7 @@ function ours({ everyone, rules, requests }: Case): string {
     .join('');
 }
 
-test(`the authorizer decides like Apache Kafka's on ${sets} random sets of rules (seed ${seed})`, async (t) => {
+test(`the authorizer decides like Apache Kafka's on ${sets} random sets of ACLs (seed ${seed})`, async (t) => {
   if (!requireApacheKafka(t)) return;
   const random = new SeededRandom(seed);
   const cases = Array.from({ length: sets }, () => randomCase(random));

@@ -33,7 +33,7 @@ export function readGolden(file: string): unknown[] {
     .map((line) => JSON.parse(line));
 }
 
-/** Its answers, a line of JSON each; other lines are what Apache Kafka says on the side. */
+/** Its responses, a line of JSON each; other lines are what Apache Kafka says on the side. */
 export async function askOracle(commands: string, bootstrap?: string): Promise<string> {
   const args = bootstrap === undefined ? [] : [bootstrap];
   const done = await runTool(join(here, 'ConfigOracle.java'), args, { input: commands });

@@ -22,7 +22,7 @@ export interface Checker {
   leads?(node: Observed, epoch: LeaderEpoch): void;
   /** A message leaves the node: others may rest on it. */
   sent?(node: Observed, message: RaftRequest | RaftResponse): void;
-  /** The same for an answer, with what was asked. */
+  /** The same for a response, with what was asked. */
   onResponse?(node: Observed, request: RaftRequest, response: RaftResponse): void;
   appended?(node: Observed, entries: readonly ShadowEntry[]): void;
   /** These are gone from the log's end, as the leader of `inEpoch` has it. */

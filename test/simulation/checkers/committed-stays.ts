@@ -4,7 +4,9 @@ import { type Checker, InvariantViolated, nameOf, type Observed } from './checke
 
 const invariant = 'what is committed stays';
 
-/** One history: no two nodes commit different batches at an offset, none is cut off, and whoever leads has them all. */
+/**
+ * One history: no two nodes commit different batches at an offset, none is truncated, and every leader has them all.
+ */
 export class CommittedStays implements Checker {
   readonly #history = new Map<Offset, number>([[0, 0]]);
   /** In the order in which they were first seen to be committed, with the epoch in which that was. */
@@ -25,7 +27,7 @@ export class CommittedStays implements Checker {
     }
   }
 
-  /** Whoever follows the leader of an earlier epoch may cut off what a later one commits: nobody counted on it. */
+  /** A follower of the leader of an earlier epoch may truncate what a later one commits: nobody counted on it. */
   truncated(node: Observed, entries: readonly ShadowEntry[], inEpoch: LeaderEpoch): void {
     for (const { endOffset, epoch, chain } of entries) {
       if (this.#history.get(endOffset) !== chain) continue;

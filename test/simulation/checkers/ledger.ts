@@ -1,6 +1,6 @@
 import { InvariantViolated } from './checker.ts';
 
-/** `maybe`: the commit was sent, but no answer shows its outcome. */
+/** `maybe`: the commit was sent, but no response shows its outcome. */
 export type Outcome = 'open' | 'committed' | 'aborted' | 'maybe';
 
 /** A client has got its producer id and epoch, so earlier holders of the transactional id are fenced. */

@@ -40,7 +40,7 @@ export class OneAssignmentAGeneration implements Checker {
   }
 }
 
-/** A static member that started anew leads on: only the uuid at the end is another. */
+/** A static member that restarted leads on: only the uuid at the end is another. */
 function instanceOf(memberId: string): string {
   return memberId.slice(0, -uuidLength);
 }

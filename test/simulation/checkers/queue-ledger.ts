@@ -6,7 +6,7 @@ export const lockMs = 1_000;
 /** A node's clock runs at most twice as fast as it should. */
 const surelyLockedMs = lockMs / 2;
 
-/** One record in one answer to one member. */
+/** One record in one response to one member. */
 export interface Lock {
   readonly partition: number;
   readonly offset: number;

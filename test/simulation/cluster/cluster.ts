@@ -79,7 +79,7 @@ export class Cluster {
     this.world.handoffs?.look();
   }
 
-  /** Everything that was broken is mended. */
+  /** Everything that was broken is repaired. */
   heal(): void {
     this.network.lossOneIn = 0;
     this.network.healAll();

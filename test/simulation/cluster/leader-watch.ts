@@ -10,8 +10,8 @@ interface Leader {
 const nobody: Leader = { leader: -1, leaderEpoch: -1 };
 
 /**
- * The leaders of a topic's partitions as the newest committed metadata has them. Brokers know of it later: one that does
- * not know yet that it is none any more answers from its memory what may be old, as Apache Kafka's do.
+ * The leaders of a topic's partitions as the newest committed metadata has them. Brokers know of it later: one that
+ * does not know yet that it is none any more responds from its memory what may be old, as Apache Kafka's do.
  */
 export class LeaderWatch {
   readonly #topic: string;

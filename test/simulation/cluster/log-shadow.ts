@@ -28,7 +28,7 @@ export class LogShadow {
     return this.#start.endOffset;
   }
 
-  /** The log begins at `offset`, behind what has this sum. */
+  /** The log begins at `offset`, after what has this sum. */
   begin(offset: Offset, epoch: LeaderEpoch, chain: number): void {
     this.#start = { baseOffset: offset, endOffset: offset, epoch, chain };
     this.entries = [];

@@ -35,7 +35,7 @@ import { controllerPort, WirePart } from './wire-part.ts';
 const brokerPort = 9092;
 /** A process that ended by itself is started again after so long. */
 const restartMs = 700;
-/** How long a broker waits for the controller's answer. */
+/** How long a broker waits for the controller's response. */
 const askTimeoutMs = 2_000;
 const leaveTimeoutMs = 3_000;
 

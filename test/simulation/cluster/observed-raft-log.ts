@@ -14,7 +14,7 @@ export interface LogObserver {
 export class ObservedRaftLog implements RaftLog {
   readonly #log: RaftLog;
   observer: LogObserver | null = null;
-  /** Where the log was cut while a flush was under way. */
+  /** Where the log was truncated while a flush was in progress. */
   #cutTo = Number.POSITIVE_INFINITY;
 
   constructor(log: RaftLog) {

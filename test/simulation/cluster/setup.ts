@@ -3,7 +3,9 @@ import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { DiskProfile } from '../world/machine-disk.ts';
 import type { NetworkProfile } from '../world/network.ts';
 
-/** What a run is like, drawn anew for each seed: small and large quorums, fast and slow disks, large and small files. */
+/**
+ * What a run is like, drawn again for each seed: small and large quorums, fast and slow disks, large and small files.
+ */
 export interface Setup {
   /** All that may vote. */
   readonly voters: readonly number[];
@@ -29,7 +31,7 @@ export interface Setup {
   readonly dataPartitions: number;
   /** Partitions of that topic are moved to other leaders, on average so often; 0: not at all. */
   readonly moveLeadersEveryMs: number;
-  /** Of one answer to a replica of the metadata log. */
+  /** Of one response to a replica of the metadata log. */
   readonly fetchMaxBytes: number;
   readonly dataSegmentBytes: number;
   /** Consumer groups that commit offsets of that topic. */
@@ -44,7 +46,7 @@ export interface Setup {
    * The number of transactional ids, which write to the data topic, and of partitions of the topic that stores them.
    */
   readonly transactions: number;
-  /** Nodes watch each other's hosts (../hosts). With `hasEpisodes`, faults come from there, one at a time. */
+  /** Nodes monitor each other's hosts (../hosts). With `hasEpisodes`, faults come from there, one at a time. */
   readonly hosts?: {
     readonly hasEpisodes: boolean;
     readonly sessionTimeoutMs: number;

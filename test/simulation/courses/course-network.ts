@@ -9,11 +9,11 @@ import type { CallBroker } from './course-services.ts';
 
 const brokersWaitMs = 1_000;
 
-/** Carries requests between processes. Requests and answers may be late or lost; then the sender gets no answer. */
+/** Carries requests between processes. Requests and responses may be late or lost; then the sender gets no response. */
 export class ScenarioNetwork {
   /** One of this many messages is lost; 0 for none. */
   lossOneIn = 0;
-  /** Machines that are cut off from all others. */
+  /** Machines that are isolated from all others. */
   readonly cut = new Set<number>();
   readonly #scheduler: Scheduler;
   readonly #random: SeededRandom;
@@ -25,7 +25,7 @@ export class ScenarioNetwork {
     this.#nodeOf = nodeOf;
   }
 
-  /** `answered` gets null if no answer comes in time, and is not called if the sender is gone. */
+  /** `answered` gets null if no response comes in time, and is not called if the sender is gone. */
   send(
     from: ProcessLife,
     to: number,
@@ -72,7 +72,7 @@ export class ScenarioNetwork {
   }
 }
 
-/** An answer without its header. */
+/** A response without its header. */
 export function bodyOf(key: number, version: number, response: Uint8Array): Reader {
   const reader = new Reader(response);
   if (apiRow(key)!.responseHeaderVersion(version) === 1) reader.skipTags();

@@ -56,8 +56,8 @@ const peer: Peer = {
 };
 
 /**
- * The leaders that nodes know of, in the engine's columns. All courses share them, because making them takes longer
- * than a course.
+ * The leaders that nodes know of, in the engine's columns. All scenarios share them, because making them takes longer
+ * than a scenario.
  */
 class Columns {
   readonly writer = new SharedMetadataWriter({ rowsPerSegment: 64, bytesSegmentBytes: 4096, topicBuckets: 16 });
@@ -235,7 +235,7 @@ export class ScenarioNode {
     });
   }
 
-  /** Null if the request was not answered. */
+  /** Null if the request got no response. */
   handle(key: number, version: number, body: Uint8Array, onResponse: (response: Uint8Array | null) => void): void {
     const handler = this.#handlers.get(key)!;
     const request = new Request(new ScenarioExchange(body, onResponse), peer, handler.api, version, 1, 'course', 0);

@@ -46,7 +46,7 @@ export interface ScenarioServicesOptions {
 }
 
 const idsInBlock = 10;
-/** Services that courses do not use are the same as in other tests of handlers. */
+/** Services that scenarios do not use are the same as in other tests of handlers. */
 const { services: others } = new FakeBroker();
 
 /** The services that handlers of transactions, offsets, produce and fetch need. */
@@ -95,7 +95,7 @@ function appendAll(call: ProduceCall, replicas: ShardReplicas): boolean {
   return true;
 }
 
-/** Answers as soon as there are records, or when the time is over. */
+/** Responds as soon as there are records, or when the time is over. */
 function fetchAll(call: FetchCall, { clock, led }: ScenarioServicesOptions): { readonly cancel: () => void } {
   let isOver = false;
   const finish = (): void => {

@@ -30,9 +30,9 @@ const produceWaitMs = 250;
 const clientTime: TimeOfNode = { rate: 1, wallOffsetMs: 0 };
 
 /**
- * A short course of transactions among three nodes: the engine's handlers, coordinators, markers and producer state, over
- * logs in memory and a controller that only names leaders. There is no quorum, no disk and no wire, so that thousands of
- * seeds take a minute; whole brokers have seeds of their own.
+ * A short scenario of transactions among three nodes: the engine's handlers, coordinators, markers and producer state,
+ * over logs in memory and a controller that only names leaders. There is no quorum, no disk and no wire, so that
+ * thousands of seeds take a minute; whole brokers have seeds of their own.
  */
 export class Scenario implements TransactionWorld {
   readonly world: World;
@@ -312,7 +312,7 @@ export class Scenario implements TransactionWorld {
   }
 
   processDied(_life: ProcessLife): void {
-    // A process that is gone gets no answers.
+    // A process that is gone gets no responses.
   }
 }
 

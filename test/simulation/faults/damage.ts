@@ -1,6 +1,6 @@
 /**
  * Removes or truncates the files of one replica at a time: of the data topic or an internal one, of a leader or a
- * follower, asleep, awake or stopped. The other copies are intact, so the usual checkers must still hold.
+ * follower, asleep, awake or stopped. The other replicas are intact, so the usual checkers must still hold.
  */
 import { offsetsTopic } from '../../../engine/broker/group-questions.ts';
 import { transactionTopic } from '../../../engine/broker/transaction-questions.ts';
@@ -42,7 +42,7 @@ interface Victim {
 export class Damage {
   private readonly cluster: Cluster;
   private readonly random: SeededRandom;
-  /** The last damaged replica of each partition. Only it is damaged again, so that the other copies stay good. */
+  /** The last damaged replica of each partition. Only it is damaged again, so that the other replicas stay good. */
   private readonly victims = new Map<string, Victim>();
 
   constructor(cluster: Cluster, random: SeededRandom) {

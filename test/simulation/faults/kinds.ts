@@ -17,7 +17,7 @@ function anyUp(cluster: Cluster, random: SeededRandom): SimulatedNode | null {
   return node.isUp ? node : null;
 }
 
-/** Cuts links and answers what heals them. */
+/** Cuts links and returns what heals them. */
 export function cutting(cluster: Cluster, links: readonly (readonly [number, number])[]): End {
   const { network } = cluster;
   for (const [from, to] of links) network.cut(from, to);
@@ -34,7 +34,7 @@ export function bothWays(links: readonly (readonly [number, number])[]): (readon
   return [...links, ...links.map(([from, to]) => [to, from] as const)];
 }
 
-/** What goes wrong, by name. Each begins at once and answers how it ends, or null where there is nothing to break. */
+/** What goes wrong, by name. Each begins at once and returns how it ends, or null where there is nothing to break. */
 const begins = {
   'power cut': (cluster, random) => {
     const node = anyUp(cluster, random);

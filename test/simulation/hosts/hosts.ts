@@ -28,7 +28,7 @@ export const hostPaths = [
   'an active controller that vanished is replaced',
 ];
 
-/** Nodes watch each other's hosts, and sessions have their default length. */
+/** Nodes monitor each other's hosts, and sessions have their default length. */
 export function drawHostSetup(random: SeededRandom, withData: boolean): Setup {
   const drawn = drawSetup(random, withData);
   const hasEpisodes = !random.oneIn(3);
@@ -42,7 +42,7 @@ export function drawHostSetup(random: SeededRandom, withData: boolean): Setup {
   return { ...drawn, ...calm, hosts, network, disk, faultsMs: 35_000 };
 }
 
-/** The machines of a run in which hosts are watched: lines between them, what happens to them, and two checkers. */
+/** The machines of a run in which hosts are monitored: lines between them, what happens to them, and two checkers. */
 export class Hosts implements LineWorld {
   readonly cluster: Cluster;
   private readonly random: SeededRandom;
@@ -63,7 +63,7 @@ export class Hosts implements LineWorld {
     if (this.cluster.setup.hosts?.hasEpisodes === true) this.rest(0);
   }
 
-  /** The watch of one process. */
+  /** The host monitor of one process. */
   watchOf(life: ProcessLife, clock: Clock, logger: Logger, changed: (ids: readonly number[]) => void): HostWatch {
     return new HostWatch({
       nodeId: life.nodeId,

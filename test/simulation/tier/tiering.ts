@@ -35,7 +35,7 @@ const settlingMs = 60_000;
 
 /**
  * Beside any workload: reads old records again and again from any broker, and checks in the end that the bucket has
- * exactly what the catalogue names.
+ * exactly what the catalog names.
  */
 export class Tiering {
   readonly world: TierWorld;

@@ -39,7 +39,7 @@ export class ConsumerProcess extends MemberProcess {
   #givenUp: readonly number[] = [];
   /** It also subscribes to a topic that does not exist. */
   #hasMoreTopics = false;
-  /** When the last heartbeat that was answered was sent. */
+  /** When the last heartbeat that got a response was sent. */
   #heardMs = 0;
 
   constructor(options: ProcessOptions) {
@@ -123,7 +123,7 @@ export class ConsumerProcess extends MemberProcess {
     this.#isNews = true;
   }
 
-  /** @returns the error code of the answer, null for no answer. */
+  /** @returns the error code of the response, null for no response. */
   async #beat(memberEpoch: number): Promise<number | null> {
     const { cluster, group, instanceId } = this.options;
     const { checkers, scheduler } = cluster.world;

@@ -29,7 +29,7 @@ const produceVersion = 12;
 const fetchVersion = 12;
 const produceTimeoutMs = 2_000;
 
-/** Produces and fetches over connections, as clients do. What comes back null was not answered. */
+/** Produces and fetches over connections, as clients do. What comes back null got no response. */
 export class DataClient {
   readonly #cluster: Cluster;
   readonly #life = new ProcessLife(clientNodeId, 2);

@@ -34,7 +34,7 @@ interface PartitionModel {
   readonly seen: Set<string>;
   nextRead: number;
   isReading: boolean;
-  /** The end of the log in the last answer. */
+  /** The end of the log in the last response. */
   highWatermark: number;
   nextSequence: number;
   isInsisting: boolean;

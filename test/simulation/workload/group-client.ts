@@ -8,11 +8,11 @@ import { keyTypes, ProcessConnections, responseMs } from './process-connections.
 import { dataTopic } from './records.ts';
 
 export interface ClientResponse<Response> {
-  /** Null: not answered, and maybe done. */
+  /** Null: no response, so the outcome is unknown. */
   readonly response: Response | null;
   /**
-   * Whoever answered kept the group from before it was asked until now. One that does not know yet that it is deposed
-   * answers from its memory what may be old, as Apache Kafka's coordinators do.
+   * The coordinator that responded had the group from before the request until now. One that does not know yet that it
+   * is deposed responds from its memory what may be old, as Apache Kafka's coordinators do.
    */
   readonly isFresh: boolean;
 }
@@ -67,7 +67,7 @@ export class GroupClient {
     return this.ask<OffsetFetchResponse>(apiKey.OffsetFetch, offsetFetchVersion, message);
   }
 
-  /** @returns the code that it was answered, null for none. What was read is looked at by the checkers. */
+  /** @returns the error code of the response, null for none. What was read is looked at by the checkers. */
   async readOffsets(partitionIndexes: readonly number[]): Promise<number | null> {
     const groupId = this.#groupId;
     const { checkers, scheduler } = this.#cluster.world;

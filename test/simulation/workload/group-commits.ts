@@ -27,7 +27,8 @@ function outcomeOf(code: number | null): CommitOutcome {
 }
 
 /**
- * Commits a new, unique offset for each of the partitions. @returns the error code of the answer, null for no answer.
+ * Commits a new, unique offset for each of the partitions. @returns the error code of the response, null for no
+ * response.
  */
 export async function commitOffsets(
   { cluster, group }: ProcessOptions,

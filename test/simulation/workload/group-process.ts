@@ -7,7 +7,7 @@ import { commitOffsets } from './group-commits.ts';
 import { ClassicMember, type ProcessOptions } from './member-process.ts';
 
 const rebalanceTimeoutMs = 3_000;
-/** A join is answered when all are there, or their time is over. */
+/** A join gets a response when all are there, or their time is over. */
 const joinResponseMs = 3 * rebalanceTimeoutMs;
 
 /** A process of a consumer group (the classic protocol): joins, commits offsets of what it is assigned, and joins again. */
@@ -123,7 +123,7 @@ export class GroupProcess extends ClassicMember {
     return commitOffsets(this.options, this.client, this.member, this.#partitions);
   }
 
-  /** What a consumer does about a refusal. */
+  /** What a consumer does about a rejection. */
   async #refused(code: number | null, isRebalancing: boolean): Promise<void> {
     const { cluster, random, group } = this.options;
     switch (code) {

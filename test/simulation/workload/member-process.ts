@@ -13,7 +13,7 @@ export class GroupModel {
   readonly partitions: number;
   /** Who was an instance last. */
   readonly instances = new Map<string, GroupMember>();
-  /** It has members of both protocols. When it becomes a classic group and back, its epochs may begin anew. */
+  /** It has members of both protocols. When it becomes a classic group and back, its epochs may begin again. */
   isMigrating = false;
   readonly processes: MemberProcess[] = [];
   /** Commits that were acknowledged. */
@@ -99,7 +99,7 @@ export abstract class ClassicMember extends MemberProcess {
     return { groupId: this.options.group.id, memberId: this.memberId, groupInstanceId: this.options.instanceId };
   }
 
-  /** @returns the error code of the answer, null for no answer. */
+  /** @returns the error code of the response, null for no response. */
   protected async heartbeat(): Promise<number | null> {
     const message = { ...this.identity, generationId: this.generation };
     const { response } = await this.client.ask<HeartbeatResponse>(apiKey.Heartbeat, 4, message);

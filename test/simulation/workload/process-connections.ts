@@ -35,7 +35,7 @@ export class ProcessConnections {
     return new Promise((resolve) => void this.clock.schedule(delayMs, resolve));
   }
 
-  /** Asks brokers, which may be out of date, until one knows the answer. */
+  /** Asks brokers, which may be out of date, until one knows the response. */
   async findCoordinator(keyType: number, key: string): Promise<number> {
     const { brokers } = this.#cluster;
     for (;;) {
@@ -54,7 +54,8 @@ export class ProcessConnections {
   }
 
   /**
-   * Null if there was no answer; the request may still have been carried out. A process that is gone gets no answer.
+   * Null if there was no response; the request may still have been carried out. A process that is gone gets no
+   * response.
    */
   send<Response>(
     to: number,

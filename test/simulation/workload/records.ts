@@ -26,14 +26,14 @@ interface PartitionModel {
   /** DeleteRecords was asked for up to here. */
   deletedBelow: number;
   isReading: boolean;
-  /** Of the last fetch; null: it was not answered. */
+  /** Of the last fetch; null: it got no response. */
   lastError: number | null;
   /** Of the partition's own producer, whose batches are sent until they are acknowledged. */
   nextSequence: number;
   isInsisting: boolean;
 }
 
-/** Answers after which a batch is sent again. */
+/** Responses after which a batch is sent again. */
 const retriable: ReadonlySet<number> = new Set([
   errorCode.REQUEST_TIMED_OUT,
   errorCode.NOT_LEADER_OR_FOLLOWER,
@@ -89,7 +89,7 @@ export class Records {
     }
   }
 
-  /** One batch to this node, over a new connection: nothing tells an idle one that a power cut has ended it. */
+  /** One batch to this node, over a new connection: nothing tells an idle one that a power failure has ended it. */
   produceAt(nodeId: number, index: number, onResponse: (code: number) => void): void {
     this.#client.disconnect(nodeId);
     const values = this.#newValues();
@@ -190,7 +190,7 @@ export class Records {
     }
   }
 
-  /** Asks to delete some records that were read. Whatever the answer, they are not missed any more. */
+  /** Asks to delete some records that were read. Whatever the response, they are not missed any more. */
   deleteOldest(): void {
     const index = this.#random.below(this.#partitions.length);
     const model = this.#partitions[index]!;

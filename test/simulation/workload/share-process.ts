@@ -26,7 +26,7 @@ const passing: ReadonlySet<number> = new Set([
 
 interface Session {
   epoch: number;
-  /** From the last answer. */
+  /** From the last response. */
   locks: Lock[];
   /** Those that it will never acknowledge. */
   readonly forgotten: Lock[];
@@ -84,7 +84,7 @@ export class ShareProcess {
     }
   }
 
-  /** Sends the acknowledgements for the last answer of a broker, and fetches again or closes the session. */
+  /** Sends the acknowledgements for the last response of a broker, and fetches again or closes the session. */
   private async fetch(node: number, partitions: readonly number[]): Promise<void> {
     const { random, ledger } = this;
     const { scheduler, coverage, isCalm } = this.cluster.world;

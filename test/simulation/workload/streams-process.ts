@@ -70,7 +70,7 @@ export class StreamsProcess extends MemberProcess {
     return this.client.ask<StreamsGroupHeartbeatResponse>(apiKey.StreamsGroupHeartbeat, 1, message);
   }
 
-  /** @returns the error code of the answer, null for no answer. */
+  /** @returns the error code of the response, null for no response. */
   private async beat(): Promise<number | null> {
     const { thread } = this;
     const { random, cluster } = this.options;

@@ -9,7 +9,7 @@ import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type AdminClient, isNotController } from './admin-client.ts';
 
-/** What must be true of a topic. `maybe`: an answer is outstanding, or never came. */
+/** What must be true of a topic. `maybe`: a response is outstanding, or never came. */
 interface Topic {
   readonly name: string;
   state: 'maybe' | 'there' | 'maybe-gone' | 'gone';
@@ -66,7 +66,7 @@ export class TopicChanges {
     const request = { topics: [{ name: topic.name }], timeoutMs: 2_000 };
     this.#ask(apiKey.DeleteTopics, 6, request, (response) => {
       const code = (response as DeleteTopicsResponse).responses[0]!.errorCode;
-      // One whose making was never answered may still be made.
+      // A topic whose creation got no response may still be created.
       if (code === 0 && before === 'there') topic.state = 'gone';
       return code;
     });

@@ -14,7 +14,7 @@ import { keyTypes } from './process-connections.ts';
 import { dataTopic } from './records.ts';
 import type { ClientWays, TransactionWorld } from './transaction-world.ts';
 
-/** The outcome of a request. `code` is null if the client gave up without an answer. */
+/** The outcome of a request. `code` is null if the client gave up without a response. */
 export interface Outcome {
   readonly code: number | null;
   /** An earlier try may have succeeded. */
@@ -241,7 +241,7 @@ export class TransactionClient {
     this.#coordinator = await this.connections.findCoordinator(keyTypes.transaction, transactionalId);
   }
 
-  /** Repeats the request while the answer is "later" or "elsewhere", until patience ends. */
+  /** Repeats the request while the response is "later" or "elsewhere", until the timeout expires. */
   async #insist<Response>(
     ask: () => Promise<Response | null>,
     codeOf: (response: Response) => number,

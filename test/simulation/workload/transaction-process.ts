@@ -42,7 +42,7 @@ export class TransactionProcess {
   #begun: Begun | null = null;
   #input = 0;
   #hasIdentity = false;
-  /** All requests by which it began were answered, so none of them can come late and fence it. */
+  /** All requests by which it began got a response, so none of them can come late and fence it. */
   #isCertain = true;
   /** The coordinator that gave it its identity. Another one does not know the epoch before the last. */
   #term = -1;

@@ -85,7 +85,7 @@ export class MachineDisk {
     return new SimulatedDisk({ root: this.#root, store: this.#store });
   }
 
-  /** Whether a power cut could lose records of the metadata log. */
+  /** Whether a power failure could lose records of the metadata log. */
   get isLogDirty(): boolean {
     const pending = this.#inUse?.pendingChanges() ?? [];
     return pending.some(({ kind, path }) => kind === 'data' && isChecked(path));

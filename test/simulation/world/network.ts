@@ -48,11 +48,11 @@ export interface NetworkProfile {
 /** How a process takes a connection: null refuses it. */
 export type Accept = (transport: Transport) => TransportEvents | null;
 
-/** How a request reaches the process at the other end. `reply` carries what answers it back to the one who asked. */
+/** How a request reaches the process at the other end. `reply` carries the response back to the sender. */
 export type Deliver = (target: ProcessLife, reply: (arrive: () => void) => void) => void;
 
 /**
- * Machines that are joined by connections: requests and answers keep their order on each, and are lost with it. A
+ * Machines that are joined by connections: requests and responses keep their order on each, and are lost with it. A
  * machine that is reached and has no process refuses; one without power is silent.
  */
 export class Network {
@@ -202,7 +202,7 @@ export class Network {
     });
   }
 
-  /** One request. `lost` is called at most once: the connection is gone, and no answer will come by it. */
+  /** One request. `lost` is called at most once: the connection is gone, and no response will come by it. */
   call(from: ProcessLife, to: number, deliver: Deliver, lost: () => void): void {
     const connection = this.#connectionOf(from, to);
     connection.pending.add(lost);

@@ -6,7 +6,7 @@ interface Entry {
   fire: (() => void) | null;
 }
 
-/** More than this in one run means that something answers itself without end. */
+/** More than this in one run means that something triggers itself without end. */
 const maxEvents = 3_000_000;
 /** After so many events the process's own loop gets its turn, for what is not a matter of the simulation (signals). */
 const eventsBeforeRest = 4096;

@@ -31,7 +31,7 @@ export class World {
   isCalm = false;
   /** Only in runs with tiered storage. */
   tier: TierWorld | undefined;
-  /** Only in runs in which nodes watch each other's hosts. */
+  /** Only in runs in which nodes monitor each other's hosts. */
   hosts: Hosts | undefined;
   damage: Damage | undefined;
   handoffs: SlotMoves | undefined;
@@ -64,15 +64,15 @@ export class World {
 
 /** Rare paths that a node's log tells of. */
 const pathsByMessage: Readonly<Record<string, string>> = {
-  'a log was cut to the point where it agrees with its leader': 'a replica is truncated',
+  'a log was truncated to the point where it agrees with its leader': 'a replica is truncated',
   'a segment was tiered': 'a segment is tiered',
   'segments were deleted from the tier': 'segments are deleted from the tier',
-  'a log begins behind the tier': 'a follower begins behind the tier',
+  'a log starts after the tiered segments': 'a follower begins behind the tier',
   'groups are loaded': 'a coordinator has read its groups',
   'a member gave no sign of life': 'a member times out',
   'a log was cleaned': 'offsets are compacted',
   'the log of a leader is damaged; a replica that is in sync takes over': 'damage is found when a log is read',
-  'a damaged replica is refilled from its leader; remove the stray log when it is in sync':
+  'a damaged replica is replicated again from its leader; remove the stray log when it is in sync':
     'a damaged replica is refilled',
 };
 

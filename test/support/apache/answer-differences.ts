@@ -1,4 +1,4 @@
-/** Brings answers of two brokers to a form in which only what should be equal is left. */
+/** Brings responses of two brokers to a form in which only what should be equal is left. */
 
 export interface NodeFacts {
   readonly port: number;
@@ -22,7 +22,7 @@ const accidental = new Set([
 const refusedRecords = /^(One or more records|\d+ of the batch's records)/;
 /** Texts of our own. */
 const ownWords = new Set(['documentation']);
-/** What lists are sorted by: their order is no part of an answer. */
+/** What lists are sorted by: their order is no part of a response. */
 const identities = [
   'name',
   'topic',

@@ -35,7 +35,7 @@ export function apacheKafkaClasspath(release: KafkaRelease = 'newest'): string |
   return classpath;
 }
 
-/** Skips the test where Apache Kafka cannot be run. Answers whether the test can go on. */
+/** Skips the test where Apache Kafka cannot be run. Returns whether the test can go on. */
 export function requireApacheKafka(t: Skippable, release: KafkaRelease = 'newest'): boolean {
   return apacheKafkaClasspath(release) !== null || skipForWant(t, 'Java or Maven');
 }
@@ -139,9 +139,7 @@ function dependency(group: string, artifact: string, version: string, withoutSlf
 
 let quietLog: string | undefined;
 
-/**
- * Java's flags for a short run: small heap, the quick compiler; warnings and refusals by access rules on standard error.
- */
+/** Java's flags for a short run: small heap, the quick compiler; warnings and rejections by ACLs on standard error. */
 export function javaFlags(heapMb = 256, release: KafkaRelease = 'newest'): string[] {
   if (quietLog === undefined) {
     quietLog = join(makeTempDir('millrace-log4j-'), 'log4j2.properties');

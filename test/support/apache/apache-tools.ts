@@ -85,7 +85,7 @@ export class ApacheTools {
     });
   }
 
-  /** As `run`, and throws unless the tool ends with status 0; answers its standard output. */
+  /** As `run`, and throws unless the tool ends with status 0; returns its standard output. */
   async output(mainClass: string, args: readonly string[], options: ToolOptions = {}): Promise<string> {
     const { code, stdout, stderr } = await this.run(mainClass, args, options);
     if (code !== 0)

@@ -1,6 +1,6 @@
 /**
- * Apache Kafka's classes as Java keeps them in memory (application class-data sharing): a tool starts in half the
- * processor time, a broker in two thirds, and tests start hundreds of them.
+ * Apache Kafka's classes as Java keeps them in memory (application class-data sharing): a tool starts in half the CPU
+ * time, a broker in two thirds, and tests start hundreds of them.
  */
 import { spawnSync } from 'node:child_process';
 import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** A broker whose answers are compared with those of another one to the same requests. */
+/** A broker whose responses are compared with those of another one to the same requests. */
 import { TestConnection, wasClosed } from '../clients/test-connection.ts';
 import { comparable, type NodeFacts } from './answer-differences.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Stories told to a controller by brokers that exist only as registrations: the same requests to Millrace and to Apache
- * Kafka, and what both answered and wrote, in a form that can be compared.
+ * Scenarios told to a controller by brokers that exist only as registrations: the same requests to Millrace and to
+ * Apache Kafka, and what both returned and wrote, in a form that can be compared.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { zeroUuid } from '../../../engine/base/brands.ts';
@@ -60,7 +60,7 @@ export function uuidOf(kind: string, id: number, number = 0): string {
 }
 
 export class ControllerScenario {
-  /** What was asked and answered, epochs and ids replaced by what they stand for. */
+  /** Requests and responses, epochs and ids replaced by what they stand for. */
   readonly told: unknown[] = [];
   readonly epochs = new Map<number, bigint[]>();
   #client: TestConnection;
@@ -156,7 +156,7 @@ export class ControllerScenario {
     this.tell(`create ${name}`, { errorCode: made?.errorCode, errorMessage: made?.errorMessage });
   }
 
-  /** By number: where replicas come to lie is each controller's own choice, so only refusals can be told. */
+  /** By number: where replicas come to lie is each controller's own choice, so only rejections can be told. */
   async create(name: string, numPartitions: number, replicationFactor: number): Promise<void> {
     const topic = { name, numPartitions, replicationFactor, assignments: [], configs: [] };
     const response = await this.send(19, 7, { topics: [topic], timeoutMs: 10_000, validateOnly: false });
@@ -207,7 +207,7 @@ export class ControllerScenario {
     this.tell(`elect ${electionType} ${topic} ${partitions}`, [errorCode, results.sort()]);
   }
 
-  /** By name, or by the id of the topic of that name. Answers come in any order. */
+  /** By name, or by the id of the topic of that name. Responses come in any order. */
   async delete(...wanted: readonly { readonly name?: string; readonly idOf?: string }[]): Promise<void> {
     const topics = wanted.map(({ name = null, idOf }) => ({
       name,
@@ -267,9 +267,9 @@ export class ControllerScenario {
     return response;
   }
 
-  /** The records of the story, without those that tell of the controller's own node or of nothing. */
+  /** The records of the scenario, without those that tell of the controller's own node or of nothing. */
   async records(): Promise<unknown[]> {
-    // What is answered is committed, and so written; a moment for a broker that syncs behind its answer.
+    // What gets a response is committed, and so written; a moment for a broker that syncs after its response.
     await delay(50);
     const all = await readMetadataRecords(this.#node.logDirectory);
     const ofScenario = all.filter((record) => record.offset > this.#start && isOfScenario(record));
@@ -277,8 +277,8 @@ export class ControllerScenario {
   }
 
   /**
-   * Takes away the brokers and topics of the story. Brokers first: Apache Kafka's controller stumbles over topics that
-   * are gone, where their eligible leaders had been cleared.
+   * Takes away the brokers and topics of the scenario. Brokers first: Apache Kafka's controller stumbles over topics
+   * that are gone, where their eligible leaders had been cleared.
    */
   async forget(): Promise<void> {
     for (const id of this.epochs.keys()) await this.send(64, 0, { brokerId: id });
@@ -365,7 +365,7 @@ export interface Told {
   readonly records: readonly unknown[];
 }
 
-/** Tells a story and takes its brokers away again, so that the next one finds none. */
+/** Tells a scenario and takes its brokers away again, so that the next one finds none. */
 export async function runScenario(
   scenario: (teller: ControllerScenario) => Promise<void>,
   node: ScenarioNode,

@@ -1,13 +1,13 @@
-/** A node that courses of group requests are told to, and what such requests are made of. */
+/** A node that scenarios of group requests are told to, and what such requests are made of. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { TestConnection } from '../clients/test-connection.ts';
 
-/** One told answer. */
+/** One told response. */
 export type Told = readonly [label: string, answer: unknown];
 
-/** A node that a story is told to: what it answers is kept, with names in the place of what is of chance or time. */
+/** A node that a scenario is told to: what it returns is kept, with names in the place of what is of chance or time. */
 export class Listener {
   readonly told: Told[] = [];
   private readonly port: number;
@@ -25,14 +25,14 @@ export class Listener {
     return this.topicIds.get(name) ?? 'AAAAAAAAAAAAAAAAAAAAAQ';
   }
 
-  /** Says a request on a connection of its own and keeps the answer. */
+  /** Sends a request on a connection of its own and keeps the response. */
   async say(label: string, key: number, version: number, message: object): Promise<Record<string, unknown>> {
     const response = await this.ask(key, version, message);
     this.told.push([label, this.plain(response)]);
     return response as Record<string, unknown>;
   }
 
-  /** The same, without keeping the answer: for requests that wait for others. */
+  /** The same, without keeping the response: for requests that wait for others. */
   async ask(key: number, version: number, message: object): Promise<object> {
     const client = await TestConnection.connect(this.port);
     this.clients.push(client);

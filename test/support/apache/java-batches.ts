@@ -70,7 +70,7 @@ export interface JavaResponse {
   readonly error?: string;
 }
 
-/** Runs all requests in one Java process; the answers come in the same order. */
+/** Runs all requests in one Java process; the responses come in the same order. */
 export async function askJava(requests: readonly JavaRequest[]): Promise<JavaResponse[]> {
   const input = requests.map((request) => `${JSON.stringify(request)}\n`).join('');
   const { code, stdout, stderr } = await runTool(source, [], { input });

@@ -15,7 +15,7 @@ export function javaProgram(source: string, classpath = ''): string[] {
   const stamp = createHash('sha256').update(classpath).update(readFileSync(source)).digest('hex').slice(0, 16);
   const classes = join(cache, `${name}-${stamp}`);
   if (!existsSync(classes)) compile(source, classpath, classes);
-  // Behind the class path: the archive of Apache's classes holds for a class path that begins with its own.
+  // After the class path: the archive of Apache's classes holds for a class path that begins with its own.
   return ['-cp', classpath === '' ? classes : `${classpath}:${classes}`, name];
 }
 

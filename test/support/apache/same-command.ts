@@ -20,7 +20,7 @@ export type Line =
     };
 
 export interface Comparison {
-  /** Put behind the words of each line, such as `['--bootstrap-server', address]`. */
+  /** Put after the words of each line, such as `['--bootstrap-server', address]`. */
   readonly more?: readonly string[];
   /** Replaced in both outputs: ids, times and what else differs by nature. */
   readonly replace?: readonly (readonly [RegExp, string | ((found: string) => string)])[];

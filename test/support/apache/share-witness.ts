@@ -1,4 +1,6 @@
-/** Sends requests about one share group to one broker, and notes its answers and records in a form that two can share. */
+/**
+ * Sends requests about one share group to one broker, and notes its responses and records in a form that two can share.
+ */
 import assert from 'node:assert/strict';
 import { metadataHash } from '#engine/groups/consumer/metadata-hash.ts';
 import { decodeGroupRecord, encodeGroupRecord, isKindRecord } from '#engine/groups/group-records.ts';
@@ -59,7 +61,7 @@ export class ShareWitness {
     return this.client.wire.call<Response>(apiKey[api], version, request);
   }
 
-  /** Notes the answer, and the records that it leads to. */
+  /** Notes the response, and the records that it leads to. */
   async ask<Response>(api: keyof typeof apiKey, request: object, version?: number): Promise<Response> {
     const label = `${api} ${JSON.stringify(this.plain(request))}`;
     const response = await this.call<Response>(api, request, version).catch((cause: unknown) => {

@@ -19,8 +19,8 @@ export interface SideBySide {
   readonly theirs: ApacheKafka;
   readonly tools: ApacheTools;
   /**
-   * Runs a tool with `--bootstrap-server` in front of `args` on both and asserts that status and output are the same but
-   * for ids, ports, times and directories. Answers what our node made it say.
+   * Runs a tool with `--bootstrap-server` in front of `args` on both and asserts that status and output are the same
+   * but for ids, ports, times and directories. Returns what our node made it say.
    */
   same(mainClass: string, args: readonly string[], options?: SideBySideOptions): Promise<string>;
   close(): Promise<void>;

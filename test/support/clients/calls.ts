@@ -83,7 +83,7 @@ export class NodeClient {
     assert.equal(code, errorCodes.NONE, `${name} is made`);
   }
 
-  /** Answers the error code. */
+  /** Returns the error code. */
   async requestTopic(name: string, partitions = 1, options: TopicOptions = {}, timeoutMs = 100_000): Promise<number> {
     return (await this.requestTopics([newTopic(name, partitions, options)], timeoutMs))[0];
   }
@@ -208,14 +208,14 @@ export function createTopic(port: number, name: string, partitions = 1, options:
   return once(port, (client) => client.createTopic(name, partitions, options));
 }
 
-/** Answers the error code. */
+/** Returns the error code. */
 export function requestTopic(port: number, name: string, partitions = 1, options: TopicOptions = {}): Promise<number> {
   return once(port, (client) => client.requestTopic(name, partitions, options));
 }
 
 /**
- * For `eventually`: asks for a topic, and answers whether it is there now, perhaps since an earlier try whose answer did
- * not come in time.
+ * For `eventually`: asks for a topic, and returns whether it is there now, perhaps since an earlier try whose response
+ * did not come in time.
  */
 export async function isTopicMade(
   port: number,

@@ -7,7 +7,7 @@ export function kcatPath(): string | null {
   return process.env.MILLRACE_KCAT ?? findProgram('kcat') ?? findProgram('kafkacat');
 }
 
-/** Skips the test where there is no kcat. Answers whether the test can go on. */
+/** Skips the test where there is no kcat. Returns whether the test can go on. */
 export function requireKcat(t: Skippable): boolean {
   return kcatPath() !== null || skipForWant(t, 'kcat');
 }

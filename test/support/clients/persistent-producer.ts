@@ -14,7 +14,7 @@ export interface PartitionView {
   readonly isr: readonly number[];
 }
 
-/** All partitions of a topic, as the first of the brokers says that answers; none where none does. */
+/** All partitions of a topic, according to the first broker that responds; none where none does. */
 export async function viewTopic(nodes: readonly ClusterNode[], topic: string): Promise<readonly PartitionView[]> {
   for (const { place, isRunning } of nodes) {
     if (!isRunning) continue;
@@ -60,7 +60,7 @@ export class PersistentProducer {
     this.close();
   }
 
-  /** The error code that one attempt is answered; null: there is no answer, or nobody to ask. */
+  /** The error code of one attempt; null if there is no response, or no broker to ask. */
   async trySend(value: string): Promise<number | null> {
     try {
       this.#client ??= await this.#connect();

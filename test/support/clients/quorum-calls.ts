@@ -47,7 +47,7 @@ export async function leaderOfQuorum(port: number): Promise<number> {
 
 /**
  * Until each of these brokers has read what the controller had decided when this was called: who is told that something
- * is done, and asks another broker about it, may be too early. Answers the offset up to which that was.
+ * is done, and asks another broker about it, may be too early. Returns the offset up to which that was.
  */
 export async function informed(ports: readonly number[]): Promise<number> {
   const { highWatermark } = await eventually(() => describeQuorum(ports[0]), 'a controller');

@@ -13,8 +13,8 @@ export interface Identity {
 const value = new TextEncoder().encode('a value');
 
 /**
- * A transactional producer without a library: each request, and what it is answered, is the test's. Only "the last
- * transaction is being ended" is not told: the request is sent again.
+ * A transactional producer without a library: the test sends each request and sees its response. Only
+ * CONCURRENT_TRANSACTIONS is hidden: the request is retried.
  */
 export class RawProducer {
   private readonly client: Client;
@@ -122,7 +122,7 @@ export class RawProducer {
 
 const concurrent = errorCode.CONCURRENT_TRANSACTIONS;
 
-/** Apache Kafka answers in the order of a hash table. */
+/** Apache Kafka responds in the order of a hash table. */
 function codesOf(topics: readonly AddPartitionsToTxnTopicResult[]): number[] {
   const codes = topics.flatMap(({ resultsByPartition }) =>
     resultsByPartition.map(({ partitionErrorCode }) => partitionErrorCode),

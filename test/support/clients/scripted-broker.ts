@@ -1,4 +1,4 @@
-/** A listener on 127.0.0.1 that answers requests as a test says: for what a client does when brokers misbehave. */
+/** A listener on 127.0.0.1 that responds to requests as a test says: for what a client does when brokers misbehave. */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { apiKey, apiRow } from '#engine/protocol/api-table.ts';
@@ -15,7 +15,7 @@ export interface ScriptedRequest {
   readonly socket: Socket;
 }
 
-/** The answer to a request; null: the script has dealt with it, or there is none. */
+/** The response to a request; null: the script has dealt with it, or there is none. */
 export type Script = (request: ScriptedRequest) => object | null | Promise<object | null>;
 
 export class ScriptedBroker implements AsyncDisposable {
@@ -29,7 +29,7 @@ export class ScriptedBroker implements AsyncDisposable {
     this.port = (server.address() as AddressInfo).port;
   }
 
-  /** ApiVersions is answered for every API, unless the script has an answer of its own. */
+  /** ApiVersions gets a response for every API, unless the script has a response of its own. */
   static async listen(script: Script): Promise<ScriptedBroker> {
     const server = createServer();
     server.listen(0, '127.0.0.1');

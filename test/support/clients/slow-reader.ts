@@ -12,7 +12,10 @@ import { TestConnection } from './test-connection.ts';
 /** Only what the connection's own shard has is sent from files. */
 export const oneShard = { 'num.io.threads': '1' };
 export const river = 'river';
-/** So few that an answer has room for all that is asked for, should the directory be slow and records be read into memory. */
+/**
+ * So few that a response has room for all that is asked for, should the directory be slow and records be read into
+ * memory.
+ */
 export const riverPartitions = 6;
 /** Room for eight records: nine that are produced fill one and begin the next. */
 export const riverSegments = { 'segment.bytes': '4100000', 'file.delete.delay.ms': '0' };
@@ -27,7 +30,7 @@ function valueAt(partition: number, n: number): Buffer {
   return Buffer.alloc(recordBytes, `${partition}/${n} `);
 }
 
-/** A log directory lends nothing before it has answered fast for a while. */
+/** A log directory uses no sendfile before it has responded fast for a while. */
 async function warmUp(producer: TestConnection): Promise<void> {
   const topic = { name: 'warm-up', numPartitions: -1, replicationFactor: -1, configs: [] };
   const assignments = [{ partitionIndex: 0, brokerIds: [1] }];
@@ -61,7 +64,7 @@ export async function fillRiver(
 }
 
 export interface SlowReader {
-  /** Takes what was asked for, and answers it. */
+  /** Takes what was asked for, and returns it. */
   read(): Promise<FetchResponse>;
 }
 

@@ -42,7 +42,7 @@ export class StreamsThread {
     return { ...this.identity, ...epochs, ...joining, ...listsOf(this.tasks) };
   }
 
-  /** Takes an answer without an error. */
+  /** Takes a response without an error. */
   hear({ memberEpoch = 0, endpointInformationEpoch = 0, ...response }: Init<StreamsGroupHeartbeatResponse>): void {
     this.epoch = memberEpoch;
     this.endpointEpoch = endpointInformationEpoch;

@@ -6,7 +6,7 @@ import type { BrokerConfig } from '../../../engine/metadata/config/broker-config
 import { noDynamicConfigs, resolveBroker } from '../../../engine/metadata/config/resolve.ts';
 import { CredentialTable } from '../../../engine/security/sasl/credential-table.ts';
 
-/** The services for log-ins, on a thread without credentials. */
+/** The services for authentication, on a thread without credentials. */
 export function testAuthentication(
   config: BrokerConfig,
   clock: Clock,

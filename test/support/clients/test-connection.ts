@@ -50,14 +50,14 @@ export class TestConnection {
     return this.#connection.call(key as ApiKey, version, message) as Promise<Res>;
   }
 
-  /** Sends a body as it is, and answers the answer's body. */
+  /** Sends a body as it is, and returns the response's body. */
   async exchange(key: number, version: number, body: Uint8Array): Promise<Buffer> {
     const response = await this.#connection.exchange(key, version, body);
     return Buffer.from(response.buffer, response.byteOffset, response.byteLength);
   }
 }
 
-/** Whether a request has no answer because its connection was closed, by either side. */
+/** Whether a request has no response because its connection was closed, by either side. */
 export function wasClosed(error: unknown): error is NoResponse {
   return error instanceof NoResponse && (error.reason === 'disconnected' || error.reason === 'closed');
 }

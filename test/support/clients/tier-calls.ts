@@ -35,7 +35,7 @@ export function untilOnlyTiered(wire: TestConnection, topic: string, partition: 
   return until(isSo, `${topic}-${partition} has left the disk up to ${offset}`);
 }
 
-/** The batches between two offsets. An answer may be empty while the tier is read. */
+/** The batches between two offsets. A response may be empty while the tier is read. */
 export async function* batchesBetween(
   wire: TestConnection,
   topic: string,

@@ -1,4 +1,4 @@
-/** Makes and deletes topics over one connection until it breaks; keeps what was answered. */
+/** Creates and deletes topics over one connection until it breaks, and records what was acknowledged. */
 import assert from 'node:assert/strict';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { CreateTopicsResponse } from '#engine/protocol/generated/create-topics-response.js';
@@ -34,7 +34,7 @@ export class TopicMaker {
   }
 
   async #remove(client: TestConnection, name: string): Promise<void> {
-    // Until it is answered, nobody knows whether it is there.
+    // Until it gets a response, nobody knows whether it is there.
     this.made.delete(name);
     const request = { topics: [{ name, topicId: null }], timeoutMs: 30_000 };
     const response = (await client.call(apiKey.DeleteTopics, 6, request)) as DeleteTopicsResponse;

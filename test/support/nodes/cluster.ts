@@ -136,7 +136,7 @@ export class ClusterNode {
     await formatNode(this.file, clusterId, flags);
   }
 
-  /** What the node had is gone, and its log directory formatted anew; it must have ended. */
+  /** What the node had is gone, and its log directory formatted again; it must have ended. */
   async replaceDisk(flags: readonly string[] = []): Promise<void> {
     rmSync(this.directory, { recursive: true });
     mkdirSync(this.directory);
@@ -263,7 +263,7 @@ export class TestCluster {
   /**
    * Formats the directories, and starts all at once. They end with the test.
    *
-   * @param formatFlags of `kafka-storage.sh format`; behind `--initial-controllers` come the voters, which then are in
+   * @param formatFlags of `kafka-storage.sh format`; after `--initial-controllers` come the voters, which then are in
    * the log, and are not configured.
    */
   static async start(
@@ -304,7 +304,7 @@ export class TestCluster {
     return brokers.map(({ place }) => `127.0.0.1:${place.port}`).join(',');
   }
 
-  /** Until every broker that runs knows what the controller has decided, up to the offset that is answered. */
+  /** Waits until every running broker has what the controller has decided, up to the offset that is returned. */
   informed(): Promise<number> {
     const running = this.brokers().filter(({ isRunning }) => isRunning);
     return informed(running.map(({ place }) => place.port));

@@ -119,7 +119,7 @@ export class EmbeddedNode {
     return this.logger.lines.filter(({ message }) => message === 'a shard died').length;
   }
 
-  /** Asks again where a shard died before it could answer. */
+  /** Asks again where a shard died before it could respond. */
   async stats(): Promise<ShardStats[]> {
     for (;;) {
       const stats = await Promise.race([this.node.stats(), sleep(1000, undefined)]);

@@ -1,7 +1,10 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { DiskErrorCode } from '../../../engine/base/disk.ts';
 
-/** `write`, `sync`: these fail with EIO or what else is said; `stalls`: the directory answers nothing for 500 ms of every 2 s. */
+/**
+ * `write`, `sync`: these fail with EIO or what else is said; `stalls`: the directory completes nothing for 500 ms of
+ * every 2 s.
+ */
 export type Fault = 'write' | 'sync' | 'stalls';
 
 /** The file whose existence makes a directory of a faulty node (faulty-disk-node.ts) misbehave. */

@@ -1,7 +1,7 @@
 import { Gateway, type GatewayOptions } from '../../../gateway/gateway.ts';
 import type { MemoryLogger } from '../worlds/memory-logger.ts';
 
-/** A gateway on this thread, for a broker without log-ins. It listens on a free port. */
+/** A gateway on this thread, for a broker without authentication. It listens on a free port. */
 export function startGatewayBeside(
   bootstrap: string,
   logger: MemoryLogger,

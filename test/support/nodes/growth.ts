@@ -7,8 +7,8 @@ const tries = 5;
 const minMs = 50;
 
 /**
- * Asserts that the processor time of `run` goes by the size that it is given, and not by its square: what a few bytes ask
- * for must not hold a thread up. Whoever grows too fast does so in every try.
+ * Asserts that the CPU time of `run` goes by the size that it is given, and not by its square: what a few bytes ask for
+ * must not hold a thread up. Whoever grows too fast does so in every try.
  */
 export async function assertProportional(size: number, run: (size: number) => unknown): Promise<void> {
   await run(size);

@@ -1,4 +1,4 @@
-/** A proxy on loopback in front of a test's S3 server, which delays, cuts and answers by itself. */
+/** A proxy on loopback in front of a test's S3 server, which delays, cuts and responds by itself. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -10,7 +10,7 @@ export type HttpFault =
   | { readonly until: Promise<unknown> }
   /** `request`: before the server sees it. `answer`: after the server has done its work. */
   | { readonly cut: 'request' | 'answer' }
-  /** So many bytes of the answer's body pass. Then the connection is cut, or falls silent. */
+  /** So many bytes of the response's body pass. Then the connection is cut, or falls silent. */
   | { readonly afterBytes: number; readonly next: 'cut' | 'silence' }
   | null;
 

@@ -159,7 +159,7 @@ class Run {
     client.wire.close();
   }
 
-  /** Answers how many records are there that no producer knows to be. */
+  /** Returns how many records are there that no producer knows to be. */
   async #checkPartition(client: NodeClient, partition: number): Promise<number> {
     const name = `${topic}-${partition}`;
     const records = await readPartition(client.wire, topic, partition);

@@ -27,14 +27,14 @@ export interface OauthProvider {
   /** How often clients have requested the keys. */
   readonly keyRequests: () => number;
   readonly tokenRequests: () => number;
-  /** While the provider is out, it answers every request with status 503. */
+  /** While the provider is out, it responds to every request with status 503. */
   isOut: boolean;
-  /** The claims of people who log in with a browser. The provider asks for no password. */
+  /** The claims of people who authenticate with a browser. The provider asks for no password. */
   person: Claims;
   token(claims?: Claims): Promise<string>;
 }
 
-/** Clients log in with their id and any secret. */
+/** Clients authenticate with their id and any secret. */
 export async function startOauthProvider(t: { after(run: () => void): void }): Promise<OauthProvider> {
   const pairs = await Promise.all([generateKeyPair('RS256'), generateKeyPair('RS256')]);
   const keys = await Promise.all(

@@ -70,7 +70,7 @@ export function runCommand(
         resolve({ code: code ?? -1, stdout: stdoutBytes.toString(), stderr, stdoutBytes });
       }
     });
-    // A tool may end without reading all of its input; its exit status then tells the story, not our EPIPE.
+    // A tool may end without reading all of its input; its exit status then tells the scenario, not our EPIPE.
     child.stdin.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EPIPE' && error.code !== 'ECONNRESET') reject(error);
     });

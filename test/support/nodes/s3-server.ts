@@ -27,7 +27,7 @@ export interface S3Server {
   stop(): Promise<void>;
 }
 
-/** Null if the test is skipped. A start costs about one processor second, so the tests of a file share one server. */
+/** Null if the test is skipped. A start costs about one second of CPU time, so the tests of a file share one server. */
 export async function startS3Server(t: Skippable): Promise<S3Server | null> {
   const program = existsSync(installed) ? installed : findProgram('minio');
   if (program === null) return skipForWant(t, 'minio') || null;

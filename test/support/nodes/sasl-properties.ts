@@ -16,7 +16,7 @@ export function jaas(mechanism: string, options: Readonly<Record<string, string>
 
 export const admin = { username: 'admin', password: 'admin-secret' };
 
-/** A node whose listeners, the controller's included, ask for a log-in. */
+/** A node whose listeners, the controller's included, require authentication. */
 export function saslNode(oauth?: OauthProvider): Record<string, string> {
   const users = { ...admin, user_admin: admin.password, user_alice: 'alice-secret' };
   const mechanisms = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', ...(oauth === undefined ? [] : ['OAUTHBEARER'])];
@@ -40,7 +40,7 @@ export function saslNode(oauth?: OauthProvider): Record<string, string> {
   };
 }
 
-/** The configuration of a Java client that logs in. */
+/** The configuration of a Java client that authenticates. */
 export function saslClient(
   mechanism: string,
   options: Readonly<Record<string, string>> = admin,

@@ -3,7 +3,7 @@ export interface Skippable {
 }
 
 /**
- * Skips a test because a program is not installed, and says which; answers false, for the test to return. With
+ * Skips a test because a program is not installed, and says which; returns false, for the test to return. With
  * MILLRACE_REQUIRE_PEERS=1 the test fails instead.
  */
 export function skipForWant(t: Skippable, program: string): false {

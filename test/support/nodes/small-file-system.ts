@@ -12,7 +12,7 @@ export async function resize(path: string, sizeBytes: number): Promise<void> {
   if (!(await mount(['-o', `remount,size=${sizeBytes}`, path]))) throw new Error(`${path} cannot be made larger`);
 }
 
-/** Lets nothing be made or opened for writing in a directory from now on; answers what lets it again. */
+/** Lets nothing be made or opened for writing in a directory from now on; returns what lets it again. */
 export async function makeReadOnly(path: string): Promise<() => Promise<void>> {
   if (await mount(['--bind', path, path])) {
     if (!(await mount(['-o', 'remount,bind,ro', path]))) throw new Error(`${path} cannot be made read-only`);

@@ -76,7 +76,7 @@ export class TieredTopic {
     return partitions.filter(({ partition }) => partition.topic === this.name).flatMap(({ segments }) => segments);
   }
 
-  /** Until all segments in the catalogue are finished, and the directory has the files of exactly these. */
+  /** Until all segments in the catalog are finished, and the directory has the files of exactly these. */
   tidy(isSo: (segments: readonly ListedSegment[]) => boolean = () => true): Promise<void> {
     return until(async () => {
       const segments = await this.segments();

@@ -17,7 +17,7 @@ export async function until(isSo: () => boolean | Promise<boolean>, what = Strin
 type NoResponseYet = null | undefined | false;
 
 /**
- * Asks until there is an answer, and returns it. An error counts as none, for nodes may be starting or be killed
+ * Asks until there is a response, and returns it. An error counts as none, for nodes may be starting or be killed
  * meanwhile; but an assertion that fails ends the wait, and so does what a broker refuses.
  */
 export async function eventually<T>(
@@ -37,7 +37,7 @@ export async function eventually<T>(
   }
 }
 
-/** Waits until an HTTP server answers there, with whatever status. */
+/** Waits until an HTTP server responds there, with whatever status. */
 export async function untilResponds(url: string): Promise<void> {
   const respondsTo = (): Promise<boolean> =>
     fetch(url).then(

@@ -1,5 +1,5 @@
 /**
- * Batches that no proper producer sends, each with the answer of Apache Kafka 4.4.0 and, where it differs on purpose,
+ * Batches that no proper producer sends, each with the response of Apache Kafka 4.4.0 and, where it differs on purpose,
  * ours. The table is held against both.
  */
 import { batchAttributes, batchHeaderBytes, batchLayout } from '../../../engine/protocol/batch-layout.ts';
@@ -26,11 +26,11 @@ export interface HostileCase {
   readonly name: string;
   readonly topic: HostileTopic;
   readonly bytes: Uint8Array;
-  /** Apache's answer. */
+  /** Apache's response. */
   readonly apache: number;
-  /** Our answer. */
+  /** Our response. */
   readonly ours: number;
-  /** Indices of the records that are named in the answer. */
+  /** Indices of the records that are named in the response. */
   readonly recordErrors: readonly number[];
 }
 

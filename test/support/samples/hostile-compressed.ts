@@ -91,7 +91,7 @@ export function compressedCases(nowMs: number): HostileCase[] {
     ]),
     ...onTopic('uncompressed', [
       ['gzip', gzipped(whole()), code.OK],
-      // Recompressing, Apache counts anew.
+      // Recompressing, Apache counts again.
       ['gzip, first offset delta 1', gzipped(put(offsetDelta, 1)), code.OK, code.INVALID],
     ]),
     ...onTopic('small', [['gzip, large inside', gzipped(batchOf(plainRecords(1, 5000, nowMs))), code.OK]]),

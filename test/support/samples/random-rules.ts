@@ -1,4 +1,4 @@
-/** Random access rules and questions, from so few names that they often match. */
+/** Random ACLs and requests, from so few names that they often match. */
 import type { AccessRule } from '../../../engine/metadata/access-rules.ts';
 import { aclOperation, aclPattern, aclPermission } from '../../../engine/security/acl-codes.ts';
 import { type Identity, ownIdentity } from '../../../engine/security/identity.ts';

@@ -22,7 +22,7 @@ export interface JobHooks {
   readonly request?: (request: CleaningRequest) => CleaningRequest;
   /** Awaited before each cleaned segment is handed over. */
   readonly beforeReplace?: () => Promise<void> | void;
-  /** Awaited when it was answered. */
+  /** Awaited when it got a response. */
   readonly afterReplace?: (verdict: ReplaceVerdict) => Promise<void> | void;
   readonly compression?: Compression;
 }

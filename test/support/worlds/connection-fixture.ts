@@ -29,7 +29,7 @@ export class FakeTransport implements Transport {
     this.target = connection.landing();
   }
 
-  /** Bytes come from the peer; those behind a pause wait for its end. Answers how many were taken. */
+  /** Bytes come from the peer; those behind a pause wait for its end. Returns how many were taken. */
   deliver(bytes: Uint8Array): void {
     this.pending.push(bytes);
     this.pump();
@@ -98,7 +98,7 @@ export interface ConnectionFixtureOptions {
   readonly heapBudgetBytes?: number;
   /** Where false, a request can't start now. */
   readonly mayStart?: () => boolean;
-  /** Answers each request at once, with its own bytes. */
+  /** Responds to each request at once, with its own bytes. */
   readonly echoes?: boolean;
 }
 

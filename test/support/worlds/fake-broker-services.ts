@@ -43,13 +43,13 @@ export interface FakeBrokerOptions {
   readonly brokers?: readonly BrokerView[];
   /** Levels of more features than `metadata.version`. */
   readonly features?: Readonly<Record<string, number>>;
-  /** Answers of the partitions' owners; by default one of success an item. */
+  /** Responses of the partitions' owners; by default one of success an item. */
   readonly respond?: (owner: ThreadIndex, request: PartitionRequest) => unknown;
-  /** Answers of those who keep groups; 'wait' for none until the test gives it. */
+  /** Responses of those who keep groups; 'wait' for none until the test gives it. */
   readonly groups?: (owner: ThreadIndex, request: GroupRequest) => GroupResponse | 'wait' | undefined;
   /** Decides what clients may do. Without it, everything is allowed. */
   readonly authorizer?: Authorizer;
-  /** Answers of those who keep transactional ids. */
+  /** Responses of those who keep transactional ids. */
   readonly transactions?: (owner: ThreadIndex, request: TransactionRequest) => TransactionResponse | undefined;
 }
 
@@ -146,7 +146,7 @@ export class FakeBroker {
   readonly waitingCalls: { readonly request: GroupRequest; respond(response: GroupResponse | undefined): void }[] = [];
   cancelledCalls = 0;
   readonly forwarded: Request[] = [];
-  /** What the controller answers to a request's body. */
+  /** What the controller returns to a request's body. */
   onForward: (body: Uint8Array) => Uint8Array | null = () => new Uint8Array(0);
   readonly metadata: SharedMetadata;
   readonly services: BrokerServices;
@@ -197,7 +197,7 @@ export class FakeBroker {
     this.rows = brokerHandlers(this.services);
   }
 
-  /** Adds a topic, led by this node unless `state` says otherwise; answers its id. */
+  /** Adds a topic, led by this node unless `state` says otherwise; returns its id. */
   addTopic(name: string, topic: FakeTopic = {}): string {
     const id = randomBytes(16).toString('base64url');
     const states = Array.from({ length: topic.partitions ?? 1 }, () => ({ ...ledHere, ...topic.state }));
@@ -221,10 +221,12 @@ export class FakeBroker {
     return topics.partitionRow(topics.findByNameString(topic), partition);
   }
 
-  /** Sends a request through the API's row and decodes its answer. Throws Aborted where the connection was given up. */
+  /**
+   * Sends a request through the API's row and decodes its response. Throws Aborted where the connection was given up.
+   */
   async call(key: number, version: number, message: object): Promise<object> {
     const exchange = await this.send(key, version, message);
-    // A long answer is made in parts, a turn each.
+    // A long response is made in parts, a turn each.
     while (this.clock.fireDue());
     await exchange.finished;
     return this.decode(key, version, exchange);

@@ -74,7 +74,7 @@ export class FakeBrokers {
     log.lead();
   }
 
-  /** The answer; null where the controller has not given one. */
+  /** The response; null where the controller has not given one. */
   send<R>(key: number, version: number, message: object): R {
     const codec = codecs.get(key);
     assert.ok(codec);
@@ -106,7 +106,7 @@ export class FakeBrokers {
     return connection;
   }
 
-  /** Answers the error code. `isClean`: the predecessor was stopped in order. */
+  /** Returns the error code. `isClean`: the predecessor was stopped in order. */
   register(id: number, incarnation = 0, isClean = false, directories = 1): number {
     const response = this.send<{ errorCode: number; brokerEpoch: bigint }>(62, 4, {
       brokerId: id,
@@ -169,7 +169,7 @@ export class FakeBrokers {
     return `${leader} isr ${isr} elr ${elr} last ${lastKnownElr}${recovering}`;
   }
 
-  /** The leader asks for an ISR, with the epochs as they are. Answers the partition's error code. */
+  /** The leader asks for an ISR, with the epochs as they are. Returns the partition's error code. */
   alterIsr(topic: string, index: number, isr: readonly number[]): number {
     const partition = this.partition(topic, index);
     const topicId = this.image.written.topicByName(topic)?.id;

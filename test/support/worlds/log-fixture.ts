@@ -120,7 +120,7 @@ export function testMarker(kind: 'abort' | 'commit', coordinatorEpoch: number, o
     .build(checksum);
 }
 
-/** Stages one batch at the log's next offset and submits it. Answers its base offset. */
+/** Stages one batch at the log's next offset and submits it. Returns its base offset. */
 export async function appendTo(log: PartitionLog, batch: TestBatch = {}): Promise<number> {
   const baseOffset = log.nextOffset;
   const bytes = testBatch({ partitionLeaderEpoch: 0, ...batch, baseOffset });

@@ -50,7 +50,7 @@ export class ProducerModel {
     return new Map(this.#producers);
   }
 
-  /** Answers the transaction that the batch aborts. */
+  /** Returns the transaction that the batch aborts. */
   apply(bytes: Uint8Array, at: number): Aborted | null {
     if (!batchHasProducerId(bytes, at)) return null;
     const producerId = batchProducerId(bytes, at);

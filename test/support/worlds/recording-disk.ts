@@ -88,8 +88,8 @@ export interface CrashChoices {
 }
 
 /**
- * The states that a power cut could have left: after every step, with nothing that was not synced, with all of it, with
- * a few changes dropped, and with the last write torn.
+ * The states that a power failure could have left: after every step, with nothing that was not synced, with all of it,
+ * with a few changes dropped, and with the last write torn.
  */
 export function* crashStates<M>(
   start: StoreImage,

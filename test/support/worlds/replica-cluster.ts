@@ -158,7 +158,7 @@ export class ReplicaCluster {
       askController: (body, onResponse) => {
         this.clock.schedule(1 + this.random.below(3), () => {
           const response = this.controller.alterPartition(body);
-          // An answer may be lost, and the change be made all the same.
+          // A response may be lost, and the change be made all the same.
           this.clock.schedule(1, () => onResponse(this.random.below(10) === 0 ? null : response));
           this.publish();
         });
@@ -298,7 +298,7 @@ export class ReplicaCluster {
     });
   }
 
-  /** Null: unanswered. */
+  /** Null: without a response. */
   produce(
     to: number,
     partition: number,
@@ -334,7 +334,7 @@ export class ReplicaCluster {
     return outcome as Produced | null;
   }
 
-  /** Has a node move a log to another of its directories; the error code that it is answered. */
+  /** Has a node move a log to another of its directories, and returns the error code. */
   async moveLog(id: number, topic: string, partition: number, directory: number): Promise<number> {
     let code: number | undefined;
     this.nodes
@@ -365,7 +365,7 @@ export class ReplicaCluster {
     return data!;
   }
 
-  /** Where a log ends for that reader; an error code is answered as a negative number. */
+  /** Where a log ends for that reader; an error code gets a response as a negative number. */
   async endOffsetAt(id: number, partition: number, replicaId: number): Promise<number> {
     const writer = new Writer();
     const topics = [{ name: clusterTopic, partitions: [{ partitionIndex: partition, timestamp: -1n }] }];

@@ -269,7 +269,7 @@ export class ReplicaNode {
     return all.filter((index) => runtime.logDirectory(topics.partitionRow(topicRow, index)) === directory);
   }
 
-  /** Has a log moved to another directory; answers the error code when that has begun. */
+  /** Has a log moved to another directory; returns the error code when that has begun. */
   move(topic: string, index: number, directory: number): Promise<number> {
     const shard = this.#shardOf(topic, index);
     return new Promise((resolve) => alterLogDirectory(shard.replicas, topic, index, directory, resolve));

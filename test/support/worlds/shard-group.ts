@@ -173,7 +173,7 @@ export class FakeClient implements Transport {
   private readonly awaited = new Set<unknown>();
   private queued = 0;
 
-  /** Answers that wait for the peer to read them. */
+  /** Responses that wait for the peer to read them. */
   get heldWrites(): number {
     return this.held.length;
   }
@@ -189,7 +189,7 @@ export class FakeClient implements Transport {
     assert.ok(taken === bytes.length || this.isDestroyed, 'the broker does not read');
   }
 
-  /** As `send`, up to where the broker stops reading or closes; answers how many bytes it took. */
+  /** As `send`, up to where the broker stops reading or closes; returns how many bytes it took. */
   sendWhileRead(bytes: Uint8Array, pieceBytes: number): number {
     let at = 0;
     while (at < bytes.length && !this.isDestroyed && !this.isPaused) {
@@ -208,7 +208,7 @@ export class FakeClient implements Transport {
     return at;
   }
 
-  /** The answers that have come: frames without their size. */
+  /** The responses that have come: frames without their size. */
   respondsTo(): Uint8Array[] {
     const bytes = Buffer.concat(this.received);
     const frames: Uint8Array[] = [];
@@ -269,7 +269,7 @@ export class FakeClient implements Transport {
     this.events.drained?.();
   }
 
-  /** The peer reads the oldest answer, and no more. */
+  /** The peer reads the oldest response, and no more. */
   readOne(): void {
     this.held.shift()?.();
   }

@@ -197,7 +197,7 @@ export class ShareWorld {
     return responses[0]!.partitions[0]!.progress ?? null;
   }
 
-  /** Lets time pass, and takes the answers that come of it. */
+  /** Lets time pass, and takes the responses that come of it. */
   async pass(ms: number): Promise<void> {
     await this.group.settle();
     this.group.clock.advance(ms);

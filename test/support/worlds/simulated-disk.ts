@@ -55,8 +55,8 @@ const nothing: never = undefined as never;
 
 /**
  * A log directory in memory that keeps apart what is seen and what is durable: contents until `sync` of the file, names
- * until a sync of their directory. `crash` answers the disk that a power cut would leave. Strict: a synced file whose
- * name is not durable is gone.
+ * until a sync of their directory. `crash` returns the disk that a power failure would leave. Strict: a synced file
+ * whose name is not durable is gone.
  */
 export class SimulatedDisk implements Disk {
   readonly root: string;
@@ -291,12 +291,12 @@ export class SimulatedDisk implements Disk {
     });
   }
 
-  /** What a power cut now could lose, writes in flight included. */
+  /** What a power failure now could lose, writes in flight included. */
   pendingChanges(): PendingChange[] {
     return [...this.#store.pendingChanges(), ...this.#flying()];
   }
 
-  /** The disk after a power cut: what was durable, and of the rest what `survives`. This disk stays as it is. */
+  /** The disk after a power failure: what was durable, and of the rest what `survives`. This disk stays as it is. */
   crash(crash: Crash = {}, options: SimulatedDiskOptions = {}): SimulatedDisk {
     return diskOf(this.crashImage(crash), { root: this.root, ...options });
   }

@@ -1,4 +1,4 @@
-/** What lies behind a SimulatedDisk: names and contents, each as seen now and as it would be after a power cut. */
+/** What lies behind a SimulatedDisk: names and contents, each as seen now and as it would be after a power failure. */
 
 /** A change to a file's content that no fsync has made durable yet. */
 export type DataChange =

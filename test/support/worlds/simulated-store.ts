@@ -26,7 +26,7 @@ export type StoreStep =
   | { readonly kind: 'removeDirectory'; readonly path: string }
   | { readonly kind: 'syncDirectory'; readonly path: string };
 
-/** A change that a power cut now may lose. */
+/** A change that a power failure now may lose. */
 export type PendingChange =
   | { readonly kind: 'data'; readonly file: FileNode; readonly path: string; readonly change: DataChange }
   | { readonly kind: 'name'; readonly path: string; readonly change: NameChange };
@@ -121,7 +121,7 @@ export class SimulatedStore {
     return node;
   }
 
-  /** What a power cut now could lose, oldest first within names and within each file. */
+  /** What a power failure now could lose, oldest first within names and within each file. */
   pendingChanges(): PendingChange[] {
     const pending: PendingChange[] = this.#nameChanges.map((change) => ({
       kind: 'name',
@@ -138,7 +138,10 @@ export class SimulatedStore {
     return pending;
   }
 
-  /** What a power cut leaves: all that is durable, and what `survives` of the rest and of `inFlight`. Nothing changes here. */
+  /**
+   * What a power failure leaves: all that is durable, and what `survives` of the rest and of `inFlight`. Nothing
+   * changes here.
+   */
   crashed(crash: Crash, inFlight: readonly PendingChange[] = []): StoreImage {
     const { random } = crash;
     const survives = crash.survives ?? (() => random === undefined || random.below(2) === 0);
@@ -188,7 +191,7 @@ export class SimulatedStore {
     const node = this.get(path);
     if (node === undefined) return;
     if (!node.isDirectory) throw new DiskError('ENOTDIR', 'removeDirectory', path);
-    // Deepest first, one change a name: a power cut may come in between.
+    // Deepest first, one change a name: a power failure may come in between.
     for (const under of this.#names.under(path).sort().reverse()) this.#nameChange({ kind: 'unlink', path: under });
   }
 

@@ -8,7 +8,10 @@ export interface Stalls {
   readonly stallMs: number;
 }
 
-/** A disk that answers nothing for a while, again and again: what is called during a stall is done, in order, at its end. */
+/**
+ * A disk that completes nothing for a while, again and again: what is called during a stall is done, in order, at its
+ * end.
+ */
 export class StallingDisk extends ForwardingDisk {
   readonly #clock: Clock;
   readonly #stalls: Stalls;

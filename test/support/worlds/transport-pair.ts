@@ -62,7 +62,7 @@ class PairedTransport implements Transport {
   }
 }
 
-/** Connects to whoever accepts; `accept` answers null to refuse. */
+/** Connects to whoever accepts; `accept` returns null to refuse. */
 export function connectPair(
   accept: (transport: Transport) => TransportEvents | null,
   events: TransportEvents,

@@ -38,7 +38,7 @@ test('batches of so many records have as many, keys and codecs change what they 
   }
 });
 
-test('groups are dealt to the connections that commit for them, and an answer shows its error code', async () => {
+test('groups are dealt to the connections that commit for them, and a response shows its error code', async () => {
   const { frames, responses, errorAt } = await commitFrames(topic, 2, ['one', 'two', 'three']);
   assert.deepEqual(
     frames.map(({ connection, bytes }) => [connection, /one|two|three/.exec(bytes.toString('latin1'))?.[0]]),
@@ -49,7 +49,7 @@ test('groups are dealt to the connections that commit for them, and an answer sh
     ],
   );
   assert.equal(responses[0]!.readInt16BE(errorAt), 0);
-  // Behind it are only the empty tagged fields of partition, topic and answer.
+  // After it are only the empty tagged fields of partition, topic and response.
   assert.equal(responses[0]!.length - errorAt - 2, 3);
 });
 
@@ -67,7 +67,7 @@ test('the client reads each different frame once', async (t) => {
   assert.throws(() => writeFrames(file, [huge]), /at most/);
 });
 
-test('every connection produces to every partition, and knows where its answers have their error code', async () => {
+test('every connection produces to every partition, and knows where its responses have their error code', async () => {
   const set = await produceFrames({ topic, connections: 4, shape: { recordBytes: 10, records: 1 }, acks: -1 });
   assert.equal(set.frames.length, 24);
   assert.equal(set.responses.length, 6);

@@ -28,7 +28,7 @@ test('elsewhere each step is a plain line, and rounds are not told', () => {
   assert.deepEqual(file.written, ['[1/3] produce-64k\n', '[2/3] fetch\n']);
 });
 
-test('what is left is reckoned by the pace so far', () => {
+test('what is left is reckoned by the rate so far', () => {
   const file = screen(false);
   let nowMs = 0;
   const progress = new Progress(file, () => nowMs);

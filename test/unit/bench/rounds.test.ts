@@ -23,7 +23,7 @@ async function warm(speeds: Readonly<Record<'ours' | 'peer', readonly number[]>>
   return { rounds, warmth };
 }
 
-test('a broker works for a while and until three of its rounds agree, and then rests', async () => {
+test('a broker works for a while and until three of its rounds agree, and then is idle', async () => {
   assert.deepEqual(await warm({ ours: [5], peer: [5] }, 0), { rounds: { ours: 1, peer: 1 }, warmth: {} });
   assert.deepEqual(await warm({ ours: [5], peer: [1, 2, 3, 4, 5, 6, 7, 7.1, 7.2] }, 60), {
     rounds: { ours: 6, peer: 9 },

@@ -10,13 +10,13 @@ function scenarioOf(name: string, valueAt: (sample: number) => number, count = 4
   return { beatMs: 1000, samples, restartsAtMs: [150_000], tallies: {} };
 }
 
-test('what fills at first, rises and falls, or has a few peaks is level', () => {
+test('what fills at first, rises and falls, or has a few peaks is stable', () => {
   for (const valueAt of [
     (at: number) => Math.min(at, 90),
     (at: number) => 100 + (at % 30) * 10,
     (at: number) => (at % 50 === 49 ? 5000 : 100),
   ]) {
-    assert.equal(verdictOf(scenarioOf('table, KB', valueAt)), 'everything stays level');
+    assert.equal(verdictOf(scenarioOf('table, KB', valueAt)), 'nothing grows');
   }
 });
 

@@ -59,7 +59,7 @@ describe('the client', () => {
     assert.deepEqual(await producer.send({ topic: 't', value: 'v' }), { topic: 't', partition: 0, offset: 42 });
   });
 
-  it('sends a batch again with the same sequence when the answer was lost', async () => {
+  it('sends a batch again with the same sequence when the response was lost', async () => {
     const batches: Buffer[] = [];
     const [first, second] = await startPair(
       () => 0,
@@ -112,7 +112,7 @@ describe('the client', () => {
     });
   });
 
-  it('connects to the first of the named brokers that answers, and tells of the last one where none does', async () => {
+  it('connects to the first of the named brokers that responds, and tells of the last one where none does', async () => {
     const [first, second] = await startPair(
       () => 0,
       () => null,

@@ -20,11 +20,11 @@ function failsWith(reason: NoResponse['reason'], text: RegExp) {
   };
 }
 
-/** Answers nothing by itself. */
+/** Responds to nothing by itself. */
 const silent: Script = () => null;
 
 describe('Connection', () => {
-  it('gives each request its own answer when many are sent at once', async () => {
+  it('gives each request its own response when many are sent at once', async () => {
     const script: Script = ({ message }) => ({ errorCode: 0, groups: [{ groupId: JSON.stringify(message) }] });
     await using broker = await ScriptedBroker.listen(script);
     await using connection = await open(broker);
@@ -34,7 +34,7 @@ describe('Connection', () => {
       assert.match(groups[0]!.groupId, new RegExp(`"${ids[index]}"`));
   });
 
-  it('rejects every request under way when the broker closes the connection in the middle of an answer', async () => {
+  it('rejects every request in progress when the broker closes the connection in the middle of a response', async () => {
     const script: Script = async ({ key, version, correlationId, socket }) => {
       const frame = await respondToFrame(key, version, correlationId, { groups: [{ groupId: 'g' }] });
       socket.end(frame.subarray(0, frame.length - 3));
@@ -48,7 +48,7 @@ describe('Connection', () => {
     await assert.rejects(connection.call(apiKey.ListGroups, 4, {}), failsWith('disconnected', /closed/));
   });
 
-  it('ends a connection that answers a request nobody sent', async () => {
+  it('ends a connection that responds to a request nobody sent', async () => {
     const script: Script = async ({ key, version, correlationId, socket }) => {
       socket.write(await respondToFrame(key, version, correlationId + 7, {}));
       return null;
@@ -56,10 +56,10 @@ describe('Connection', () => {
     await using broker = await ScriptedBroker.listen(script);
     const connection = await open(broker);
     const call = connection.call(apiKey.ListGroups, 4, {});
-    await assert.rejects(call, failsWith('malformed', /answer to request 7, but 0 is next/));
+    await assert.rejects(call, failsWith('malformed', /response to request 7, but 0 is next/));
   });
 
-  it('ends a connection whose answer is larger than the limit, before it has come', async () => {
+  it('ends a connection whose response is larger than the limit, before it has come', async () => {
     const script: Script = ({ socket }) => {
       socket.write(Buffer.from([0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0]));
       return null;
@@ -70,7 +70,7 @@ describe('Connection', () => {
     await assert.rejects(call, failsWith('malformed', /more than 1000 bytes/));
   });
 
-  it('rejects an answer that cannot be decoded and goes on with the next', async () => {
+  it('rejects a response that cannot be decoded and goes on with the next', async () => {
     let count = 0;
     const script: Script = ({ correlationId, socket }) => {
       if (count++ > 0) return { groups: [] };
@@ -85,11 +85,11 @@ describe('Connection', () => {
     assert.deepEqual((await connection.call(apiKey.ListGroups, 4, {})).groups, []);
   });
 
-  it('gives up a request that is not answered in time, and says which', async () => {
+  it('gives up a request that gets no response in time, and says which', async () => {
     await using broker = await ScriptedBroker.listen(silent);
     const connection = await open(broker);
     const call = connection.call(apiKey.ListGroups, 4, {}, 20);
-    await assert.rejects(call, failsWith('timeout', /did not answer ListGroups in 20 ms/));
+    await assert.rejects(call, failsWith('timeout', /did not respond to ListGroups in 20 ms/));
     assert.equal(connection.isClosed, true);
   });
 

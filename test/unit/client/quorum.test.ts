@@ -53,7 +53,7 @@ test('a voter that was voted out is no present member', async () => {
 
 test('a dead voter is named, and can be removed only where the voters are dynamic', async () => {
   const [dynamic] = quorumWarnings(await membersOf(longAgo), 'b:1');
-  assert.match(dynamic!.what, /^controller 3 does not answer, but its vote still counts: 2 of 3/);
+  assert.match(dynamic!.what, /^controller 3 does not respond, but its vote still counts: 2 of 3/);
   assert.match(dynamic!.advice, /^Start node 3 again\.[\s\S]*remove-controller/);
   const [configured] = quorumWarnings(await membersOf({ ...longAgo, replicaDirectoryId: zeroUuid }), 'b:1');
   assert.equal(configured!.advice, 'Start node 3 again.');

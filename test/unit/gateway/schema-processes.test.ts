@@ -20,7 +20,7 @@ function refusedWith(code: number, message: RegExp): (error: unknown) => boolean
   return (error) => error instanceof HttpError && error.code === code && message.test(error.message);
 }
 
-test('results and refusals come back from a process', async () => {
+test('results and rejections come back from a process', async () => {
   using processes = new SchemaProcesses();
   assert.deepEqual(await processes.run(reading('JSON', '{ "type" : "string" }')), ['{"type":"string"}']);
   await assert.rejects(processes.run(reading('JSON', '{"type":5}')), refusedWith(42201, /^Invalid schema: .*type/));

@@ -95,7 +95,7 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
           async (bytes, kind, changes, cut, behind) => {
             const whole = await deflaters[kind]!.compress(codec, bytes, undefined);
             const deflated = Buffer.concat([whole, behind]);
-            // What is behind stays: changed, it could be such a beginning.
+            // The remaining bytes stay: if changed, they could look like such a beginning.
             for (const { at, byte } of changes) deflated[at % whole.length] = byte;
             const damaged = deflated.subarray(0, cut % 4 === 0 ? cut % deflated.length : deflated.length);
             const ours = outcome(() => inflateBriefly(codec, damaged));
@@ -183,7 +183,7 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
       ] as const) {
         const head = [0x28, 0xb5, 0x2f, 0xfd, descriptor, window];
         const frame = Buffer.concat([Buffer.from(head), claimed, block, content]);
-        // Also behind another one, and behind one that is skipped.
+        // Also after another one, and after one that is skipped.
         const skipped = Buffer.from([0x5f, 0x2a, 0x4d, 0x18, 2, 0, 0, 0, 7, 7]);
         for (const bytes of [frame, Buffer.concat([zstdCompressSync(Buffer.alloc(0)), skipped, frame])]) {
           for (const inflate of [

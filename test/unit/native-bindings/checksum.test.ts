@@ -4,7 +4,7 @@ import type { Checksum } from '../../../engine/base/codec.ts';
 import { builtChecksum, plainChecksum } from '../../../native-bindings/checksum.ts';
 import { nativeRecords } from '../../../native-bindings/native-records.ts';
 
-/** What processors do that have no wider instructions. */
+/** The path for CPUs without wider instructions. */
 const byInstruction: Checksum | null =
   nativeRecords === null
     ? null

@@ -55,7 +55,7 @@ for (const [kind, ours] of kinds) {
     ] as const) {
       for (const [what, bytes] of lies) {
         test(`codec ${codec}: ${what} is refused`, async () => {
-          // The memory that comes next has been somebody's.
+          // The next allocation reuses memory.
           const theirs = await ours.compress(codec, Buffer.from(secret.toString().repeat(3000)), undefined);
           for (let round = 0; round < 20; round++) {
             ours.decompress(codec, theirs, 1 << 20);

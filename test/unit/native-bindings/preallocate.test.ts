@@ -29,7 +29,7 @@ describe('preallocate.c', { skip: preallocate === null && 'not built here' }, ()
     assert.deepEqual(ends, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
     assert.equal(fstatSync(fd).size, 0);
     ftruncateSync(fd, 0);
-    assert.equal(fstatSync(fd).blocks, 0, 'a cut gives back what was taken');
+    assert.equal(fstatSync(fd).blocks, 0, 'a truncation frees the preallocated pages');
     closeSync(fd);
   });
 

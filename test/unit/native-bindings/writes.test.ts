@@ -28,7 +28,7 @@ test('the caller goes on when a write takes longer than it waits, and hears of t
   const fd = openSync(path, 'w+');
   const bytes = new Uint8Array(16 << 20).fill(7);
   const table = Float64Array.of(fd, 0, 1, 0);
-  // A caller that lost its processor at the wrong moment finds everything done, and may write again.
+  // A caller that was preempted at the wrong moment finds everything done, and may write again.
   const writeOnAndOn = (): void => {
     for (;;) writer!.write(table, 1, [bytes], 0);
   };
@@ -65,7 +65,7 @@ for (const [how, write] of [
   });
 }
 
-test('a write that cannot be made now answers the number of its error', { skip: nativeWriteNow === null }, () => {
+test('a write that cannot be made now returns its errno', { skip: nativeWriteNow === null }, () => {
   const fd = openSync('/dev/null', 'r');
   assert.equal(nativeWriteNow!(fd, 0, [new Uint8Array(1)], 1 << 20), -constants.errno.EBADF);
   closeSync(fd);

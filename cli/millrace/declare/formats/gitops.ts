@@ -1,4 +1,4 @@
-/** Services, roles and custom ACLs of kafka-gitops, as the same rules that it makes of them. */
+/** Services, roles and custom ACLs of kafka-gitops, as the same ACLs that it makes of them. */
 import { clusterName, wildcard } from '../../../../engine/security/acl-codes.ts';
 import type { Declared } from '../declared.ts';
 import { Field, parseFields, readText } from '../field.ts';

@@ -1,4 +1,4 @@
-/** Topologies of JulieOps, with the names and rules that its default settings give. */
+/** Topologies of JulieOps, with the names and ACLs that its default settings give. */
 import { type AclResource, clusterName, wildcard } from '../../../../engine/security/acl-codes.ts';
 import type { Declared, Resources } from '../declared.ts';
 import type { Field } from '../field.ts';

@@ -130,7 +130,7 @@ function readUser(user: Field, declared: Declared): void {
   declared.users.declare(user.name, credentials, user);
 }
 
-/** The key of a rule that names its resource. */
+/** The key of an ACL that names its resource. */
 export const resourceKeys = {
   topic: 'Topic',
   group: 'Group',

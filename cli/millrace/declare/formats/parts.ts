@@ -58,7 +58,7 @@ export interface RuleFields {
   readonly operations: Field;
 }
 
-/** Adds one rule for each operation. */
+/** Adds one ACL for each operation. */
 export function addRules(declared: Declared, fields: RuleFields): void {
   const { principal, type, name, operations } = fields;
   const resourceType = aclResource[type];

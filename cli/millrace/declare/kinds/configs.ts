@@ -30,7 +30,7 @@ function resourceOf(owner: Owner, name: string): ConfigResource {
   return { type: resourceType[owner], name: owner === 'broker' && name === defaultName ? '' : name };
 }
 
-/** Each broker answers for itself. */
+/** Each broker responds for itself. */
 function weightOf(owner: Owner): number {
   return owner === 'broker' ? Number.POSITIVE_INFINITY : 4;
 }
@@ -59,7 +59,7 @@ export async function ownSettings(client: Client, owner: Owner, names: readonly 
   return new Map(Array.from(found, ([name, all]) => [name, ownAmong(owner, name, all)]));
 }
 
-/** Brokers answer with their own spelling of a value: `0.0` for `0`, `a,b` for `a, b`. */
+/** Brokers respond with their own spelling of a value: `0.0` for `0`, `a,b` for `a, b`. */
 function isSame(given: string, { value, configType }: Setting): boolean {
   const [ours, theirs] = [given.trim(), value?.trim() ?? ''];
   if (ours === theirs) return true;

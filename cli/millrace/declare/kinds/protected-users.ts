@@ -12,7 +12,7 @@ export const protectedFlag = '--prune-protected';
 /** Why a principal is protected, or undefined if it is not. */
 export type UserProtection = (principal: string) => string | undefined;
 
-/** The principals that these rules allow to act as a broker, and the one that `apply` runs as. */
+/** The principals that these ACLs allow to act as a broker, and the one that `apply` runs as. */
 export function protectionByRules(
   { ownUser, prunesProtected }: Planning,
   rules: readonly RuleContent[],

@@ -32,7 +32,7 @@ export async function planSchemas({ registry, declared }: Planning): Promise<Ste
   return steps;
 }
 
-/** Each subject comes behind those that it refers to. */
+/** Each subject comes after those that it refers to. */
 function referredFirst<T extends Pick<DeclaredSubject, 'versions'>>(subjects: ReadonlyMap<string, T>): [string, T][] {
   const ordered: [string, T][] = [];
   const seen = new Set<string>();

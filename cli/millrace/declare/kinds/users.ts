@@ -1,4 +1,4 @@
-/** Users that log in with SCRAM. */
+/** Users that authenticate with SCRAM. */
 import type { Client } from '../../../../client/client.ts';
 import { alterCredentials, describeCredentials } from '../../../../client/scram-credentials.ts';
 import { type ScramMechanism, scramIterations } from '../../../../engine/security/sasl/mechanisms.ts';
@@ -82,7 +82,7 @@ async function settingSteps(
   return [{ changes: [{ action: present ? 'change' : 'add', kind: 'user', name, details }], carryOut }];
 }
 
-/** A cluster never tells a password, so only a log-in shows whether it is the declared one. */
+/** A cluster never tells a password, so only authenticating shows whether it is the declared one. */
 async function withOtherPassword(name: string, known: readonly ScramMechanism[], password: string, planning: Planning) {
   if (known.length === 0 || planning.setsSecrets) return known;
   const results = await Promise.all(known.map((each) => planning.authenticates(name, each, password)));

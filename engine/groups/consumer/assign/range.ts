@@ -1,18 +1,18 @@
 import { assert } from '../../../base/assert.ts';
 import type { AssignedMember, AssignedPartitions, AssignmentTask, Assignor } from './types.ts';
 
-/** Pieces of a topic: the first `longer` subscribers get `least` + 1 partitions, the others `least`. */
+/** The ranges of a topic: the first `longer` subscribers get `min` + 1 partitions, the others `min`. */
 interface Pieces {
   readonly topicId: string;
   readonly min: number;
   readonly longer: number;
-  /** How many subscribers have got their piece. */
+  /** How many subscribers have got their range. */
   served: number;
 }
 
 /**
- * `range`: each topic is cut into one piece for each subscriber, in the same order for all topics. So members with the
- * same subscription get the same partitions of topics with equal partition counts, which joins need. Earlier
+ * `range`: each topic is split into one range for each subscriber, in the same order for all topics. So members with
+ * the same subscription get the same partitions of topics with equal partition counts, which joins need. Earlier
  * assignments do not matter.
  */
 export const assignRanges: Assignor = (task) => {

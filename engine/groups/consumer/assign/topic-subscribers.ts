@@ -13,7 +13,7 @@ export class TopicSubscribers {
   private lowEnd = 0;
   private lowNext = 0;
   private lowLoad = 0;
-  /** Members [highStart, highEnd) began with `highLoad`. Those behind `highNext` have given a partition away since. */
+  /** Members [highStart, highEnd) began with `highLoad`. Those after `highNext` have given a partition away since. */
   private highStart = 0;
   private highEnd = 0;
   private highNext = 0;

@@ -170,7 +170,7 @@ export class PageReads {
   private sendQueued(): void {
     while (this.queue.length > 0 && this.cache.reserve(roomFor(this.queue.first!))) this.send(this.queue.shift()!);
     if (this.queue.length === 0) return;
-    // Pages that nobody takes lose their protection with time.
+    // Pages that are never read lose their protection from eviction over time.
     this.roomTimer ??= this.clock.schedule(pauseMs.refused, () => {
       this.roomTimer = undefined;
       this.sendQueued();

@@ -15,7 +15,7 @@ import { askingLog, PageReads } from './page-reads.ts';
 
 /** A read of the tier that takes less is never reported as a failure. */
 const minPatienceMs = 10_000;
-/** Before a look-up is tried again. */
+/** The backoff before a lookup is retried. */
 const pauseMs = 100;
 /** A scrape does not wait long for the age of a segment. */
 const ageWaitMs = 1000;
@@ -33,7 +33,7 @@ export interface ReadSettings {
   boolean(name: string): boolean;
 }
 
-/** One look-up of ListOffsets. */
+/** One lookup of ListOffsets. */
 interface LookUp {
   readonly partition: Partition;
   readonly timestampMs: number;

@@ -89,7 +89,7 @@ export class History {
       const hasRecords = [...good.state.values()].some(({ logs }) =>
         logs.some(({ records, startOffset }) => records.some(({ offset, value }) => offset >= startOffset && value)),
       );
-      if (hasRecords) assert.match(plan.differences[0].text, /built anew/);
+      if (hasRecords) assert.match(plan.differences[0].text, /rebuilt/);
     }
     await this.timed('restore', async () => {
       const { topics } = await this.site.restore(`--from ${place} ${isDisplaced ? `--backup ${good.id}` : ''}`);

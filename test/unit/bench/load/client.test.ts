@@ -1,4 +1,4 @@
-/** The load client against a server that answers when the test wants it to. */
+/** The load client against a server that responds when the test wants it to. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
@@ -35,7 +35,8 @@ test('a request that a stall held up counts from when it was due, not from when 
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const stallMs = 400;
   const round = await againstStall(t, stallMs, { durationMs: stallMs, rate: 100 });
-  // One request in flight, and no answer before all were due: sent one after the other after the stall, they would each be quick.
+  // One request in flight, and no response before all were due: sent one after the other after the stall, they would
+  // each be quick.
   assert.equal(round.requests, 41);
   // Timers of Node may be a millisecond early.
   assert.ok(round.latencyUs.max >= (stallMs - 1) * 1000, `${round.latencyUs.max} us at most`);
@@ -62,15 +63,15 @@ test('at full speed a request counts from when it had its place in flight, thoug
   assert.ok(latencyUs.p50 >= 0.9 * stallMs * 1000, `${latencyUs.p50} us for half of them`);
 });
 
-test('a run in which nothing was answered goes on until something is', async (t) => {
+test('a run in which nothing got a response goes on until something does', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const round = await againstStall(t, 400, { warmUpMs: 20, durationMs: 20 });
   assert.equal(round.requests, 1);
-  // From the end of the warm-up to that answer, not to the end that was asked for.
+  // From the end of the warm-up to that response, not to the end that was asked for.
   assert.ok(round.seconds > 0.2, `${round.seconds} s`);
 });
 
-test('without answers each connection has its turn, and what is sent after the warm-up is counted', async (t) => {
+test('without responses each connection has its turn, and what is sent after the warm-up is counted', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const frames = await produceFrames({ topic, connections: 3, shape, acks: 0 });
   const sink = await startSink(frames);
@@ -86,7 +87,7 @@ test('without answers each connection has its turn, and what is sent after the w
   }
 });
 
-test('without answers a rate is kept, too', async (t) => {
+test('without responses a rate is kept, too', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const frames = await produceFrames({ topic, connections: 3, shape, acks: 0 });
   const sink = await startSink(frames);
@@ -100,7 +101,10 @@ test('without answers a rate is kept, too', async (t) => {
   }
 });
 
-/** One connection with one request in flight, to a server that answers nothing until so long after the first request. */
+/**
+ * One connection with one request in flight, to a server that responds to nothing until so long after the first
+ * request.
+ */
 async function againstStall(
   t: TestContext,
   stallMs: number,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { timelineChart } from '../../../../bench/partitions/course-chart.ts';
 
-test('the course of a run is drawn to scale, with a mark for each step', () => {
+test('the timeline of a run is drawn to scale, with a mark for each step', () => {
   const moments = [0, 500, 1000].map((atMs) => ({ atMs, residentMb: atMs, files: 10, processors: 1 }));
   const svg = timelineChart('a < b', {
     moments,

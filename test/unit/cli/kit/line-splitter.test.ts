@@ -11,7 +11,7 @@ function split(chunks: readonly Buffer[]): string[] {
 const text = 'one\ntwo\r\nthree\rfour\n\n\r\r\nü€😀\nlast';
 const lines = ['one', 'two', 'three', 'four', '', '', '', 'ü€😀', 'last'];
 
-test('lines end at \\n, \\r\\n and \\r, wherever the input is cut into chunks', () => {
+test('lines end at \\n, \\r\\n and \\r, wherever the input is split into chunks', () => {
   const bytes = Buffer.from(text);
   assert.deepEqual(split([bytes]), lines);
   for (let at = 0; at <= bytes.length; at++) {

@@ -33,7 +33,7 @@ test('a value that may be left out is not taken from the next option', () => {
   assert.deepEqual(parsed.words, ['word']);
 });
 
-test('letters behind one dash are an option each, and two dashes end the options', () => {
+test('letters after one dash are an option each, and two dashes end the options', () => {
   const parsed = parse('-ab -- --topic x');
   assert.ok(parsed.has('a') && parsed.has('b') && !parsed.has('topic'));
   assert.deepEqual(parsed.words, ['--topic', 'x']);

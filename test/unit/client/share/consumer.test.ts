@@ -63,7 +63,7 @@ class Stage {
   }
 }
 
-/** The client learns of `leaders` when it connects; of later ones only after a refusal and a pause. */
+/** The client learns of `leaders` when it connects; of later ones only after a rejection and a pause. */
 async function start(t: TestContext, settings: Partial<ShareConsumerSettings> = {}, leaders = [0]) {
   const stage = new Stage();
   stage.leaders = leaders;
@@ -180,7 +180,7 @@ test('with record_limit the leaders are asked one after the other', async (t) =>
   assert.equal(partitions.size, 2);
 });
 
-test('a fenced member joins again, and a refusal of the group reaches the read', async (t) => {
+test('a fenced member joins again, and a rejection of the group reaches the read', async (t) => {
   const { stage, consumer } = await start(t);
   stage.heartbeats.push({ errorCode: errorCode.NOT_COORDINATOR }, { errorCode: errorCode.GROUP_MAX_SIZE_REACHED });
   await assert.rejects(consumer.read(patiently), /share group workers: GROUP_MAX_SIZE_REACHED/);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BlockMemory } from '#engine/base/block-memory.ts';
 
-test('pieces are zero, as long as asked for, and none lies in another', () => {
+test('slices are zeroed, have the requested length, and do not overlap', () => {
   const memory = new BlockMemory();
   const pieces: Uint8Array[] = [];
   for (let i = 1; i <= 300; i++) {

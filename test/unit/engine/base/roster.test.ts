@@ -21,7 +21,7 @@ function namesOf(roster: Roster<Member>): number[] {
   return names.sort((a, b) => a - b);
 }
 
-test('a roster has who came and did not go', () => {
+test('a roster has the members that were added and not deleted', () => {
   const roster = new Roster<Member>();
   const members = Array.from({ length: 100 }, (_, name) => new Member(name));
   for (const member of members) roster.add(member);
@@ -35,7 +35,7 @@ test('a roster has who came and did not go', () => {
   );
 });
 
-test('whoever is taken out during a visit, nobody else is passed over', () => {
+test('deleting a member during iteration skips no other member', () => {
   for (let taken = 0; taken < 8; taken++) {
     for (let by = 0; by < 8; by++) {
       const roster = new Roster<Member>();
@@ -57,7 +57,7 @@ for (const [what, module, pass] of [
   ['a roster', 'roster', 'const roster = new Roster(); const use = (one) => (roster.add(one), roster.delete(one));'],
   ['a fresh map', 'fresh-map', 'const map = new FreshMap(); const use = (one, i) => (map.set(i, one), map.delete(i));'],
 ] as const) {
-  test(`nothing of those who left ${what} stays with the old objects`, () => {
+  test(`members that left ${what} are not retained in the old generation`, () => {
     const program = `
       import { setFlagsFromString } from 'node:v8';
       import { runInNewContext } from 'node:vm';

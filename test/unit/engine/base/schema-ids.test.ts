@@ -61,7 +61,7 @@ test('a full table takes no new pair, and keeps those that it has', () => {
   assert.equal(ids.add('a-value', 0), true);
 });
 
-test('the wish for ids wakes the thread that reads them', async () => {
+test('a request for ids wakes the thread that reads them', async () => {
   const memory = SchemaIds.allocate();
   const wanted = new SchemaIds(memory).whenWanted();
   new SchemaIds(memory).want();

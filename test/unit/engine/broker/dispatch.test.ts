@@ -73,7 +73,7 @@ function frame(key: number, version: number, body: Uint8Array = new Uint8Array(0
   return Buffer.concat([writer.toBytes(), body]);
 }
 
-/** A handler that keeps what it was given, until a test answers it. */
+/** A handler that keeps what it was given, until a test responds. */
 function keeper(api: ApiRow, overlaps: boolean) {
   const started: Request[] = [];
   const handler: ApiHandler = {
@@ -171,7 +171,7 @@ test('unknown apis and versions give the connection up, and say why', () => {
   }
 });
 
-test('an ApiVersions that is too new is answered all the same, whatever its header', () => {
+test('an ApiVersions request that is too new still gets a response, whatever its header', () => {
   const kept = keeper(apiVersions, false);
   const { connection, tooNew } = setUp(kept.handler);
   const bytes = Buffer.from([0, 18, 0x7f, 0xff, 0, 0, 0, 7]);
@@ -181,7 +181,7 @@ test('an ApiVersions that is too new is answered all the same, whatever its head
   assert.equal(kept.started.length, 0);
 });
 
-test('headers that are cut short are malformed, at every byte', () => {
+test('truncated headers are malformed, at every byte', () => {
   const whole = frame(3, 9, new Uint8Array(0), 2);
   for (let length = 0; length < whole.length; length++) {
     const { connection, logger } = setUp(keeper(metadata, false).handler);
@@ -234,13 +234,13 @@ test('a codec that is being loaded holds back what follows on the connection', a
   assert.deepEqual(order, ['metadata', 'produce']);
   // Size, correlation id, no brokers, controller id, no topics.
   assert.equal(first!.reply!.length, 4 + 4 + 4 + 4 + 4);
-  // The second time nothing is waited for, and bytes behind the body are ignored.
+  // The second time nothing is waited for, and bytes after the body are ignored.
   const [third] = connection.send(frame(3, 1, Buffer.from([0, 0, 0, 0, 9, 9, 9])));
   assert.ok(third!.reply !== undefined);
   assert.deepEqual(failed, []);
 });
 
-test('codecs that cannot be loaded, and answers that cannot be written, fail their request', async () => {
+test('codecs that cannot be loaded, and responses that cannot be written, fail their request', async () => {
   const failures: unknown[] = [];
   const failing = new Promise<void>((resolve) => {
     const api = { ...metadata, loadRequest: () => Promise.reject(new Error('no file')) };
@@ -273,7 +273,7 @@ test('codecs that cannot be loaded, and answers that cannot be written, fail the
   );
 });
 
-test('CVE-2022-34917: before it has authenticated, a client may send only the requests of a log-in', () => {
+test('CVE-2022-34917: before it has authenticated, a client may send only authentication requests', () => {
   const expected: [number, boolean][] = [
     [3, false],
     [18, true],

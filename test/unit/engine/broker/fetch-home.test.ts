@@ -5,16 +5,16 @@ import { FetchHome } from '#engine/broker/fetch-home.ts';
 
 const enough = limits.homeAfterBytes;
 
-test('a connection is told where most of what it fetches lies, once it fetched enough', () => {
+test('a connection finds the shard that owns most of what it fetches, once it has fetched enough', () => {
   const home = new FetchHome(0, 3, 0);
   home.note(2, enough - 1);
   assert.equal(home.elsewhere(1), -1);
   home.note(2, 1);
   assert.equal(home.elsewhere(1), 2);
-  assert.equal(home.elsewhere(1), -1, 'and then counts anew');
+  assert.equal(home.elsewhere(1), -1, 'and then counts from scratch');
 });
 
-test('what lies here, or about as much here as there, moves nobody', () => {
+test('a connection stays if it fetches local records, or about as many local as remote ones', () => {
   const home = new FetchHome(0, 2, 0);
   home.note(0, enough);
   assert.equal(home.elsewhere(1), -1);

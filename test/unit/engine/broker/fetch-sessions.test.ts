@@ -23,7 +23,7 @@ test('ids are positive, different, and name their shard', () => {
   for (const id of ids) assert.ok(id > 0 && id <= 0x7fffffff && id % 3 === 2);
 });
 
-test('a full cache takes the place of the stalest, and of none that is not stale', () => {
+test('a full cache evicts the stalest session, and none that is not stale', () => {
   const sessions = cache(2);
   const first = create(sessions, 0);
   const second = create(sessions, 10);
@@ -45,7 +45,7 @@ test('every use counts, also of a session that gets no records (KAFKA-9137)', ()
   assert.equal(sessions.get(unused.id), undefined);
 });
 
-test('a follower takes the place of a client that is not stale, never of a follower', () => {
+test('a follower evicts the session of a consumer that is not stale, but never that of a follower', () => {
   const sessions = cache(2);
   const follower = create(sessions, 0, true);
   const client = create(sessions, 0);
@@ -64,7 +64,7 @@ test('removed sessions are gone and leave room', () => {
   create(sessions, 0);
 });
 
-test('a partition that got records goes behind the others', () => {
+test('a partition that got records moves to the end', () => {
   const session = create(cache(1), 0);
   const partitions = [0, 1, 2].map((index) => new FetchPartition('a', new Uint8Array(0), index));
   for (const partition of partitions) session.add(partition);
@@ -94,7 +94,7 @@ test('sessions remember no more partitions than there is memory for, however lon
     assert.equal(sessions.isOverfull, false);
     for (const partition of partitionsOf('b', 5)) first.add(partition);
     assert.equal(sessions.isOverfull, true);
-    // A stale one goes also where there are places left.
+    // A stale session is evicted even if there are free slots.
     assert.ok(sessions.create(false, false, evictionMs + 1, partitionsOf(topic, count)) !== undefined);
     assert.equal(sessions.get(first.id), undefined);
   }

@@ -11,7 +11,7 @@ function request(): Request {
   return new Request(new FakeExchange(new Uint8Array(0)), peer, apiRow(3)!, 12, 1, null, 0);
 }
 
-test('an answer that fails in any of its steps fails alone, and those that wait have their turn', () => {
+test('a response that fails in any step fails alone, and the waiting ones proceed', () => {
   const clock = new SteppedClock();
   const responses = new LongResponses(clock);
   const told: unknown[] = [];

@@ -32,7 +32,7 @@ async function ask(broker: FakeBroker, message: object, times: number = requests
   return broker.logger.lines.length;
 }
 
-test('a client that asks again and again and never comes is logged once, with the address that it was told', async () => {
+test('a client that keeps asking for metadata and never connects is logged once, with the advertised address', async () => {
   const broker = setUp();
   assert.equal(await ask(broker, ofTopic('here'), requests - 1), 0);
   assert.equal(await ask(broker, ofTopic('here'), 1), 1);

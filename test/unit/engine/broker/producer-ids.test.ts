@@ -64,7 +64,7 @@ test('a block smaller than the queue serves its first, and the next is asked for
   assert.deepEqual(taken, [10n, 11n, 50n]);
 });
 
-test('a controller that refuses, or does not answer, sends clients round again', () => {
+test('clients must retry if the controller returns an error or does not respond', () => {
   const { clock, asked, taken, take, give } = setUp();
   take();
   asked.shift()!({ errorCode: errorCode.NOT_CONTROLLER, firstId: 0n, count: 0 });
@@ -72,7 +72,7 @@ test('a controller that refuses, or does not answer, sends clients round again',
   take();
   clock.advance(60_000);
   assert.deepEqual(taken.slice(1), [errorCode.COORDINATOR_LOAD_IN_PROGRESS]);
-  // The question is still open: its answer serves those who come later.
+  // The request is still in flight: its response serves later callers.
   take();
   assert.equal(asked.length, 1);
   give(7n, 10);

@@ -69,11 +69,11 @@ test('A long list has pages, and follows no link', async (t) => {
   assert.deepEqual(await keysIn(new DirectoryStore(root)), keys);
 });
 
-test('A call that hangs fails in time, and so does one that waits behind it', async () => {
+test('A call that hangs times out, and so does one that is queued after it', async () => {
   const calls = new FileCalls(1, 10);
   const hang = () => calls.run('Reading', undefined, () => new Promise(() => {}));
   await Promise.all(
-    [hang(), hang()].map((call) => assert.rejects(call, { reason: 'unreachable', message: /no answer/ })),
+    [hang(), hang()].map((call) => assert.rejects(call, { reason: 'unreachable', message: /no response/ })),
   );
 });
 

@@ -67,7 +67,7 @@ for (const [name, open] of Object.entries(layouts)) {
     }
   });
 
-  test(`${name}: a borrowed segment is read where it lies, and never deleted`, async () => {
+  test(`${name}: a borrowed segment is read in place, and never deleted`, async () => {
     for (const lend of [layouts.local, (bucket: MemoryBucket) => new AivenLayout(bucket, { prefix: 'backup/' })]) {
       const bucket = new MemoryBucket();
       const [lender, store] = [lend(bucket), open(bucket)];
@@ -104,7 +104,7 @@ test('Custom metadata finds a segment after the prefix has changed', async () =>
   assert.equal(bucket.contents.size, 0);
 });
 
-test('A changed or cut object of an encrypted segment gives an error or the right bytes', async () => {
+test('A changed or truncated object of an encrypted segment gives an error or the right bytes', async () => {
   const bucket = new MemoryBucket();
   const { segment, content } = sampleSegment('a', 2500);
   await layouts.both(bucket).copy(segment, content);

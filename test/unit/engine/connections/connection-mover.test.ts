@@ -70,7 +70,7 @@ test('only the named connections move, whatever the counts say, and unknown ids 
   assert.deepEqual(counts(), [5 + 2 * moveLimits.atOnce, 0]);
 });
 
-test('pipelined requests, cut anywhere, run once and in order while their connection moves', async () => {
+test('pipelined requests, split anywhere, run once and in order while their connection moves', async () => {
   for (let seed = 1; seed <= 6; seed++) {
     const random = new SeededRandom(seed);
     const { group, connect, move } = setUp(3);
@@ -117,7 +117,7 @@ test('a frame that is too large to carry is served first', async () => {
   assert.equal(client.respondsTo().length, 2);
 });
 
-test('a parked fetch is answered early, and its session continues on each new shard', async () => {
+test('a parked fetch completes early, and its session continues on each new shard', async () => {
   const { group, connect, counts, move, pass } = setUp();
   const client = connect();
   const message = fetchMessage(topic.name, new Map([[0, 0]]), { maxWaitMs: 60_000 });

@@ -10,12 +10,12 @@ const apiVersionsKey = 18;
 const topic = { name: 'orders', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 1 };
 const mib = 1024 * 1024;
 
-/** ApiVersions with `bytes` behind it, which nobody reads. */
+/** ApiVersions with `bytes` trailing bytes, which are ignored. */
 function hello(bytes = 0): Buffer {
   return requestFrame(apiVersionsKey, 0, 1, new Uint8Array(bytes));
 }
 
-test('a thousand requests that come in one go take many turns, in which others are answered too', async () => {
+test('a thousand requests that come in one go take many turns, in which others are served too', async () => {
   const group = new ShardGroup(1, [topic]);
   const [many, other] = [group.connect(0), group.connect(0)];
   other.send(hello());
@@ -31,10 +31,10 @@ test('a thousand requests that come in one go take many turns, in which others a
     count += responses;
   }
   assert.equal(count, 1000);
-  assert.ok(max <= 4, `${max} were answered in one turn`);
+  assert.ok(max <= 4, `${max} were served in one turn`);
 });
 
-test('a peer that reads its answers slowly is not idle, and one that stops is', async () => {
+test('a peer that reads its responses slowly is not idle, and one that stops is', async () => {
   const group = new ShardGroup(1, [topic]);
   const client = group.connect(0);
   client.holdsWrites = true;
@@ -71,7 +71,7 @@ test('a connection that is quiet holds no memory, also when its last request had
   assert.equal(held(), before);
 });
 
-test('who stops in the middle of a large request keeps others from the controller only for a while', async () => {
+test('a client that stalls in the middle of a large request blocks others from the controller only for a while', async () => {
   const { clock, members } = new ChannelCluster([1]);
   const { listener } = members[0]!;
   const connect = (): FakeClient => {

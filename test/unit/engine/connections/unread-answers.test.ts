@@ -1,4 +1,4 @@
-/** Answers that nobody reads lie in memory: so do those of very many connections that each ask for a large one. */
+/** Unread responses stay in memory, as do those of very many connections that each ask for a large one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { limits } from '#engine/base/limits.ts';
@@ -39,7 +39,7 @@ function describeTopics(): Uint8Array {
   return requestFrame(apiKey.Metadata, versions.metadata, 1, writer.toBytes());
 }
 
-test('answers that nobody reads take bounded memory, records go on, and who holds it is let go', async (t) => {
+test('unread responses take bounded memory, records keep flowing, and the client that holds it is disconnected', async (t) => {
   const bounds: { unreadResponseBytes: number } = limits;
   const { unreadResponseBytes } = bounds;
   t.after(() => {
@@ -59,7 +59,7 @@ test('answers that nobody reads take bounded memory, records go on, and who hold
   }
   const unread = deaf.map((client) => client.unsentBytes());
   const sum = unread.reduce((all, bytes) => all + bytes, 0);
-  assert.ok(unread[0]! > mib, `${unread[0]} bytes are a large answer`);
+  assert.ok(unread[0]! > mib, `${unread[0]} bytes are a large response`);
   assert.ok(sum > 8 * mib && sum <= 8 * mib + unread[0]!, `${sum} bytes are unread`);
   const other = group.connect(0);
   other.send(requestFrame(apiKey.ApiVersions, 0, 1, new Uint8Array(0)));

@@ -5,7 +5,7 @@ import { recordKey } from '../../../../engine/metadata/metadata-record.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { DecisionFixture } from '../../../support/worlds/controller-fixture.ts';
 
-test('KIP-1276: rules for networks need metadata.version 4.4-IV1, because older brokers would never match them', () => {
+test('KIP-1276: ACLs for networks need metadata.version 4.4-IV1, because older brokers would never match them', () => {
   const fixture = new DecisionFixture();
   const creation = { resourceType: 2, resourceName: 'orders', resourcePatternType: 3, principal: 'User:ann' };
   const codesAt = (featureLevel: number): unknown => {

@@ -55,7 +55,7 @@ const errors: readonly (readonly [type: number, name: string, change: Change, co
     [topic, 'a', ['foo', set, '1'], 40, 'Unknown topic config name: foo'],
     [topic, 'nope', ['retention.ms', set, '1'], 3, "The topic 'nope' does not exist."],
     [topic, '..', ['retention.ms', set, '1'], 17, "Topic name is invalid: '..' is not allowed"],
-    // Of several faults the client is told one: first the operation's, then the name's, the value's, that there is none.
+    // Of several errors the client gets one, in this order: operation, name, value, missing resource.
     [topic, 'nope', ['foo', set, '1'], 40, 'Unknown topic config name: foo'],
     [
       topic,

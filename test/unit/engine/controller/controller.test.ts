@@ -59,7 +59,7 @@ class Fixture {
     log.follower = this.controller;
   }
 
-  /** Answers `{ answer }`, whose `answer` is undefined until there is one. */
+  /** Returns `{ response }`, whose `response` is undefined until there is one. */
   async send(apiKey: number, version: number, request: object, isOwnBroker = false): Promise<{ response?: never }> {
     const row = apiRow(apiKey);
     assert.ok(row);
@@ -194,7 +194,7 @@ describe('controller', () => {
     assert.deepEqual([broker?.epoch, broker?.fenced, broker?.cordonedLogDirs], [9, false, []]);
   });
 
-  it('answers when records are committed and published, not before', async () => {
+  it('responds when records are committed and published, not before', async () => {
     const fixture = await new Fixture().started();
     await fixture.createTopic('first');
     fixture.log.autoCommit = false;
@@ -204,14 +204,14 @@ describe('controller', () => {
     assert.equal(result.response, undefined);
     fixture.log.commit();
     assert.equal(result.response, undefined);
-    // Also the refusal rests on what was not committed.
+    // The error, too, depends on uncommitted records.
     assert.equal(again.response, undefined);
     fixture.controller.published(fixture.image.committed.offset);
     assert.deepEqual([codes(result), codes(again)], [[0], [36]]);
     assert.equal(fixture.controller.pendingRequests, 0);
   });
 
-  it('drops what was not committed when it resigns, and answers NOT_CONTROLLER', async () => {
+  it('drops what was not committed when it resigns, and returns NOT_CONTROLLER', async () => {
     const fixture = await new Fixture().started();
     await fixture.createTopic('kept');
     const before = dumpCommitted(fixture.image);
@@ -304,7 +304,7 @@ describe('controller', () => {
     assert.ok(!fixture.log.records.some(({ apiKey }) => apiKey === recordKey.partitionChange));
   });
 
-  it('takes who claims the id of a living broker by a listener for a duplicate', async () => {
+  it('treats a registration over a listener with the id of a live broker as a duplicate', async () => {
     const fixture = await new Fixture().started();
     const end = fixture.log.endOffset();
     const { response } = await fixture.register(1, -1n, false);
@@ -354,7 +354,7 @@ describe('controller', () => {
     assert.deepEqual(kinds, [recordKey.noOp, recordKey.noOp, recordKey.noOp, recordKey.noOp]);
   });
 
-  it('shortens what quotes a long name, and closes where the name itself cannot be told back', async () => {
+  it('shortens messages that quote a long name, and closes the connection if the name cannot be encoded', async () => {
     const fixture = await new Fixture().started();
     const longest = 'x'.repeat(32_767);
     const configs = [{ name: 'retention.ms', configOperation: 0, value: '1' }];
@@ -391,7 +391,7 @@ describe('controller', () => {
     await loadCall(44);
     const responses: (Uint8Array | null)[] = [];
     fixture.controller.handle(44, 1, body, from, (bytes) => responses.push(bytes));
-    // Nor can the name be told back.
+    // The name cannot be encoded in the response either.
     assert.deepEqual(responses, [null]);
     assert.deepEqual(codes(await fixture.createTopic('next')), [0]);
   });

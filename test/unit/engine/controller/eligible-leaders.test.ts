@@ -37,7 +37,7 @@ describe('eligible leaders (KIP-966) that have lost their logs', () => {
     assert.equal(cluster.line('t'), '-1 isr  elr 11 last 11');
   });
 
-  it('elects nobody who led last and is no replica any longer', () => {
+  it('does not elect a last known leader that is no longer a replica', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13, 14);
     const configs = { 'min.insync.replicas': '2', 'unclean.leader.election.enable': 'true' };

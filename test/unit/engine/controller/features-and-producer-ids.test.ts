@@ -132,7 +132,7 @@ describe('UpdateFeatures', () => {
 });
 
 describe('AllocateProducerIds', () => {
-  it('hands out blocks that follow on, to brokers of the right epoch', () => {
+  it('allocates consecutive blocks to brokers with the right epoch', () => {
     const fixture = new DecisionFixture();
     const ask = (brokerId: number, brokerEpoch: bigint) => {
       const { response } = fixture.run(allocateProducerIds, 0, { brokerId, brokerEpoch });

@@ -43,7 +43,7 @@ class Line implements HostLine {
   }
 }
 
-/** Node 1 watches broker 2, over a line that has just been opened. */
+/** Node 1 monitors broker 2, over a probe connection that has just been opened. */
 function watching(securityProtocol = 0) {
   const clock = new SteppedClock();
   const lines: Line[] = [];
@@ -69,13 +69,13 @@ function watching(securityProtocol = 0) {
   return { clock, lines, line, told, watch, update, cutAfter };
 }
 
-test('a host that answers costs one line, and no probes but the kernel’s', () => {
+test('a reachable host costs one connection, and no probes but the kernel’s', () => {
   const { clock, lines, line, told } = watching();
   clock.advance(60_000);
   assert.deepEqual([lines.length, line.probes, told], [1, 0, []]);
 });
 
-test('a host is silent when the time is over, and no longer as soon as it answers', () => {
+test('a host is unreachable after the timeout, and reachable again as soon as it responds', () => {
   const { clock, line, told, watch, cutAfter } = watching();
   cutAfter(2000);
   clock.advance(1599);
@@ -133,7 +133,7 @@ test('a line to a listener with TLS is replaced before its handshake is overdue'
   assert.equal(line.isClosed, true);
 });
 
-test('a fenced broker is not watched, and a new registration gets a new line', () => {
+test('a fenced broker is not monitored, and a new registration gets a new probe connection', () => {
   const { clock, lines, told, update, cutAfter } = watching();
   cutAfter(2000);
   clock.advance(1600);
@@ -147,7 +147,7 @@ test('a fenced broker is not watched, and a new registration gets a new line', (
   );
 });
 
-test('only a controller that has registered the feature is told', () => {
+test('only a controller that has registered the feature gets reports', () => {
   const { clock, watch, cutAfter } = watching();
   cutAfter(2000);
   clock.advance(1600);

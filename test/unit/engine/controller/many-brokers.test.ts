@@ -47,7 +47,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '-1 isr  elr 11,12 last 11');
   });
 
-  it('fences nobody for time in which the controller itself did not run', () => {
+  it('fences no broker for time in which the controller itself did not run', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
@@ -130,7 +130,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.image.written.broker(11)?.fenced, false);
   });
 
-  it('asks after every broker when it takes over: who led before may have died as a broker too', () => {
+  it('probes every broker when it becomes active: the previous leader may have died as a broker too', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
@@ -144,7 +144,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '12 isr 12 elr  last ');
   });
 
-  it('fences nobody for a refused connection whom it never reached: a firewall refuses as a closed port does', () => {
+  it('a refused connection does not fence a broker that was never reached: a firewall looks like a closed port', () => {
     const cluster = new FakeBrokers();
     for (const id of [11, 12]) cluster.refusing.add(id);
     cluster.start(11, 12);
@@ -159,7 +159,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '11 isr 11,12 elr  last ');
   });
 
-  it('has to reach a broker anew that has registered anew: its ports may not be open yet', () => {
+  it('must reach a broker again after it re-registers: its ports may not be open yet', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     pass(cluster, 1000, 11, 12);
@@ -193,7 +193,7 @@ describe('a controller of many brokers', () => {
     cluster.log.lead();
     assert.equal(cluster.log.endOffset(), offset);
     assert.equal(cluster.line('t'), '11 isr 11,12 elr  last ');
-    // Nor of a shutdown that had begun: the offset that was waited for is asked for anew.
+    // Nor of a shutdown that had begun: the offset that was waited for is asked for again.
     assert.equal(cluster.heartbeat(11, { shutDown: true }).shouldShutDown, false);
     cluster.heartbeat(12);
     assert.equal(cluster.heartbeat(11, { shutDown: true }).shouldShutDown, true);
@@ -318,7 +318,7 @@ describe('a controller of many brokers', () => {
     assert.deepEqual(epochs(), [2, 2]);
   });
 
-  it('elects nobody whose replica lies in a directory that is offline', () => {
+  it('elects no replica in an offline directory', () => {
     const cluster = new FakeBrokers();
     assert.equal(cluster.register(11, 0, false, 2), 0);
     cluster.heartbeat(11);

@@ -103,7 +103,7 @@ describe('a controller of very many partitions', () => {
     assert.equal(count(cluster)['-1 isr  elr 11'], controllerLimits.changesPerPart);
   });
 
-  it('does not lose a partition whose directory is told during the stop, whatever the next start is like', () => {
+  it('does not lose a partition whose directory is reported during the stop, whatever the next start is like', () => {
     for (const isClean of [true, false]) {
       const cluster = new FakeBrokers();
       cluster.register(11, 0, false, 2);

@@ -191,7 +191,7 @@ describe('replication as the controller decides it', () => {
     for (const changesPerPart of [1, 2]) keepsInvariants({ changesPerPart });
   });
 
-  it('never takes a broker into an ISR that was registered anew since its leader heard of it', () => {
+  it('never adds a broker to an ISR that has re-registered since the leader last heard from it', () => {
     fc.assert(
       fc.property(fc.array(event, { minLength: 10, maxLength: 60 }), (events) => {
         const cluster = new FakeBrokers();

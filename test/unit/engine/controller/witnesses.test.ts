@@ -47,7 +47,7 @@ for (const [name, brokers, witnesses, isFenced] of layouts) {
 }
 
 const doubts: Readonly<Record<string, (given: Case) => unknown>> = {
-  'the host answers the controller': (given) => given.silent.pop(),
+  'the controller can reach the host': (given) => given.silent.pop(),
   'the witness takes its report back': (given) => given.reports(3, []),
   'the report is about an earlier registration': (given) => given.reports(3, [{ id: 2, epoch: 5 }]),
   'the report is from an earlier registration': (given) => given.reports(3, [host(2)], 5),
@@ -58,7 +58,7 @@ const doubts: Readonly<Record<string, (given: Case) => unknown>> = {
 };
 
 for (const [name, change] of Object.entries(doubts)) {
-  test(`no broker has vanished if ${name}`, () => {
+  test(`no broker is unreachable if ${name}`, () => {
     const given = new Case([1, 2, 3], [3]);
     assert.deepEqual(given.vanished(), [2]);
     change(given);

@@ -19,7 +19,7 @@ class Follower {
   }
 }
 
-test("a clock that differs from the controller's by more than a second is told once", () => {
+test("a clock that differs from the controller's by more than a second is logged once", () => {
   const follower = new Follower();
   assert.deepEqual(follower.follow(20, 900), []);
   assert.deepEqual(follower.follow(30, 2000), ["this node's clock is 2.0 s ahead of the active controller's"]);

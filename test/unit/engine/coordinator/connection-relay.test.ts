@@ -99,7 +99,7 @@ test('what a shard did not take before it died is closed once, and its number is
   }
 });
 
-test('a connection goes where it wants to, but where there are more already, or nobody, it goes back', () => {
+test('a connection goes to the requested shard, but returns if that has more connections or is dead', () => {
   const { counts, connectionCounts, dead, sentTo, give } = setUp(3);
   for (const shard of [0, 0, 0, 1, 1, 2]) counts[shard]!.enter(address);
   const numbers = () => [0, 1, 2].map((shard) => ConnectionCounts.of(connectionCounts, shard));

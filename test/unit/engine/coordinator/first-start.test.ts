@@ -118,7 +118,7 @@ test('directories of which one is formatted are left to the checks that read the
   assert.equal(mayFormat(configOf(`${formatted},${empty}`), file), false);
 });
 
-test('a missing metadata directory is told with the command that formats it for the same cluster', (t) => {
+test('a missing metadata directory is reported with the command that formats it for the same cluster', (t) => {
   const error = new KraftStorageError('no-metadata-directory', 'No meta.properties found.', 'the-cluster');
   const dynamic = { 'controller.quorum.voters': '', 'controller.quorum.bootstrap.servers': 'host2:9093' };
   const advised = withAdvice(error, { config: configOf(tempDirFor(t), dynamic), file }) as Error;

@@ -29,13 +29,13 @@ function serviceOf(script: string, isDefault = false, limits: { closeMs?: number
 
 const head = "import { parentPort, workerData } from 'node:worker_threads';\n";
 
-test('a thread that dies is started again, and told what it needs anew', async () => {
+test('a thread that dies is restarted, and gets its state again', async () => {
   const { service, said, starts } = serviceOf(`${head}
     if (workerData.nodeId === 1) throw new Error('dead');
     parentPort.on('message', () => parentPort.close());
     parentPort.postMessage({ kind: 'listening', ports: [7] });`);
   service.start();
-  await eventually(() => said('the metrics thread died'), 'its death is told of');
+  await eventually(() => said('the metrics thread died'), 'its death is reported');
   await eventually(() => service.port === 7, 'its successor listens');
   assert.equal(starts(), 2);
   assert.ok(said('metrics on http://[::1]:7'));
@@ -48,7 +48,7 @@ test('one that cannot listen is given up: an error where it was asked for, a war
     const script = `${head}parentPort.postMessage({ kind: 'refused', message: 'the port is in use' });`;
     const { service, logger, starts } = serviceOf(script, isDefault);
     service.start();
-    const line = await eventually(() => logger.lines[0] ?? false, 'it is told of');
+    const line = await eventually(() => logger.lines[0] ?? false, 'it is reported');
     assert.match(line.message, /^metrics are not served/);
     assert.equal(line.level, isDefault ? 'warn' : 'error');
     await service.close();

@@ -75,7 +75,7 @@ async function find(
 
 const stray = `t-0.${'0'.repeat(32)}-stray`;
 
-test('a copy that was being made is found beside what it is a copy of, whoever named it', async () => {
+test('a future log is found beside its current log, whichever broker software named it', async () => {
   for (const assigned of [-1, 0, 1]) {
     const found = await find([['t-0'], [apachesName]], assigned);
     assert.deepEqual([found.current, found.future, found.futureRecoveryPoint], [0, 1, 7]);
@@ -84,7 +84,7 @@ test('a copy that was being made is found beside what it is a copy of, whoever n
   }
 });
 
-test('a copy whose log is not there takes its place only if the controller was told so', async () => {
+test('a future log replaces a missing current log only if it was reported to the controller', async () => {
   const promoted = await find([[], [canonical]], 1);
   assert.deepEqual([promoted.current, promoted.future, promoted.recoveryPoint], [1, -1, 0]);
   assert.deepEqual(
@@ -96,7 +96,7 @@ test('a copy whose log is not there takes its place only if the controller was t
   );
   const unknown = await find([[], [canonical]], 0);
   assert.deepEqual([unknown.current, unknown.future, unknown.left], [-1, -1, [[], [stray]]]);
-  // The log may lie in the directory that is offline: the copy is left as it is, for its return.
+  // The current log may be in the offline directory: the future log is kept until that returns.
   const lost = await find([['t-0'], [canonical]], 0, [0]);
   assert.deepEqual([lost.current, lost.future], [lostDirectory, 1]);
   assert.deepEqual(lost.left[1], [canonical]);
@@ -119,14 +119,14 @@ test('of two logs the one that the controller knows counts, and any if it knows 
   }
 });
 
-test('a log whose partition has moved to other nodes is set aside, and so is a copy of it', async () => {
+test('a log whose partition was reassigned to other nodes is marked as stray, and so is its future log', async () => {
   const found = await find([['t-0'], [canonical]], -1, [], 2);
   assert.deepEqual([found.current, found.future], [-1, -1]);
   assert.deepEqual(found.left, [[stray], [stray]]);
   assert.deepEqual(found.counts, [0, 0]);
 });
 
-test('a second copy, one of no topic, and one beside its own log are set aside', async () => {
+test('a second future log, one without a topic, and one in the directory of its current log are marked as stray', async () => {
   const two = await find([['t-0'], [canonical], [canonical]], 2);
   assert.deepEqual([two.current, two.future], [0, 1]);
   assert.deepEqual(two.left, [['t-0'], [canonical], [stray]]);
@@ -137,7 +137,7 @@ test('a second copy, one of no topic, and one beside its own log are set aside',
   assert.deepEqual(unknown.left, [[`gone-3.${'0'.repeat(32)}-stray`]]);
 });
 
-test('logs that an earlier start set aside are left alone, and named at each start', async () => {
+test('logs that an earlier start marked as stray are left alone, and logged at each start', async () => {
   const found = await find([['t-0', stray]], 0);
   assert.deepEqual(found.left, [['t-0', stray]]);
   assert.deepEqual(found.warnings, [{ directory: '/d0', count: 1, logs: [stray] }]);

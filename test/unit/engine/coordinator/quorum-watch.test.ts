@@ -4,7 +4,7 @@ import { QuorumWatch } from '../../../../engine/coordinator/quorum-watch.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
-test('names the controllers that a node waits for, once for each change of their answers', () => {
+test('names the controllers that a node waits for, once for each change of their status', () => {
   const clock = new SteppedClock();
   const logger = new MemoryLogger();
   const responses = new Map<number, boolean | null>([
@@ -27,11 +27,11 @@ test('names the controllers that a node waits for, once for each change of their
   clock.advance(2999);
   assert.deepEqual(said(), []);
   clock.advance(5000);
-  const before = 'no controller leads yet: waiting until most of them run; ';
-  assert.deepEqual(said(), [`${before}node 2 at a:1 refuses connections, b:2 does not answer`]);
+  const before = 'the quorum has no leader yet: waiting for a majority of the controllers; ';
+  assert.deepEqual(said(), [`${before}node 2 at a:1 refuses connections, b:2 does not respond`]);
   responses.set(1, true);
   clock.advance(5000);
-  assert.deepEqual(said(), [`${before}node 2 at a:1 accepts connections, b:2 does not answer`]);
+  assert.deepEqual(said(), [`${before}node 2 at a:1 accepts connections, b:2 does not respond`]);
   hasLeader = true;
   clock.advance(5000);
   assert.deepEqual(said(), ['the controllers have a leader']);

@@ -86,7 +86,7 @@ test('a light load keeps one thread, and a moderate one has a second thread read
   assert.deepEqual([node.placement.runningShards, node.placement.shardsInUse, node.moves], [2, 1, 0]);
 });
 
-test('a burst gets a second shard within three looks, and all that it needs soon after', () => {
+test('a burst gets a second shard within three checks, and all that it needs soon after', () => {
   const node = new Model(16);
   node.offer(4);
   node.run(3 * lookMs);

@@ -77,7 +77,7 @@ test('CVE-2026-110985, 110952: OAUTHBEARER does not start without keys, issuer a
   assert.deepEqual(unsupported(withProperties(set)), []);
 });
 
-test('a broker that cannot log in at the controllers is refused', () => {
+test('a broker that cannot authenticate to the controllers is refused', () => {
   const broker = withProperties({
     'process.roles': 'broker',
     listeners: 'PLAINTEXT://127.0.0.1:9092',

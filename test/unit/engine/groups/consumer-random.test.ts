@@ -63,7 +63,7 @@ class Consumer implements Client {
   owned: readonly Owned[] = [];
   topics: readonly string[] = ['a'];
   pattern = '';
-  /** Its last heartbeat was refused or not answered, so it sends all fields again. */
+  /** Its last heartbeat was rejected or got no response, so it sends all fields again. */
   tellsAll = true;
   waiter: number | null = null;
   heardAtMs = 0;
@@ -96,7 +96,7 @@ class Consumer implements Client {
     }
   }
 
-  /** The last request will never be answered. */
+  /** The last request will never get a response. */
   restarted(): void {
     this.tellsAll = true;
   }
@@ -376,7 +376,7 @@ class Run extends MachineRun {
       else if (effect.kind === 'append') this.held.push({ ...effect, atMs: this.nowMs });
       else {
         const consumer = this.asked.get(effect.waiter);
-        assert.ok(consumer !== undefined, 'answered twice, or one that did not ask');
+        assert.ok(consumer !== undefined, 'two responses, or a response without a request');
         this.asked.delete(effect.waiter);
         consumer.waiter = null;
         if (!this.consumers.has(consumer)) continue;

@@ -1,4 +1,4 @@
-/** Words for stories about the consumer protocol. */
+/** Commands for scenarios about the consumer protocol. */
 import type { OwnedPartitions } from '#engine/groups/consumer/partition-sets.ts';
 import type { ConsumerGroupRecord } from '#engine/groups/consumer/records.ts';
 import type { DescribedGroup } from '#engine/protocol/generated/consumer-group-describe-response.js';

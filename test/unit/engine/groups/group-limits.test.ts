@@ -24,13 +24,13 @@ test('a member with too much to say is refused, and so is one more when all say 
   assert.doesNotMatch(scenario.lines.join(), /COORDINATOR_NOT_AVAILABLE/);
   scenario.call('last', joining(scenario, 'last', {}, groupLimits.memberBytes - 1000));
   assert.match(scenario.lines.join(), /last join refused COORDINATOR_NOT_AVAILABLE/);
-  // Who was put out makes room.
+  // An evicted member makes room.
   scenario.advance(1_000_000);
   scenario.call('late', joining(scenario, 'late', {}, groupLimits.memberBytes - 1000));
   assert.doesNotMatch(scenario.lines.join(), /late join refused/);
 });
 
-test('who is a member joins again, however much all others say', () => {
+test('an existing member can rejoin, however large the metadata of the others is', () => {
   const scenario = new GroupScenario();
   scenario.config = { ...scenario.config, initialRebalanceDelayMs: 0 };
   const bytes = groupLimits.memberBytes - 1000;
@@ -42,7 +42,7 @@ test('who is a member joins again, however much all others say', () => {
   assert.match(scenario.lines.at(-1)!, /late join refused COORDINATOR_NOT_AVAILABLE/);
   scenario.call('m0', joining(scenario, 'm0', { groupId: 'g0' }, bytes + 1));
   assert.match(scenario.lines.at(-1)!, /m0 joined as .* generation 2/);
-  // An instance that starts anew does not know its id.
+  // A restarted instance does not know its member id.
   scenario.client('m1').memberId = '';
   scenario.call('m1', joining(scenario, 'm1', { groupId: 'g1' }, bytes));
   assert.match(scenario.lines.at(-1)!, /m1 joined as .* generation 2/);
@@ -71,7 +71,7 @@ test('ids that are given out and groups that are made have an end', () => {
   assert.equal(scenario.machine.groups.size, groupLimits.groupsPerPartition);
   joinByNew('d', 'one more');
   assert.match(scenario.lines.at(-1)!, /d join refused COORDINATOR_NOT_AVAILABLE/);
-  // They are left over when nobody joined with an id, and nobody committed: so they go.
+  // They are left over if no member joined with an id and nothing was committed, so they are removed.
   scenario.config = { ...scenario.config, maxSessionTimeoutMs: 20_000 };
   scenario.advance(200_000);
   assert.equal(scenario.machine.groups.size, 0);

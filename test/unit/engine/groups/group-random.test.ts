@@ -1,4 +1,7 @@
-/** Whatever clients do and whatever fails: nobody is answered twice, everybody once, and a restart knows what was recorded. */
+/**
+ * Whatever clients do and whatever fails, every call gets exactly one response, and a restart recovers what was
+ * recorded.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
@@ -78,13 +81,13 @@ class Run extends MachineRun {
     );
   }
 
-  /** Lets everything come to an end: appends are decided, and nobody does anything more. */
+  /** Runs everything to completion: appends are decided, and clients stop. */
   finish(): void {
     for (let round = 0; round < 200; round++) {
       while (this.held.length > 0) this.decide();
       this.advance(1000);
     }
-    for (const waiter of this.asked.keys()) assert.ok(this.responded.has(waiter), `nobody answered ${waiter}`);
+    for (const waiter of this.asked.keys()) assert.ok(this.responded.has(waiter), `no response to ${waiter}`);
   }
 
   private act() {
@@ -183,7 +186,7 @@ class Run extends MachineRun {
     this.settle();
   }
 
-  /** The process ends: whoever waited is not answered any more, and the log is what there is. */
+  /** The process ends: waiting calls get no response, and only the log remains. */
   private restart(): void {
     const known = this.machine;
     known.tailCommitted(this.now);
@@ -194,7 +197,7 @@ class Run extends MachineRun {
     for (const id of ['g0', 'g1']) {
       assert.deepEqual(this.machine.offsets.ofGroup(id), known.offsets.ofGroup(id));
       const [before, after] = [known.groups.get(id), this.machine.groups.get(id)];
-      // A static member's place may be taken, and that not be recorded yet.
+      // A static member may have been replaced without that being recorded yet.
       if (before?.state !== 'Stable' || undecided.has(id) || before.members.size > config.maxSize) continue;
       assert.equal(after?.state, 'Stable');
       assert.equal(after?.generationId, before.generationId);
@@ -221,7 +224,7 @@ class Run extends MachineRun {
       if (effect.kind === 'send') continue;
       if (effect.kind === 'append') this.held.push({ ...effect, atMs: this.nowMs });
       else {
-        assert.ok(!this.responded.has(effect.waiter), 'answered twice');
+        assert.ok(!this.responded.has(effect.waiter), 'two responses');
         this.responded.add(effect.waiter);
         this.learn(effect.waiter, effect.reply);
       }

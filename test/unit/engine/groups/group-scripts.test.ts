@@ -1,6 +1,6 @@
 /**
- * Tales of groups: each file in scripts/ is a list of commands, every one followed by what the machine did.
- * MILLRACE_REWRITE=1 records anew; read the diff.
+ * Group scenarios: each file in scripts/ is a list of commands, every one followed by what the machine did.
+ * MILLRACE_REWRITE=1 records them again; read the diff.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -60,7 +60,7 @@ function list(scenario: GroupScenario, { states, types }: Words): void {
   scenario.call('admin', { api: 'listGroups', statesFilter: filter(states), typesFilter: filter(types) });
 }
 
-/** What metrics are told, but for what is 0. */
+/** The metrics that are not 0. */
 function counts(scenario: GroupScenario): void {
   const { usage, offsets } = scenario.machine;
   const told = Object.entries({ ...usage.groups, offsets: offsets.size, ...scenario.counted });

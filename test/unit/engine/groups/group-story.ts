@@ -1,4 +1,6 @@
-/** A machine of groups with clients, a clock and a log, told what happens in words, and telling in words what it does. */
+/**
+ * A group state machine with clients, a clock and a log. It takes textual commands, and describes its effects as text.
+ */
 import assert from 'node:assert/strict';
 import { assignPartitions } from '#engine/groups/consumer/assign/assignors.ts';
 import { type GroupRecord, isKindRecord } from '#engine/groups/group-records.ts';
@@ -136,7 +138,7 @@ export class GroupScenario extends MachineRun {
       this.jobs.push(message);
       return;
     }
-    if (message.kind !== 'resolvePatterns') throw new Error(`a story has no work of the kind ${message.kind}`);
+    if (message.kind !== 'resolvePatterns') throw new Error(`a scenario has no work of the kind ${message.kind}`);
     const found = topicsOfPatterns(message.patterns, this.topics);
     this.machine.call({ api: 'patternsResolved', groupId, version: this.topics.version, found }, -1, this.now);
   }
@@ -225,7 +227,7 @@ function recordText(record: GroupRecord): string {
   return `${groupId} generation ${value.generation} [${members.join(' ')}]`;
 }
 
-/** The fields that replies are told by. */
+/** The fields of replies that are printed. */
 interface Told {
   readonly errorCode?: number;
   readonly memberId?: string;
@@ -338,7 +340,7 @@ export function subscription(topics: readonly string[]): Uint8Array {
   return new Uint8Array(Buffer.concat([...parts, Buffer.from([0xff, 0xff, 0xff, 0xff])]));
 }
 
-/** The calls of a story's commands, from their words. */
+/** Builds the calls from the words of a scenario's commands. */
 export const calls: Readonly<Record<string, (client: Client, words: Words, name: string) => GroupCall>> = {
   join: (client, words, name) => {
     if (words.instance !== undefined) client.instanceId = words.instance;

@@ -73,7 +73,7 @@ test('offsets that only an open transaction would commit can be deleted, with th
   }
 });
 
-test('what is handed to the log is seen by those who delete, and by nobody else', () => {
+test('uncommitted offsets are visible only to deletions', () => {
   const store = new OffsetStore();
   const [first, second, gone] = [record(0, 1n), record(0, 2n), record(0, null)];
   store.handedOver([first]);

@@ -18,7 +18,7 @@ const program = `
   });
 `;
 
-test('what a start leaves behind in a heap is given back once its thread is idle', async () => {
+test('the garbage from startup is collected once its thread is idle', async () => {
   const worker = new Worker(program, { eval: true });
   try {
     const [before] = (await once(worker, 'message')) as [number];

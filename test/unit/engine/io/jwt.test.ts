@@ -152,7 +152,7 @@ test('a node gets its own token from a URL that is allowed, and from no other', 
   assert.equal(await fetchToken(valuesWith(provider.tokenUrl), login), token);
   const other = new Map([...login, ['clientId', 'broker-2']]);
   await assert.rejects(fetchToken(valuesWith(provider.tokenUrl), other), /status 503/);
-  // After a refusal the next log-ins get a new one as soon as possible, and until then the old one.
+  // After a rejection, later authentications get a new token as soon as possible, and the old one until then.
   assert.equal(await fetchToken(valuesWith(provider.tokenUrl), login, true), token);
   provider.isOut = false;
   const before = provider.tokenRequests();

@@ -1,4 +1,4 @@
-/** Who waits for an append is answered, whatever becomes of the log meanwhile. */
+/** Every append's callback is called, whatever happens to the log meanwhile. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { promised } from '../../../../engine/base/promised.ts';
@@ -13,7 +13,7 @@ function stage(log: PartitionLog): void {
   log.stage(batch, 0, batch.length);
 }
 
-test('a log that is retired during a write that flush.messages wants flushed answers who waits for it', async () => {
+test('a log that is retired during a write that flush.messages must flush still calls its callbacks', async () => {
   const { disk, held } = holdingDisk(['write']);
   const log = await openTestLog(disk, logFixture(), { config: { flushMessages: 1 } });
   const first = appendTo(log);
@@ -33,7 +33,7 @@ test('a log that is retired during a write that flush.messages wants flushed ans
 });
 
 for (const failing of ['write', 'sync'] as const) {
-  test(`after a failed ${failing} those are answered who gathered for the next write, whoever else comes`, async () => {
+  test(`after a failed ${failing}, the callbacks queued for the next write are called, even if more arrive`, async () => {
     let isFailing = false;
     const fault = ({ kind }: DiskOperation) => (isFailing && kind === failing ? ({ code: 'EIO' } as const) : null);
     const { disk, held } = holdingDisk(['write', 'truncate', 'sync'], { fault });
@@ -57,7 +57,7 @@ for (const failing of ['write', 'sync'] as const) {
   });
 }
 
-test('what is sent again while flush.messages has it flushed is answered with it', async () => {
+test('a batch that is retried during a flush for flush.messages completes with that flush', async () => {
   for (const code of [null, 'EIO'] as const) {
     const fault = ({ kind }: DiskOperation) => (kind === 'sync' && code !== null ? { code } : null);
     const { disk, held } = holdingDisk(['sync'], { fault });

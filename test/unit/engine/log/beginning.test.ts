@@ -56,7 +56,7 @@ test('a log begins above the tier with its epochs and its open transactions', as
   assert.deepEqual(read.producerSnapshot, (await tierBeginning()).producerSnapshot);
 });
 
-test('a power cut leaves the whole beginning or none of it', async () => {
+test('a power failure leaves the whole starting state or none of it', async () => {
   const start = { files: {}, directories: [] };
   const disk = new RecordingDisk<true>(new SimulatedDisk(start));
   const log = await openTestLog(disk, logFixture(), { config });
@@ -76,7 +76,7 @@ test('a power cut leaves the whole beginning or none of it', async () => {
   assert.ok(ends.has(0) && ends.has(100));
 });
 
-test('a cut to the local start keeps epochs and producers; a cut below it keeps the log start', async () => {
+test('truncation to the local start keeps epochs and producers; truncation below it keeps the log start', async () => {
   const log = await begunLog();
   await appendTo(log, { partitionLeaderEpoch: 4 });
   await completed((done) => log.truncateTo(100, done));

@@ -30,7 +30,7 @@ test('after a clean close a producer may send its last five batches again, also 
 
 const config = { segmentBytes: 1000, indexIntervalBytes: 100 };
 
-test('a power cut after a clean close takes nothing of the indexes', async () => {
+test('a power failure after a clean close loses nothing of the indexes', async () => {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });
   for (let i = 0; i < 12; i++) await appendTo(log, { valueBytes: 80, timestampMs: 1_000_100 - (i % 5) });

@@ -33,7 +33,7 @@ test('an entry that contradicts a new one is dropped', () => {
   ]);
 });
 
-test('truncation cuts at both ends and keeps the epoch that holds the start', () => {
+test('truncation works at both ends and keeps the epoch that holds the start', () => {
   const epochs = epochsOf([1, 0], [2, 10], [3, 20]);
   epochs.truncateFromEnd(20);
   assert.equal(epochs.latestEpoch, 2);

@@ -35,7 +35,7 @@ async function lendFrom(log: PartitionLog, offset: number, maxBytes = 1 << 20, u
   return { range, bytes };
 }
 
-/** Lends the first records of a log and keeps them while something happens to it. */
+/** Pins the first records of a log and keeps them while something happens to it. */
 async function lentWhile(
   t: TestContext,
   config: Partial<LogConfig>,
@@ -78,7 +78,7 @@ async function filled(t: TestContext, config: Partial<LogConfig>, sizes: readonl
 }
 
 describe('records that are sent from their file', () => {
-  it('are whole batches below the bound, those that a read gives, and no fewer than half of them', async (t) => {
+  it('are whole batches below the bound: those that a read returns, or at least half of them', async (t) => {
     const random = new SeededRandom(7);
     const below = (bound: number) => random.below(bound);
     const sizes = Array.from({ length: 300 }, () => (below(4) === 0 ? below(60 * kib) : below(4 * kib)));
@@ -102,7 +102,7 @@ describe('records that are sent from their file', () => {
     assert.ok(lentCount > 100, `${lentCount}`);
   });
 
-  it('are all that there is, by pieces, without an offset being looked for', async (t) => {
+  it('cover the whole log, region by region, without an offset lookup', async (t) => {
     const log = await filled(t, {}, new Array(100).fill(32 * kib));
     let offset = 0;
     let pieces = 0;
@@ -122,7 +122,7 @@ describe('records that are sent from their file', () => {
     assert.equal(endOf(bytes), 4);
   });
 
-  it('stay what they are while their segment is deleted, their log closed, retired or emptied: nobody waits', async (t) => {
+  it('stay intact, and delay nothing, while their segment is deleted or their log is closed, retired or emptied', async (t) => {
     const stays = { same: true, wasCut: false };
     const retention = (log: PartitionLog) => promised<number>((done) => log.applyRetention(10_000_000, done));
     assert.deepEqual(await lentWhile(t, { retentionMs: 1000 }, retention), stays);
@@ -133,7 +133,7 @@ describe('records that are sent from their file', () => {
     assert.deepEqual(await lentWhile(t, {}, (log) => completed((done) => log.truncateTo(8, done))), stays);
   });
 
-  it('are called back when the log is cut within them', async (t) => {
+  it('are notified when the log is truncated within them', async (t) => {
     const { wasCut } = await lentWhile(t, {}, async (log) => {
       await completed((done) => log.truncateTo(3, done));
       for (let n = 0; n < 8; n++) await appendTo(log, { valueBytes: 20 * kib });
@@ -141,7 +141,7 @@ describe('records that are sent from their file', () => {
     assert.ok(wasCut);
   });
 
-  it('are read where there are few, where the index is too coarse, and when they have cooled', async (t) => {
+  it('are read instead if they are few, if the index is too coarse, or if they are no longer recent', async (t) => {
     const few = await filled(t, {}, [10, 10]);
     assert.equal((await lendFrom(few, 0)).range, null);
     const coarse = await filled(t, { indexIntervalBytes: 1 << 30 }, new Array(300).fill(kib));

@@ -54,7 +54,7 @@ test('however many logs there are, the indexes of their sealed segments share on
   assert.ok(held > 0 && held <= 2 * heldSegments, `${held} of ${sealed} segments had their indexes in memory`);
 });
 
-test('segments whose records have no time are not looked through each time that their indexes are loaded', async () => {
+test('segments without timestamps are not scanned each time their indexes are loaded', async () => {
   const fixture = logFixture();
   const environment = { ...fixture.environment, loadedIndexes: new LoadedIndexes(0) };
   const disk = new SimulatedDisk();

@@ -46,7 +46,7 @@ export class LogModel {
     this.endOffset = offset;
   }
 
-  /** The log's start moved: batches wholly below are not looked at any more. */
+  /** The log's start moved: batches wholly below are not checked any more. */
   startAt(offset: number): void {
     this.logStartOffset = offset;
     this.batches = this.batches.filter((batch) => batchLastOffset(batch, 0) >= offset);
@@ -119,7 +119,7 @@ async function assertLookUps(log: PartitionLog, model: LogModel, random: SeededR
     const timestampMs = 1_000_000 + random.below(3000);
     const found = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
     const { offset, timestampMs: foundMs } = found;
-    assert.deepEqual({ offset, timestampMs: foundMs }, model.firstAtOrAfter(timestampMs), `look-up at ${timestampMs}`);
+    assert.deepEqual({ offset, timestampMs: foundMs }, model.firstAtOrAfter(timestampMs), `lookup at ${timestampMs}`);
   }
   const greatest = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(-3, done));
   const readable = model.batches.map((batch) => batchMaxTimestamp(batch, 0));

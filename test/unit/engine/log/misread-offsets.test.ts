@@ -1,4 +1,4 @@
-/** No checksum covers the base offset and the length of a batch, and the log finds its way by them. */
+/** No checksum covers the base offset and the length of a batch, but the log relies on them to find batches. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
@@ -72,7 +72,7 @@ async function recoveredWithFlip(files: Record<string, Uint8Array>, bit: number)
   return [log.logEndOffset, disk.contents()[firstLog]!.length / batchBytes];
 }
 
-test('a truncation that misreads a bit cuts at the right place, or fails and cuts nothing', async () => {
+test('a truncation that misreads a bit truncates at the right offset, or fails and removes nothing', async () => {
   const kept = 3;
   let errors = 0;
   for (const { batch, bit, where } of bitsOf(placingBytes)) {
@@ -85,19 +85,19 @@ test('a truncation that misreads a bit cuts at the right place, or fails and cut
     if (error === null) continue;
     errors++;
     assert.match(error.message, /\.log at \d+/, where);
-    assert.ok(batch <= kept, `damage behind the cut does not matter: ${where}`);
+    assert.ok(batch <= kept, `damage after the truncation point does not matter: ${where}`);
   }
   assert.ok(errors > 0);
 });
 
-test('recovery cuts before a batch whose base offset the next batch contradicts', async () => {
+test('recovery truncates before a batch whose base offset the next batch contradicts', async () => {
   const files = (await filled()).inner.contents();
   for (const { batch, bit, where } of bitsOf(baseOffsetBytes, batches - 1)) {
     assert.deepEqual(await recoveredWithFlip(files, bit), [batch * count, batch], where);
   }
 });
 
-test('recovery keeps a batch behind a gap of compaction when the next batch is damaged', async () => {
+test('recovery keeps a batch after a compaction gap when the next batch is damaged', async () => {
   const files = (await filled([0, 100, 104])).inner.contents();
   const checksumBit = (2 * batchBytes + 17) * 8;
   const offsetBit = (2 * batchBytes + 7) * 8 + 6;
@@ -119,7 +119,7 @@ test('a cleaning that misreads a base offset fails, and no record is lost or mov
   }
 });
 
-test('a search by time that meets a broken batch fails, and does not skip the records behind it', async () => {
+test('a search by time that meets a corrupt batch fails, and does not skip the records after it', async () => {
   const { log, misreads } = await filled();
   const offset = 3 * count;
   const search = () => promised<OffsetAndTimestamp>((done) => log.lookUpOffset(offset, done));
@@ -131,7 +131,7 @@ test('a search by time that meets a broken batch fails, and does not skip the re
   }
 });
 
-test('a log opens in spite of a broken batch among its durable records, and warns of what it could not read', async () => {
+test('a log opens in spite of a corrupt batch among its durable records, and warns of what it could not read', async () => {
   const config = { segmentBytes: 2 * batchBytes };
   const files = (await filled(offsetsOf(batches), { config })).inner.contents();
   flip(files[firstLog]!, (batchBytes + 8) * 8);
@@ -141,6 +141,6 @@ test('a log opens in spite of a broken batch among its durable records, and warn
   const log = await openTestLog(new SimulatedDisk({ files: segments }), fixture, choices);
   assert.equal(log.logEndOffset, batches * count);
   const warnings = JSON.stringify(fixture.logger.lines.filter(({ level }) => level === 'warn'));
-  assert.match(warnings, /leader epochs behind a broken batch are not known/);
-  assert.match(warnings, /producers behind a broken batch are not known/);
+  assert.match(warnings, /leader epochs after a corrupt batch are unknown/);
+  assert.match(warnings, /producers after a corrupt batch are unknown/);
 });

@@ -1,4 +1,4 @@
-/** A flush may run while the writes that seal a segment, and begin the next, are on their way. */
+/** A flush may run while the writes that seal a segment, and begin the next, are in flight. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '../../../../engine/base/promised.ts';
@@ -46,7 +46,7 @@ function stage(log: PartitionLog, batch: TestBatch = {}): void {
 const abortedIn = (log: PartitionLog) =>
   promised<AbortedTransaction[]>((done) => log.abortedTransactions(0, log.logEndOffset, done));
 
-test('what was aborted in a segment is known after a power cut, also when it was sealed during a flush', async () => {
+test('a segment\'s aborted transactions survive a power failure, even if it was sealed during a flush', async () => {
   const { log, held, crashed } = await heldLog(Number.POSITIVE_INFINITY);
   const producer = { producerId: 7n, producerEpoch: 0 };
   stage(log, { ...producer, isTransactional: true, baseSequence: 0 });
@@ -65,7 +65,7 @@ test('what was aborted in a segment is known after a power cut, also when it was
   assert.deepEqual(await abortedIn(await crashed((path) => path.endsWith('.log'))), aborted);
 });
 
-test('a record that is durable when it is answered is there after a power cut, also the first of a segment', async () => {
+test('a record acknowledged as durable survives a power failure, even the first of a segment', async () => {
   const { log, held, crashed } = await heldLog(1);
   stage(log);
   const first = completed((done) => log.submit(done));
@@ -77,7 +77,7 @@ test('a record that is durable when it is answered is there after a power cut, a
   assert.equal((await crashed(() => false)).logEndOffset, log.logEndOffset);
 });
 
-test('a segment is looked through after a crash until the names of its indexes are durable', async () => {
+test('a segment is scanned after a crash until the names of its indexes are durable', async () => {
   const isOfNames = ({ kind }: DiskOperation): boolean => kind === 'syncDirectory';
   const { log, held } = await heldLog(Number.POSITIVE_INFINITY, isOfNames);
   const sealedEnd = log.logEndOffset;

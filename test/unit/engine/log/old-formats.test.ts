@@ -1,4 +1,6 @@
-/** Logs that hold batches of magic 0 and 1: they are opened whole, read as they are, looked up in, cut and compacted. */
+/**
+ * Logs that hold batches of magic 0 and 1: they are opened whole, read as they are, searched, truncated and compacted.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '../../../../engine/base/promised.ts';
@@ -65,14 +67,14 @@ for (const magic of [0, 1] as const) {
     }
   });
 
-  test(`a log of magic ${magic} can be cut at each offset, and goes on there`, async () => {
+  test(`a log of magic ${magic} can be truncated at each offset, and continues there`, async () => {
     const { files, batches } = await oldFiles(magic);
     for (let offset = 1; offset < 100; offset += 3) {
       const disk = new SimulatedDisk({ files });
       const log = await openTestLog(disk, logFixture(compression), { config, cleanShutdown: false });
       await completed((done) => log.truncateTo(offset, done));
       const kept = batches.filter((batch) => storedLastOffset(batch, 0) < offset);
-      assert.equal(log.logEndOffset, storedLastOffset(kept.at(-1)!, 0) + 1, `cut at ${offset}`);
+      assert.equal(log.logEndOffset, storedLastOffset(kept.at(-1)!, 0) + 1, `truncated at ${offset}`);
       await completed((done) => log.close(done));
     }
   });

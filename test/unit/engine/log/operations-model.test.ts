@@ -112,7 +112,9 @@ class Run {
     this.assertProducers();
   }
 
-  /** A power cut, at times with a write in flight: what was flushed is there, and nothing that was never written. */
+  /**
+   * A power failure, at times with a write in flight: what was flushed is there, and nothing that was never written.
+   */
   async crash(): Promise<void> {
     const { random, model } = this;
     if (random.oneIn(3)) {

@@ -1,4 +1,4 @@
-/** Power cuts while writes and flushes of a log are under way together, in any order that a disk may choose. */
+/** Power failures while writes and flushes of a log are in flight together, in any order that a disk may choose. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { promised } from '../../../../engine/base/promised.ts';
@@ -92,7 +92,7 @@ class Run {
 const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? 400);
 const firstSeed = Number(process.env.MILLRACE_LOG_SEED ?? 1);
 
-test('a power cut amid writes and flushes takes nothing that was durable, nor what was aborted', async () => {
+test('a power failure during writes and flushes loses no durable record and no aborted transaction', async () => {
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
     const run = new Run(seed);
     try {

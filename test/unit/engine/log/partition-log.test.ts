@@ -70,7 +70,7 @@ test('a reader gets nothing at or above its bound, at batch granularity', async 
   assert.deepEqual(await readFrom(log, 30, 1 << 20, 30), { bytes: new Uint8Array(0), nextOffset: 30 });
 });
 
-test('a segment that is cut to nothing is indexed as a new one', async () => {
+test('a segment that is truncated to nothing is indexed as a new one', async () => {
   const fixture = logFixture();
   const disk = new SimulatedDisk();
   const config = { segmentBytes: 2000, indexIntervalBytes: 150 };
@@ -97,7 +97,7 @@ test('a first batch larger than asked for is read whole', async () => {
   assert.ok(response.bytes.length > 9000);
 });
 
-test('a failed write is answered with the failure and takes the directory offline', async () => {
+test('a failed write reports its error and takes the directory offline', async () => {
   let failing = false;
   const disk = new SimulatedDisk({
     fault: (operation) => (failing && operation.kind === 'write' ? { code: 'ENOSPC', writtenBytes: 20 } : null),

@@ -55,12 +55,12 @@ test('a producer whose epoch rises with each transaction begins at 0, although i
   const producers = new Producers();
   const transactional = { isTransactional: true, count: 5 };
   assert.equal(producers.verdict({ ...transactional, baseSequence: 5 }, 2), 'out-of-order-sequence-number');
-  assert.equal(producers.verdict({ ...transactional, baseSequence: 5 }, 0), 'ok', 'one that keeps its epoch may go on');
+  assert.equal(producers.verdict({ ...transactional, baseSequence: 5 }, 0), 'ok', 'one that keeps its epoch may continue');
   assert.equal(producers.append({ ...transactional, baseSequence: 0 }), 'ok');
   assert.equal(producers.verdict({ ...transactional, baseSequence: 5 }, 2), 'ok');
 });
 
-test('the five newest batches are told from new ones, with the offsets that they were given', () => {
+test('duplicates of the five newest batches are detected, with their original offsets', () => {
   const producers = new Producers();
   for (let i = 0; i < 7; i++) assert.equal(producers.append({ baseSequence: i * 2, count: 2, timestampMs: i }), 'ok');
   for (let i = 2; i < 7; i++) {
@@ -73,7 +73,7 @@ test('the five newest batches are told from new ones, with the offsets that they
   assert.equal(producers.verdict({ baseSequence: 12, count: 1 }), 'out-of-order-sequence-number');
 });
 
-test('sequences go on at 0 after 2^31 - 1, within a batch and between two', () => {
+test('sequences wrap to 0 after 2^31 - 1, within a batch and between two', () => {
   const producers = new Producers();
   assert.equal(producers.append({ baseSequence: lastSequenceOfAll - 1, count: 4 }), 'ok');
   assert.equal(producers.verdict({ baseSequence: lastSequenceOfAll - 1, count: 4 }), 'duplicate');
@@ -83,7 +83,7 @@ test('sequences go on at 0 after 2^31 - 1, within a batch and between two', () =
   assert.equal(others.append({ baseSequence: 0 }), 'ok');
 });
 
-test('an older epoch is refused; a newer one begins at sequence 0', () => {
+test('an older epoch is fenced; a newer one begins at sequence 0', () => {
   const producers = new Producers();
   assert.equal(producers.append({ producerEpoch: 3, baseSequence: 0 }), 'ok');
   assert.equal(producers.verdict({ producerEpoch: 2, baseSequence: 1 }), 'invalid-producer-epoch');
@@ -123,7 +123,7 @@ test('markers are fenced by coordinator epoch and by producer epoch', () => {
   assert.equal(producers.verdict({ producerEpoch: 2, baseSequence: 1 }), 'invalid-producer-epoch');
 });
 
-test('a snapshot carries what is needed to go on, and a broken one is refused', () => {
+test('a snapshot carries what is needed to continue, and a corrupt one is rejected', () => {
   const producers = new Producers();
   producers.append({ baseSequence: 0, count: 3 });
   producers.append({ producerId: 8n, producerEpoch: 2, isTransactional: true, baseSequence: 0 });

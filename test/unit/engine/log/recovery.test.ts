@@ -46,7 +46,7 @@ function opened(fixture: LogFixture, files: Record<string, Uint8Array>, cleanShu
   return openTestLog(disk, fixture, { config, cleanShutdown, recoveryPoint }).then((log) => ({ log, disk }));
 }
 
-test('a torn tail is cut, byte by byte, whatever a clean shutdown was said to have left', async () => {
+test('a torn tail is truncated, at every byte, even after a supposedly clean shutdown', async () => {
   const { fixture, files } = await filled(3);
   const whole = files[firstLog];
   const batchBytes = whole.length / 3;
@@ -62,7 +62,7 @@ test('a torn tail is cut, byte by byte, whatever a clean shutdown was said to ha
   }
 });
 
-test('the log ends before a batch that does not check, and later segments are removed', async () => {
+test('the log is truncated before a batch with a bad checksum, and later segments are removed', async () => {
   const { fixture, files } = await filled();
   const names = logNames(files);
   assert.ok(names.length > 3);
@@ -104,7 +104,7 @@ test('a batch that is larger than one read is verified in all its pieces, in eve
   }
 });
 
-test('a copy of a compacted log is whole after a crash, also when its topic is not compacted any more', async () => {
+test('a replica of a compacted log is complete after a crash, even if its topic is no longer compacted', async () => {
   const fixture = logFixture();
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, fixture, { config: { ...config, cleanupCompact: true } });
@@ -119,7 +119,7 @@ test('a copy of a compacted log is whole after a crash, also when its topic is n
   assert.equal(again.logEndOffset, log.logEndOffset);
 });
 
-test('a power cut that takes the end of a segment, and all but the name of the next, leaves no hole', async () => {
+test('a power failure that loses the end of a segment, and the contents of the next, leaves no hole', async () => {
   const { fixture, files } = await filled();
   const [next, last] = logNames(files).reverse();
   const [lost] = splitBatches(files[last]).slice(-1);
@@ -201,7 +201,7 @@ test('missing, torn and damaged indexes are rebuilt', async () => {
   }
 });
 
-test('a log does not begin with its second segment after a power cut that took what it could of the first', async () => {
+test('a log does not begin with its second segment after a power failure that lost all it could of the first', async () => {
   const fixture = logFixture();
   // The flush after a roll begins with a snapshot, whose write never ends here.
   const disk = new SimulatedDisk({ defer: ({ path }, run) => void (path.endsWith('.snapshot') || run()) });
@@ -213,7 +213,7 @@ test('a log does not begin with its second segment after a power cut that took w
   assert.deepEqual([left.logStartOffset, left.logEndOffset], [0, endOffset]);
 });
 
-test('a broken snapshot or epoch file is rebuilt from the batches', async () => {
+test('a corrupt snapshot or epoch file is rebuilt from the batches', async () => {
   const { fixture, files } = await filled();
   const damaged: Record<string, Uint8Array> = { ...files, 'topic-0/leader-epoch-checkpoint': Uint8Array.of(1, 2, 3) };
   for (const name of Object.keys(files)) if (name.endsWith('.snapshot')) damaged[name] = files[name].slice(0, 20);
@@ -225,7 +225,7 @@ test('a broken snapshot or epoch file is rebuilt from the batches', async () => 
   assert.deepEqual(log.endOffsetFor(0), { epoch: 0, endOffset: 10 });
 });
 
-test('remains of deletions and cleanings are removed, a complete swap is put in place', async () => {
+test('leftovers of deletions and cleanings are removed, and a complete swap is finished', async () => {
   const { fixture, files } = await filled();
   const names = logNames(files);
   const extra = {
@@ -343,7 +343,7 @@ test('a gap between segments is kept where nothing tells that this node wrote th
   };
   const { log } = await opened(logFixture(), files, false);
   assert.deepEqual([log.logStartOffset, log.logEndOffset], [0, 250]);
-  // Somebody has given a log of Apache Kafka another topic id.
+  // A log of Apache Kafka was given another topic id.
   for (const end of ['\n', '\r\n']) {
     const metadata = encodeText(`version: 0${end}topic_id: ${testTopicId}${end}`);
     const edited = await opened(logFixture(), { ...files, 'topic-0/partition.metadata': metadata }, false);
@@ -354,7 +354,7 @@ test('a gap between segments is kept where nothing tells that this node wrote th
   assert.equal(batchBaseOffset(read.bytes, 0), 150);
 });
 
-test('a gap in a young log that this node made is what a power cut took, until the log is compacted', async () => {
+test('a gap in a new log that this node created means a power failure, until the log is compacted', async () => {
   const fixture = logFixture();
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, fixture, { config });

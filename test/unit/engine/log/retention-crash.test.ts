@@ -6,7 +6,7 @@ import { appendTo, logFixture, openTestLog } from '../../../support/worlds/log-f
 import { crashStates, RecordingDisk } from '../../../support/worlds/recording-disk.ts';
 import { type DiskOperation, type Fault, SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
-test('a power cut while retention takes every segment does not take the offset at which the log goes on', async () => {
+test('a power failure while retention deletes every segment does not lose the log end offset', async () => {
   const config = { segmentBytes: 400, retentionMs: 1000 };
   const start = { files: {}, directories: [] };
   const disk = new RecordingDisk<true>(new SimulatedDisk(start));
@@ -28,7 +28,7 @@ test('a power cut while retention takes every segment does not take the offset a
   assert.ok(states > 50, `${states} states`);
 });
 
-test('producers are known after a kill, though retention had taken every segment', async () => {
+test('producers are known after a kill, though retention had deleted every segment', async () => {
   const config = { segmentBytes: 400, retentionMs: 1000 };
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });
@@ -40,7 +40,7 @@ test('producers are known after a kill, though retention had taken every segment
   assert.equal(again.producers.entryOf(7)?.lastSequence, 7);
 });
 
-test('a log is known to go on at its end, also where what tells so could not be written at first', async () => {
+test('the log end offset is preserved, even if the file that records it could not be written at first', async () => {
   const config = { segmentBytes: 400, retentionMs: 1000 };
   for (const failing of ['replaceFile', 'write'] as const) {
     let isFailing = false;

@@ -8,7 +8,7 @@ import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 test('retention by size keeps up with a producer that fills segments as fast as it can', async () => {
   const operations: (() => void)[] = [];
   let isBusy = false;
-  // Records are written at once, as on a fast disk. All else takes its turn, two operations at a time.
+  // Records are written at once, as on a fast disk. All other operations are queued, two at a time.
   const disk = new SimulatedDisk({
     defer: ({ kind, path }, run) => {
       if (isBusy && !(kind === 'write' && path.endsWith('.log'))) operations.push(run);
@@ -30,7 +30,7 @@ test('retention by size keeps up with a producer that fills segments as fast as 
   let hasResponse = true;
   const wanted = 2000;
   for (let turns = 0; log.nextOffset < wanted; turns++) {
-    assert.ok(turns < 100 * wanted, 'the producer gets no answer');
+    assert.ok(turns < 100 * wanted, 'the producer gets no response');
     if (hasResponse) {
       hasResponse = false;
       const batch = testBatch({ baseOffset: log.nextOffset, partitionLeaderEpoch: 0, valueBytes: 300 });
@@ -76,7 +76,7 @@ test('retention waits for the flush of one large segment, and those that it dele
     await setImmediate();
   }
   assert.equal(await deleted, 4);
-  // The flush of segment 0 was under way, and the next one had its turn before retention.
+  // The flush of segment 0 was in flight, and the next one ran before retention.
   assert.deepEqual(flushed, ['0.log', '1.log', '4.log']);
   assert.equal(log.recoveryPoint, 5);
 });

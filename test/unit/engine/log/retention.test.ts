@@ -57,7 +57,7 @@ test('a file that can not be renamed keeps no other segment from being deleted',
   assert.equal(names(disk, '.log').length, log.segmentCount + 1);
 });
 
-test('a reader goes on at the log start while the segments before it are on their way out', async () => {
+test('a reader continues at the log start offset while the earlier segments are being deleted', async () => {
   const queue: (() => void)[] = [];
   let isDeferring = false;
   const disk = new SimulatedDisk({ defer: (_, run) => (isDeferring ? void queue.push(run) : run()) });
@@ -68,7 +68,7 @@ test('a reader goes on at the log start while the segments before it are on thei
   sameLog.setHighWatermark(30);
   assert.ok((await retain(sameLog, 1_003_000)) > 1);
   const start = sameLog.logStartOffset;
-  // It stands where the last of them ends, which is remembered as a place in that segment.
+  // It is at the end of the last of them, which is cached as a position in that segment.
   for (let next = 0; next < start; ) {
     const read = await readFrom(log, next, 1, start);
     assert.ok(read !== 'out-of-range');
@@ -93,7 +93,7 @@ test('retention deletes the active segment too, beginning a new one at the log e
   await retain(log, 2_000_000);
   assert.equal(log.segmentCount, 1);
   assert.equal(log.logStartOffset, 30);
-  // After a crash this name alone tells where the log goes on.
+  // After a crash, only this file name shows the log end offset.
   assert.deepEqual(names(disk, '.log'), ['topic-0/00000000000000000030.log']);
   assert.equal(await retain(log, 3_000_000), 0);
   assert.equal(await appendTo(log), 30);
@@ -144,7 +144,7 @@ test('a compacted log keeps its segments, except those before the log start', as
   assert.equal(await readFrom(log, 19), 'out-of-range');
 });
 
-test('where the start of an open transaction was deleted, what is stable ends at the log start', async () => {
+test('if the start of an open transaction was deleted, the last stable offset is the log start offset', async () => {
   const log = await openTestLog(new SimulatedDisk(), logFixture());
   const open = { isTransactional: true, producerId: 7n, producerEpoch: 0, baseSequence: 0 };
   for (const batch of [{}, open, {}, {}, {}]) await appendTo(log, batch);
@@ -154,7 +154,7 @@ test('where the start of an open transaction was deleted, what is stable ends at
   assert.deepEqual([log.logStartOffset, log.lastStableOffset], [3, 3]);
 });
 
-test('look-up by time, and of the named places', async () => {
+test('lookup by timestamp, and of the special offsets', async () => {
   const { log } = await filled();
   log.setHighWatermark(30);
   assert.deepEqual(await lookUp(log, 1_000_450), { offset: 5, timestampMs: 1_000_500, leaderEpoch: 0 });
@@ -169,7 +169,7 @@ test('look-up by time, and of the named places', async () => {
   for (const place of [-5, -6]) assert.equal((await lookUp(log, place)).offset, -1);
 });
 
-test('deleted records whose segments are still there hide no later ones from look-ups by time', async () => {
+test('deleted records whose segments are still there hide no later ones from lookups by time', async () => {
   const { log } = await filled();
   log.setHighWatermark(30);
   const { segmentCount } = log;
@@ -180,7 +180,7 @@ test('deleted records whose segments are still there hide no later ones from loo
   }
 });
 
-test('the record with the greatest time is one that is written, whatever is on its way', async () => {
+test('the record with the maximum timestamp is a written one, whatever is in flight', async () => {
   const { log } = await filled();
   const latest = { offset: 29, timestampMs: 1_002_900, leaderEpoch: 0 };
   const { segmentCount } = log;
@@ -220,7 +220,7 @@ test('where no record has a time the first one has the greatest, as in Apache Ka
   assert.deepEqual(await lookUp(log, -3), { offset: 20, timestampMs: 5, leaderEpoch: 0 });
 });
 
-test('look-up by time inflates a batch within bounds, and answers its start where that fails', async () => {
+test('lookup by time inflates a batch within bounds, and returns its start where that fails', async () => {
   let fails = false;
   const fixture = logFixture({
     decompress(codec: CompressionCodec, bytes: Uint8Array) {
@@ -235,7 +235,7 @@ test('look-up by time inflates a batch within bounds, and answers its start wher
   const log = await openTestLog(new SimulatedDisk(), fixture);
   await appendTo(log);
   const batch = testBatch({ baseOffset: 1, count: 5, timestampMs: 2_000_000, timestampStepMs: 10 });
-  // What `decompress` is given is what it answers, so that only the header has to say gzip.
+  // `decompress` returns its input, so only the header has to say gzip.
   setBatchAttributes(batch, 0, batchAttributesOf(batch, 0) | compressionCodec.gzip);
   sealBatch(batch, 0, checksum);
   log.stage(batch, 0, batch.length);
@@ -263,7 +263,7 @@ test('segments roll by time of their first batch, by a full index and by offset'
   assert.equal(byOffset.logEndOffset, 0x80000001);
 });
 
-test('flush.messages holds answers back until a flush that they share', async () => {
+test('flush.messages delays responses until a shared flush', async () => {
   const waiting: (() => void)[] = [];
   const kinds: string[] = [];
   const defer = (operation: DiskOperation, run: () => void) => {
@@ -286,7 +286,7 @@ test('flush.messages holds answers back until a flush that they share', async ()
   waiting.shift()!();
   assert.deepEqual(acknowledgedBatches, [0]);
   assert.equal(log.flushedOffset, 1);
-  // This disk keeps a file's writes behind its flush: one batch went out with the next, two had to gather.
+  // This disk queues a file's writes after its flush: one batch went out with the next, and two were gathered.
   waiting.shift()!();
   assert.deepEqual(acknowledgedBatches, [0, 1]);
   waiting.shift()!();
@@ -295,7 +295,7 @@ test('flush.messages holds answers back until a flush that they share', async ()
   assert.equal(log.flushedOffset, 4);
 });
 
-test('a failed flush is answered, and takes the directory offline', async () => {
+test('a failed flush is reported, and takes the directory offline', async () => {
   const disk = new SimulatedDisk({ fault: (operation) => (operation.kind === 'sync' ? { code: 'EIO' } : null) });
   const log = await openTestLog(disk, logFixture(), { config: { flushMessages: 1 } });
   await assert.rejects(appendTo(log), { code: 'EIO' });

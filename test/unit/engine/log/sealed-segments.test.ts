@@ -85,7 +85,7 @@ test('local retention deletes only what is in the tier, keeps the log start, and
   assert.deepEqual(startsOf(log), [0, 3]);
 });
 
-test('local retention by size, and segments before the log start that were never copied', async () => {
+test('local retention by size, and segments before the log start that were never uploaded', async () => {
   const log = await tieredLog(5, { localRetentionBytes: 200 });
   log.deleteRecordsBefore(1);
   assert.equal(await retain(log, thenMs), 1);

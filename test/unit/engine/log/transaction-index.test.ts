@@ -6,7 +6,7 @@ import { type AbortedTransaction, TransactionIndex } from '../../../../engine/lo
 import { appendTo, logFixture, openTestLog, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
-test('what transactions were aborted among some records is found without a walk through all of the segment', () => {
+test('the aborted transactions in an offset range are found without scanning the whole segment', () => {
   const index = new TransactionIndex();
   const transactions: AbortedTransaction[] = [];
   for (let i = 0; i < 10_000; i++) {

@@ -69,7 +69,7 @@ test('a read during a truncation does not record positions of later batches', as
   assert.equal(batchBaseOffset(found.bytes, 0), endOffset);
 });
 
-test('an aborted transaction that was truncated does not return after a power cut', async () => {
+test('an aborted transaction that was truncated does not return after a power failure', async () => {
   const disk = new SimulatedDisk();
   const written = await openTestLog(disk, logFixture(), { config });
   await appendTo(written);
@@ -93,7 +93,7 @@ test('an aborted transaction that was truncated does not return after a power cu
   assert.deepEqual(await abortedIn(again), []);
 });
 
-test('while a log is cut, its open transactions stay hidden from readers of committed records', async () => {
+test('while a log is being truncated, its open transactions stay hidden from read_committed consumers', async () => {
   const { disk, kinds, held } = holdingDisk([]);
   const log = await openTestLog(disk, logFixture(), { config });
   await appendTo(log);

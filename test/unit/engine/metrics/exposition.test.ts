@@ -51,7 +51,7 @@ test('OpenMetrics: families without the endings of their samples, infos, and an 
   assert.deepEqual(lines.slice(-2), ['# EOF', '']);
 });
 
-test('what is not in the catalogue, or twice, is a broken invariant', () => {
+test('what is not in the catalog, or twice, is a broken invariant', () => {
   const out = new Exposition();
   assert.throws(() => out.begin('no_such_metric'));
   assert.throws(() => out.sample(1));
@@ -59,7 +59,7 @@ test('what is not in the catalogue, or twice, is a broken invariant', () => {
   assert.throws(() => out.single('process_cpu_seconds_total', 1));
 });
 
-test('OpenMetrics is for those who ask for it', () => {
+test('OpenMetrics is served only on request', () => {
   const prometheus = 'application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.3,*/*;q=0.1';
   assert.equal(formatFor(prometheus), 'openmetrics');
   assert.equal(formatFor('text/plain'), 'text');

@@ -41,7 +41,7 @@ test('each reason is named, and one is enough', () => {
   }
 });
 
-test('a log directory that is offline is told of, and no reason to send clients away', () => {
+test('an offline log directory is a warning, and no reason to send clients away', () => {
   const { source, offline } = metricsSource({ sharedMs: 4900 });
   offline.add('/b');
   const { status, logDirectories } = healthOf(source, moment);

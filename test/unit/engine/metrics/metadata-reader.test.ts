@@ -61,7 +61,7 @@ test('names, configs and replicas of live topics', () => {
   assert.equal(reader.topic(again)?.name, 'again');
 });
 
-test('a row that names memory which this thread was not told of is passed over', () => {
+test('a row that refers to memory which this thread has not received is skipped', () => {
   const { reader, create } = setUp();
   let row = -1;
   for (let n = 0; n < 40; n++) row = create(`${'x'.repeat(100)}${n}`, [state(1, [1, n], [1])], new Map(), false);
@@ -70,5 +70,5 @@ test('a row that names memory which this thread was not told of is passed over',
   reader.forEachPartition(() => {
     seen += 1;
   });
-  assert.ok(seen <= 8, `${seen} rows lie in memory that was told of`);
+  assert.ok(seen <= 8, `${seen} rows are in memory that was received`);
 });

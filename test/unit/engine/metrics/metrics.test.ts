@@ -79,7 +79,7 @@ test('what is counted lies in cells of its own', () => {
   assert.ok(countedListeners > 1);
 });
 
-test('error codes are found wherever in an answer they stand', () => {
+test('error codes are found at any depth of a response', () => {
   const metrics = new Metrics(Metrics.allocate(0));
   metrics.countErrorsIn(3, {
     throttleTimeMs: 0,
@@ -112,7 +112,7 @@ test('topics have cells until there are no more, and the totals have all of them
   assert.equal(Metrics.total([buffer]).producedRecords, 5);
 });
 
-test('cells of topics that are gone are given to others, with nothing in them; a topic made again begins anew', () => {
+test('cells of deleted topics are cleared and reused; a recreated topic starts from zero', () => {
   const live = new Set(['1/1']);
   const metrics = new Metrics(Metrics.allocate(1), (row, generation) => live.has(`${row}/${generation}`));
   metrics.countAppended(1, 1, 100, 3);

@@ -51,7 +51,7 @@ function createTopic(fixture: MetricsFixture, name: string, isr: readonly number
 function load(fixture: MetricsFixture): void {
   const { threads, writer, source } = fixture;
   const row = createTopic(fixture, 'a.topic', [1], 2);
-  // More than there are replicas is asked of nobody.
+  // The requirement never exceeds the number of replicas.
   createTopic(fixture, 'other', [1, 2], 3);
   const generation = writer.topics.generationOf(row);
   for (const thread of threads) {
@@ -80,7 +80,7 @@ function load(fixture: MetricsFixture): void {
   }
 }
 
-test('every metric of the catalogue is written, and nothing twice, in both formats', () => {
+test('every metric of the catalog is written, and nothing twice, in both formats', () => {
   const fixture = metricsSource({ sharedMs: 4900 });
   load(fixture);
   const source = {
@@ -98,7 +98,7 @@ test('every metric of the catalogue is written, and nothing twice, in both forma
       return type === 'counter' ? name.replace(/_total$/, '') : name;
     });
     const unwritten = expected.filter((name) => !types.has(name));
-    assert.deepEqual(unwritten, [], 'no file engine/metrics/collect-*.ts writes these metrics of the catalogue');
+    assert.deepEqual(unwritten, [], 'no file engine/metrics/collect-*.ts writes these metrics of the catalog');
     assert.deepEqual([...types.keys()].sort(), expected.sort());
   }
   const { samples } = render(source);
@@ -194,7 +194,7 @@ test("a deleted topic's counters go with it, and what takes its cells begins at 
   assert.equal(later.value(metric, { topic: 'again' }), 5);
 });
 
-test('the partitions that are furthest behind have samples of their lag, and all count in sums', () => {
+test('the partitions with the highest lag have samples, and all count in sums', () => {
   const { source } = metricsSource({ sharedMs: 4900 });
   const groups = [groupLag('a "b"', false, [1, 90], [50, 2], [null, null], [7, null]), groupLag('empty', false)];
   const page = render({ ...source, lag: () => ({ groups, leftOut: 3 }) });
@@ -220,7 +220,7 @@ test('the partitions that are furthest behind have samples of their lag, and all
   assert.ok(!page.types.has('burrow_kafka_consumer_lag_total'));
 });
 
-test("the size of a log is told in percent of its topic's limit, or of the node's, and is 0 without one", () => {
+test("the size of a log is reported in percent of its topic's limit, or of the node's, and is 0 without one", () => {
   const fixture = metricsSource({ sharedMs: 4900 });
   const config = encodeTopicConfig(new Map([['retention.bytes', '3000']]));
   fixture.createTopic({ id: randomUuid(random), name: 'own', isInternal: false, config }, [partitionState({})]);

@@ -29,7 +29,7 @@ test('all shards count together, and a connection that is refused is not counted
   assert.equal(two.enter('10.0.0.4'), 'served');
 });
 
-test('there are never more than there are descriptors for', () => {
+test('connections never exceed the available descriptors', () => {
   const [one, two] = setUp(2 ** 31 - 1, 2 ** 31 - 1, 2);
   assert.equal(one.enter('10.0.0.1'), 'served');
   assert.equal(two.enter('10.0.0.1'), 'served');
@@ -38,7 +38,7 @@ test('there are never more than there are descriptors for', () => {
   assert.equal(two.enter('10.0.0.2'), 'served');
 });
 
-test('clients leave brokers some of what there are descriptors for, and more than max.connections', () => {
+test('clients leave some descriptors to brokers, which may exceed max.connections', () => {
   const [one, two] = setUp(2, 100, 5, 2);
   for (const client of [1, 2]) assert.equal(one.enter(`10.0.0.${client}`), 'served');
   assert.equal(one.enter('10.0.0.3'), 'max.connections');
@@ -52,7 +52,7 @@ test('clients leave brokers some of what there are descriptors for, and more tha
   assert.equal(few.enter('10.0.0.7', true), 'open files');
 });
 
-test('connections beyond max.connections wait for room on any shard, and nobody who comes later is served before', () => {
+test('connections beyond max.connections wait for room on any shard, and are served in arrival order', () => {
   const [one, two, buffer] = setUp(2, 3, 1000, 10, 2);
   for (const client of [1, 2]) assert.equal(one.enter(`10.0.0.${client}`), 'served');
   assert.equal(one.enter('10.0.0.3'), 'waits');
@@ -62,17 +62,17 @@ test('connections beyond max.connections wait for room on any shard, and nobody 
   two.leaveWaiting('10.0.0.4');
   one.leave('10.0.0.1');
   assert.equal(two.enter('10.0.0.4'), 'waits');
-  assert.equal(two.enter('10.0.0.9', true), 'served', 'brokers wait for nobody');
+  assert.equal(two.enter('10.0.0.9', true), 'served', 'brokers never wait');
   one.leave('10.0.0.2');
   assert.equal(two.letIn(), true);
   assert.equal(one.letIn(), false);
-  // The shard died, and what waited there with it.
+  // The shard died, along with its waiting connections.
   ConnectionCounts.forget(buffer, 0);
   two.leave('10.0.0.4');
   assert.equal(one.enter('10.0.0.1'), 'served');
 });
 
-test('those that wait count for their address, and have descriptors beside all that may be served', () => {
+test('waiting connections count for their address, and have descriptors in addition to the served ones', () => {
   const [one, two] = setUp(3, 5, 7, 2, 100);
   for (let n = 0; n < 3; n++) assert.equal(one.enter('10.0.0.1'), 'served');
   for (let n = 0; n < 2; n++) assert.equal(two.enter('10.0.0.1'), 'waits');
@@ -90,7 +90,7 @@ test('of the connections beyond max.connections each shard has its part', () => 
   assert.deepEqual([one.excess, two.excess], [2, 2]);
 });
 
-test('each address has its own limit, and some another', () => {
+test('each address has its own limit, which can be overridden', () => {
   const [one, two] = setUp(100, 2);
   assert.equal(one.enter('10.0.0.1'), 'served');
   assert.equal(two.enter('10.0.0.1'), 'served');

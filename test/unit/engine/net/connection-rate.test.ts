@@ -10,7 +10,7 @@ function setUp() {
   return { clock, one: new ConnectionRate(buffer, nowMs), two: new ConnectionRate(buffer, nowMs) };
 }
 
-test('turns are dealt out to all shards together, and those of the last while at once', () => {
+test('the rate is shared by all shards, and recently unused capacity is available at once', () => {
   const { clock, one, two } = setUp();
   const take = (from: ConnectionRate): number => from.take(10, 200);
   assert.deepEqual([take(one), take(two), take(one)], [0, 0, 0], 'what was saved, and the present one');
@@ -21,7 +21,7 @@ test('turns are dealt out to all shards together, and those of the last while at
   assert.deepEqual([take(two), take(one), take(two), take(one)], [0, 0, 0, 100], 'no more is saved than said');
 });
 
-test('a flood takes no turns of those who come after it', () => {
+test('a flood does not use up the capacity of later connections', () => {
   const { clock, one, two } = setUp();
   const waits = Array.from({ length: 1000 }, () => one.take(10, 0));
   assert.equal(waits.filter((ms) => ms >= 0).length, limits.connectionWaitMs / 100 + 1);
@@ -32,7 +32,7 @@ test('a flood takes no turns of those who come after it', () => {
   assert.equal(two.take(10, 0), 0);
 });
 
-test('without a bound nobody waits, and with one of 0 a connection comes through each second', () => {
+test('without a limit no connection waits, and with a limit of 0 one is admitted each second', () => {
   const { one } = setUp();
   for (let n = 0; n < 1000; n++) assert.equal(one.take(2 ** 31 - 1, 0), 0);
   assert.deepEqual([one.take(0, 0), one.take(0, 0), one.take(0, 0)], [0, 1000, 2000]);

@@ -9,7 +9,7 @@ function bodies(fixture: ConnectionFixture): [number, number][] {
   return fixture.requests.map((bytes) => [bytes[0]!, bytes.length]);
 }
 
-test('frames cut at every byte boundary are the same frames', async () => {
+test('frames split at every byte boundary are the same frames', async () => {
   const stream = Buffer.concat([requestFrame(1, 10), requestFrame(2, 1), requestFrame(3, 25)]);
   for (let cut = 0; cut <= stream.length; cut++) {
     const fixture = new ConnectionFixture({ echoes: true });
@@ -21,7 +21,7 @@ test('frames cut at every byte boundary are the same frames', async () => {
       [2, 1],
       [3, 25],
     ]);
-    assert.equal(fixture.heldCounts, 0, `cut at ${cut}`);
+    assert.equal(fixture.heldCounts, 0, `split at ${cut}`);
   }
 });
 
@@ -84,7 +84,7 @@ test('frames of about the largest chunk arrive, whatever the reads and whatever 
         ]);
         for (let at = 0; at < stream.length; at += readBytes) {
           fixture.transport.deliver(stream.subarray(at, at + readBytes));
-          // There is memory for all of it, so that nobody would ever resume a reading that pauses.
+          // There is memory for all of it, so nothing would ever resume a paused read.
           assert.ok(!fixture.transport.isPaused, `a frame of ${quarters} MiB, reads of ${readBytes}`);
           await fixture.turn();
         }
@@ -97,7 +97,7 @@ test('frames of about the largest chunk arrive, whatever the reads and whatever 
   }
 });
 
-test('where the budget is used up, reading pauses until there is room', async () => {
+test('when the budget is used up, backpressure pauses reading until there is room', async () => {
   const fixture = new ConnectionFixture({ heapBudgetBytes: 1 });
   const word = new Int32Array(fixture.heapWord);
   word[0] = 1000;
@@ -114,7 +114,7 @@ test('where the budget is used up, reading pauses until there is room', async ()
   assert.deepEqual(bodies(fixture), [[7, 9 * mib]]);
 });
 
-test('a claimed size costs nothing, and one that is out of bounds costs the connection', async () => {
+test('a claimed size allocates nothing, and one that is out of bounds closes the connection', async () => {
   const claims: [number, RegExp | undefined][] = [
     [0x7fffffff, /invalid receive \(size = 2147483647/],
     [-1, /invalid receive \(size = -1/],
@@ -138,7 +138,7 @@ test('a claimed size costs nothing, and one that is out of bounds costs the conn
   assert.equal(patient.heapKib, 0);
 });
 
-test('what is held of an incomplete frame goes by what has come', async () => {
+test('the memory held for an incomplete frame depends on the bytes received', async () => {
   const fixture = new ConnectionFixture();
   const frame = requestFrame(5, 3 * mib);
   const step = 500;
@@ -161,7 +161,7 @@ test('a trickle of single bytes stays small until the frame is there', async () 
   assert.equal(fixture.heldCounts, 0);
 });
 
-test('what is held for a peer that has gone quiet, or stopped halfway, stands for the same until it moves', async () => {
+test('memory held for an idle or stalled peer keeps its identity until the peer makes progress', async () => {
   const fixture = new ConnectionFixture({ echoes: true });
   const { connection, transport } = fixture;
   assert.equal(connection.heldForPeer, undefined);
@@ -199,7 +199,7 @@ test('a request that may not start pauses the reading, and nothing is lost', asy
   );
 });
 
-test('a request that is tried again and may not start brings no turn about, in which it would be tried again', () => {
+test('a retried request that still may not start does not schedule another turn', () => {
   const fixture = new ConnectionFixture({ mayStart: () => false });
   fixture.transport.deliver(requestFrame(1, 10));
   fixture.memory.whenFreed(() => fixture.connection.proceed());
@@ -209,7 +209,7 @@ test('a request that is tried again and may not start brings no turn about, in w
   assert.equal(fixture.turnsAsked, 1, 'its memory is free now');
 });
 
-test('whole frames that wait are started after their sender has gone, and then the connection goes', async () => {
+test('complete frames that wait are started after their sender has disconnected, and then the connection closes', async () => {
   let may = false;
   const fixture = new ConnectionFixture({ mayStart: () => may });
   const last = requestFrame(3, 100);
@@ -230,7 +230,7 @@ test('whole frames that wait are started after their sender has gone, and then t
   assert.deepEqual([fixture.heldCounts, fixture.heapKib], [0, 0]);
 });
 
-test('a sender that goes with nothing left to start is let go at once', async () => {
+test('a connection is closed at once if its peer disconnects with nothing left to start', async () => {
   const fixture = new ConnectionFixture();
   fixture.transport.deliver(requestFrame(1, 100));
   await fixture.turn();
@@ -251,7 +251,7 @@ test('replies leave in the order of the requests', async () => {
   assert.deepEqual([...Buffer.concat(fixture.transport.written)], [0, 1, 2, 3]);
 });
 
-test('a reply without parts is a place in the order and no bytes', async () => {
+test('a response without parts keeps its position in the order and sends no bytes', async () => {
   const fixture = new ConnectionFixture();
   for (let i = 0; i < 2; i++) fixture.transport.deliver(requestFrame(i, 8));
   fixture.started[1]!.respond([Buffer.of(1)]);
@@ -262,7 +262,7 @@ test('a reply without parts is a place in the order and no bytes', async () => {
   assert.deepEqual([...Buffer.concat(fixture.transport.written)], [1]);
 });
 
-test('a peer that does not read has no further requests started', async () => {
+test('a peer that does not read gets backpressure: no further requests are started', async () => {
   const fixture = new ConnectionFixture({ echoes: true });
   fixture.transport.holdsWrites = true;
   const size = 2 * mib;
@@ -280,7 +280,7 @@ test('a peer that does not read has no further requests started', async () => {
   );
 });
 
-test('a connection that goes in mid-flight gives nothing back that others hold, and all that is its own', async () => {
+test('a connection that closes with requests in flight releases its own memory, and none that others hold', async () => {
   const fixture = new ConnectionFixture();
   for (let i = 0; i < 3; i++) fixture.transport.deliver(requestFrame(i, 50_000));
   fixture.transport.deliver(requestFrame(9, 50_000).subarray(0, 20_000));
@@ -300,7 +300,7 @@ test('a connection that goes in mid-flight gives nothing back that others hold, 
   assert.equal(fixture.closedFor, 'closed');
 });
 
-test('a request that is given up closes the connection', async () => {
+test('an aborted request closes the connection', async () => {
   const fixture = new ConnectionFixture();
   for (let i = 0; i < 2; i++) fixture.transport.deliver(requestFrame(i, 8));
   fixture.started[0]!.abort('nonsense');
@@ -312,7 +312,7 @@ test('a request that is given up closes the connection', async () => {
   assert.equal(fixture.heldCounts, 0);
 });
 
-test('each part of an answer is free when it is sent, whatever becomes of the others', async () => {
+test('each part of a response is released when it is sent, whatever happens to the others', async () => {
   const fixture = new ConnectionFixture();
   const dones: (((failed: boolean) => void) | undefined)[] = [];
   fixture.transport.write = (_bytes, done) => void dones.push(done);

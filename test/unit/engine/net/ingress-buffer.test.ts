@@ -16,7 +16,7 @@ function setUp(heapBudgetBytes?: number) {
   return { fixture, memory: fixture.memory, buffer, receive };
 }
 
-test('an idle connection holds nothing and points at the shared landing place', () => {
+test('an idle connection holds nothing and points at the shared landing buffer', () => {
   const { fixture, memory, buffer, receive } = setUp();
   const frame = requestFrame(1, 100);
   receive(frame);
@@ -28,7 +28,7 @@ test('an idle connection holds nothing and points at the shared landing place', 
   assert.equal(buffer.landing().byteOffset, memory.bytes.byteOffset + memory.landingStart);
 });
 
-test('one that fills the landing place reads into a chunk of its own next', () => {
+test('one that fills the landing buffer reads into a chunk of its own next', () => {
   const { fixture, memory, buffer, receive } = setUp();
   const frame = requestFrame(1, 1_000_000);
   receive(frame.subarray(0, memory.landingBytes));
@@ -40,7 +40,7 @@ test('one that fills the landing place reads into a chunk of its own next', () =
   assert.equal(fixture.heldCounts, 0);
 });
 
-test('a block of another holder is not written over: what comes next lies elsewhere', () => {
+test('a block with another holder is not overwritten: the next bytes go elsewhere', () => {
   const { fixture, memory, buffer, receive } = setUp();
   const first = requestFrame(1, memory.landingBytes - 4);
   receive(first);
@@ -69,7 +69,7 @@ test('a large frame ends its read, and none is copied when its chunk is full', (
     at += length;
     if (buffer.available < frame.length) continue;
     frameCount++;
-    assert.equal(buffer.available, frame.length, 'nothing of the next frame lies behind');
+    assert.equal(buffer.available, frame.length, 'nothing of the next frame follows');
     const { block } = buffer;
     block!.hold();
     buffer.consume(frame.length);

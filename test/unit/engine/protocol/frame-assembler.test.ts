@@ -5,7 +5,7 @@ import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 const minBytes = 100;
 
-/** As a connection does: into the frame under way where that has room, else into a place of its own. */
+/** As a connection does: into the frame in progress where that has room, else into a place of its own. */
 function feed(frames: FrameAssembler, stream: Uint8Array, random: SeededRandom): number {
   const own = new Uint8Array(minBytes);
   let inFrames = 0;
@@ -24,7 +24,7 @@ function feed(frames: FrameAssembler, stream: Uint8Array, random: SeededRandom):
   return inFrames;
 }
 
-test('frames are cut out of a stream, wherever its bytes land', () => {
+test('a stream is split into frames, wherever its bytes land', () => {
   for (let seed = 1; seed <= 200; seed++) {
     const random = new SeededRandom(seed);
     const sent: Buffer[] = [];
@@ -64,7 +64,7 @@ test('one memory serves frames that may lie in it, and what is larger is given a
   assert.equal(new Set(seen.slice(3)).size, 2);
 });
 
-test('what nobody expects does not touch the frame before', () => {
+test('unexpected bytes do not touch the previous frame', () => {
   let seen: Uint8Array | undefined;
   let expected = 1;
   const taken = (bytes: Uint8Array): void => {

@@ -206,7 +206,7 @@ test('long records are spliced in by reference, short ones copied', () => {
   fails('out-of-range', () => writer.patchInt32(writer.sizeBytes, 1));
 });
 
-test('a tagged field gets its size however long it becomes, also behind spliced bytes', () => {
+test('a tagged field gets its size however long it becomes, also after spliced bytes', () => {
   for (const length of [0, 1, 127, 128, 16383, 16384, 70000]) {
     const writer = new Writer(new Uint8Array(8));
     writer.splice(new Uint8Array(4000));

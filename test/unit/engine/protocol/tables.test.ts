@@ -46,7 +46,7 @@ test('the api table has what a 4.4.0 broker tells of itself', () => {
   for (const key of [-1, 4, 7, 95, 1000]) assert.equal(apiRow(key), undefined);
 });
 
-test('headers are flexible with their message, but never that of the answer to ApiVersions', () => {
+test('headers are flexible with their message, but never that of the response to ApiVersions', () => {
   const versions = apiRow(apiKey.ApiVersions)!;
   assert.deepEqual([2, 3].map(versions.requestHeaderVersion), [1, 2]);
   assert.deepEqual([2, 3].map(versions.responseHeaderVersion), [0, 0]);

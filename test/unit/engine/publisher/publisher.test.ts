@@ -25,7 +25,7 @@ class FakeShard {
   readonly deltas: ShardDelta[] = [];
   readonly leads = new Map<string, { id: string; epoch: number }>();
   readonly replicas = new Set<string>();
-  /** Rows that were told of and had been taken away again by then. */
+  /** Rows that were published and had been removed again by then. */
   readonly #passed = new Set<number>();
 
   constructor(shared: SharedMetadata) {
@@ -243,7 +243,7 @@ describe('publisher', () => {
     fixture.create('t', 2);
     const next = topicByName(shard.shared, 't');
     assert.notEqual(next?.id, old?.id);
-    // Nobody has acknowledged the removal: the old row is not used again.
+    // No shard has acknowledged the removal: the old row is not used again.
     assert.notEqual(next?.row, old?.row);
     fixture.settle();
     fixture.check();
@@ -308,7 +308,7 @@ describe('publisher', () => {
     assert.deepEqual(deltas.at(-1)?.altered, []);
   });
 
-  it('gives a replaced shard everything anew, and waits for it', () => {
+  it('sends a restarted shard the full state, and waits for it', () => {
     const fixture = new Fixture();
     fixture.publisher.start();
     fixture.create('t', 4);

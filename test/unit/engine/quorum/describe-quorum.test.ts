@@ -15,7 +15,7 @@ function requestFor(topicName: string, version = 2): Uint8Array {
   return writer.toBytes().slice();
 }
 
-test('a request that cannot be read, or whose topic cannot be told back, has no answer', async () => {
+test('a request that cannot be read, or whose topic cannot be echoed, gets no response', async () => {
   assert.equal(await describeQuorumApi(log, 2, Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x07)), null);
   const broken = requestFor('x'.repeat(32_767));
   broken[100] = 0xff;

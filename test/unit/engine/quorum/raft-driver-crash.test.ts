@@ -1,4 +1,7 @@
-/** Power cuts at every operation of a metadata log's life: what was committed is there afterwards, and no epoch is led twice. */
+/**
+ * Power failures at every operation of a metadata log's life: what was committed is there afterwards, and no epoch is
+ * led twice.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -104,7 +107,7 @@ async function survive(disk: SimulatedDisk, promised: Promised): Promise<void> {
   await node.driver.close();
 }
 
-test('a power cut at any operation, twice in a row, loses nothing that was committed', async () => {
+test('a power failure at any operation, twice in a row, loses nothing that was committed', async () => {
   let committed = 0;
   let snapshots = 0;
   for (let cut = 1; cut <= 150; cut++) {

@@ -33,7 +33,7 @@ test('a leader whose disk gives broken records to a follower fails as its metada
   assert.match(await failureWithTurnedBit(firstRecordAt), /MetadataCorruptError: .*broken/);
 });
 
-test("a turned bit in a batch's epoch is found, although no checksum covers it", async () => {
+test("a flipped bit in a batch's epoch is found, although no checksum covers it", async () => {
   const failure = await failureWithTurnedBit(batchLayout.partitionLeaderEpoch + 3);
   assert.match(failure, /the metadata log is corrupt at offset 0: a batch of epoch 1 has epoch 65$/);
 });

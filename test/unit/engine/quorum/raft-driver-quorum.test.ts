@@ -1,4 +1,4 @@
-/** Three drivers on their own disks, with a network between them that may be cut. */
+/** Three drivers on their own disks, with a network between them that may be partitioned. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -118,7 +118,8 @@ test('three replicas agree, through lost leaders and a replica with an empty dis
   const described = first.driver.describeQuorum();
   assert.equal(described?.voters.length, 3);
 
-  // Cut off, the leader writes what will never be committed; the others go on; it comes back and takes theirs.
+  // While partitioned, the leader writes records that will never be committed, and the others continue. It then returns
+  // and replicates their log.
   const { nodeId } = first.driver;
   quorum.isolated.add(nodeId);
   quorum.append(first, 'last', 'never');

@@ -26,7 +26,7 @@ test('what a killed process had not flushed is durable before the next one count
   assert.equal(afterPowerCut.driver.endOffset(), endOffset);
 });
 
-test('the voters change while a new leader still reads its log: it writes behind that', async () => {
+test('the voters change while a new leader still reads its log: it appends after that', async () => {
   const held: { readonly kind: string; readonly run: () => void }[] = [];
   const holds = new Set<string>();
   const disk = new SimulatedDisk({
@@ -69,7 +69,7 @@ test('the voters change while a new leader still reads its log: it writes behind
   assert.deepEqual(node.failures, []);
 });
 
-test('requests that come while the snapshot is still being loaded are answered after the start', async () => {
+test('requests that come while the snapshot is still being loaded are served after the start', async () => {
   const { driver, failures } = await openNode(new SimulatedDisk(), { staticVoters });
   const responses: string[] = [];
   const { id, directoryId } = testVoter();

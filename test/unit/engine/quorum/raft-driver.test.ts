@@ -83,7 +83,7 @@ test('appends share flushes', async () => {
   assert.ok(syncs - before <= 3, `${syncs - before} syncs`);
 });
 
-test('listeners are told of very many committed records in parts', async () => {
+test('listeners are notified of very many committed records in parts', async () => {
   const disk = new SimulatedDisk(later);
   const node = await openNode(disk, { staticVoters: voters });
   const { listener, driver } = node;
@@ -126,7 +126,7 @@ test('records that do not fit a batch are refused, and nothing is written', asyn
   assert.equal(node.listener.overlay.length, 0);
 });
 
-test('a failed flush ends leadership and is told once; what was not committed is dropped', async () => {
+test('a failed flush ends leadership and is reported once; what was not committed is dropped', async () => {
   let isBroken = false;
   const fault: SimulatedDiskOptions['fault'] = ({ kind }) => (isBroken && kind === 'sync' ? { code: 'EIO' } : null);
   const node = await openNode(new SimulatedDisk({ fault }), { staticVoters: voters });
@@ -142,7 +142,7 @@ test('a failed flush ends leadership and is told once; what was not committed is
   assert.throws(() => node.driver.append(1, [configRecord('a', '2')]), { reason: 'not-leader' });
 });
 
-test('resigning drops what is not committed; the next term begins with what is', async () => {
+test('resigning drops what is not committed; the next epoch begins with what is', async () => {
   const held: (() => void)[] = [];
   let isHolding = false;
   const disk = new SimulatedDisk({

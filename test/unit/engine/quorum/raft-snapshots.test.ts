@@ -23,7 +23,7 @@ test('a snapshot that comes from a leader, and is given up, does nothing to the 
   assert.deepEqual(reopened.ids, [id]);
 });
 
-test('a replica that fetches a snapshot which a newer one replaces is told so, and the leader goes on', async () => {
+test('a replica that fetches a snapshot which a newer one replaces is told so, and the leader continues', async () => {
   const { disk, kinds, held } = holdingDisk([]);
   const snapshots = { retentionBytes: 0 };
   const node = await openNode(disk, { staticVoters: [testVoter()], snapshots });

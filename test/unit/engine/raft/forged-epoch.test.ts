@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from './raft-cluster.ts';
 
-test('who follows takes no batch of an epoch that it was not told of (KAFKA-18723)', () => {
+test('a follower accepts no batch of an epoch that it does not know (KAFKA-18723)', () => {
   const cluster = new Cluster({ seed: 1, voters: [1], observers: [2] });
   const [leader, observer] = [cluster.node(1), cluster.node(2)];
   leader.start();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from './raft-cluster.ts';
 
-test('a leader that starts again is elected by one who still knows it as the leader', () => {
+test('a restarted leader is elected by a voter that still knows it as the leader', () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2] });
   for (const node of cluster.nodes.values()) node.start();
   const leading = () => [...cluster.nodes.values()].find((node) => node.raft?.canAppend === true);
@@ -10,7 +10,7 @@ test('a leader that starts again is elected by one who still knows it as the lea
   const first = leading();
   assert.ok(first !== undefined, 'one is elected');
   const other = cluster.node(3 - first.id);
-  // The other lacks a record, so that nobody else can be elected.
+  // The other lacks a record, so that no other node can be elected.
   cluster.cuts.add(`${first.id}-${other.id}`);
   first.append('only here');
   cluster.advance(10);

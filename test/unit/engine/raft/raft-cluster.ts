@@ -76,7 +76,7 @@ export class MemoryLog implements RaftLogView {
     this.flushed = Math.min(this.flushed, offset);
   }
 
-  /** Cuts the log behind a snapshot at `offset`; a batch that spans it stays. */
+  /** Deletes the log before a snapshot at `offset`; a batch that spans it stays. */
   takeSnapshot(offset: number): void {
     const contained = this.batches.filter((batch) => batch.lastOffset < offset);
     const last = contained.at(-1);
@@ -330,7 +330,7 @@ function unpacked(value: unknown): unknown {
   return isPacked ? new TextEncoder().encode(String(value.text)) : value;
 }
 
-/** Nodes, a network with cuts, and one clock: everything happens in the order of time, then of sending. */
+/** Nodes, a network with partitions, and one clock: everything happens in the order of time, then of sending. */
 export class Cluster {
   readonly options: ClusterOptions;
   readonly nodes = new Map<number, Node>();
@@ -389,7 +389,7 @@ export class Cluster {
 
   sendResponse(from: Node, id: number, response: RaftResponse): void {
     const asked = this.#waiting.get(id);
-    assert(asked !== undefined, `request ${id} is answered twice`);
+    assert(asked !== undefined, `request ${id} gets two responses`);
     this.#waiting.delete(id);
     const respondedBy = asked.kind.endsWith('-voter') ? 'change-voters' : asked.kind;
     assert.equal(respondedBy, response.kind);

@@ -1,4 +1,7 @@
-/** Quorums under cuts, crashes, slow flushes and delays, from seeds: what must hold, holds; and they heal. */
+/**
+ * Seeded runs of quorums under network partitions, crashes, slow flushes and delays: the invariants hold, and the
+ * quorum recovers.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { QuorumChecker } from './quorum-checker.ts';

@@ -1,6 +1,6 @@
 /**
- * Tales of a quorum: each file in scripts/ is a list of commands, every one followed by what it made the nodes do.
- * MILLRACE_REWRITE=1 records anew; read the diff.
+ * Quorum scenarios: each file in scripts/ is a list of commands, each followed by what it made the nodes do.
+ * MILLRACE_REWRITE=1 records them again; read the diff.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -135,7 +135,7 @@ class Scenario {
     cluster.sendRequest(cluster.node(from), -1, to, request);
   }
 
-  /** kraft.version of a leader gets a level, unless something stands against it. */
+  /** Sets a leader's kraft.version, unless the upgrade is rejected. */
   #upgrade([id, version]: readonly number[]): void {
     const node = this.cluster.node(id);
     const error = node.raft!.kraftUpgradeError(version);

@@ -34,7 +34,7 @@ test('a leader that is voted out, and alone has the record of that, leads once m
   assert.equal(first.raft?.roleName, 'follower');
 });
 
-test('who was voted out and starts again without knowing that it is committed deposes nobody', () => {
+test('a removed voter that restarts without knowing that its removal is committed does not depose the leader', () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2, 3], dynamic: true });
   for (const node of cluster.nodes.values()) node.start();
   cluster.advance(10_000);
@@ -47,7 +47,7 @@ test('who was voted out and starts again without knowing that it is committed de
   const epoch = leader.raft?.epoch;
   removed.crash();
   removed.start();
-  // It hears of nobody for a while.
+  // It hears from no other node for a while.
   for (const { id } of cluster.nodes.values()) cluster.cuts.add(`${id}-${removed.id}`);
   cluster.advance(30_000);
   cluster.cuts.clear();
@@ -57,7 +57,7 @@ test('who was voted out and starts again without knowing that it is committed de
   assert.equal(removed.highWatermark, leader.log.end().offset);
 });
 
-test('the fetch that commits the removal of the leader is answered, also where it says nothing of a high watermark', () => {
+test('the fetch that commits the removal of the leader gets a response, even if it has no high watermark', () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2, 3], dynamic: true });
   // As before Fetch 18: the field is read as its default.
   const highWatermark = Number(2n ** 63n - 1n);

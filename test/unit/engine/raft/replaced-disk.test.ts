@@ -5,7 +5,7 @@ import { defaultRaftTimings } from '../../../../engine/raft/types.ts';
 import { QuorumChecker } from './quorum-checker.ts';
 import { Cluster, seededRandom } from './raft-cluster.ts';
 
-test('a voter that came back with another disk is told of the leader now and then, and not all the time', () => {
+test('a voter that came back with another disk is notified of the leader periodically, not continuously', () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2, 3], dynamic: true, bootstrap: true });
   for (const node of cluster.nodes.values()) node.start();
   cluster.advance(10_000);
@@ -69,7 +69,7 @@ function disturb(cluster: Cluster, random: ReturnType<typeof seededRandom>, turn
   }
 }
 
-/** Answers how many disks were replaced. */
+/** Returns how many disks were replaced. */
 function run(seed: number): number {
   const random = seededRandom(seed);
   const checker = new QuorumChecker();
@@ -91,7 +91,7 @@ function run(seed: number): number {
   cluster.advance(60_000);
   assert.ok(isWhole(cluster), 'every node is a voter again');
   const leader = nodes.find(({ raft }) => raft?.canAppend === true)!;
-  for (const node of nodes) assert.equal(node.highWatermark, leader.log.end().offset, `node ${node.id} is behind`);
+  for (const node of nodes) assert.equal(node.highWatermark, leader.log.end().offset, `node ${node.id} lags`);
   return nodes.reduce((sum, { disks }) => sum + disks - 1, 0);
 }
 

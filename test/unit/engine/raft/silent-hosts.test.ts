@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from './raft-cluster.ts';
 
-test('a leader that still answers stays, although the host of its broker is silent to all voters', () => {
+test('a leader that still responds stays, although the host of its broker is unreachable for all voters', () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2, 3] });
   const nodes = [...cluster.nodes.values()];
   for (const node of nodes) node.start();

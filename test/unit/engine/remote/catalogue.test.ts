@@ -18,7 +18,7 @@ import type { LogView } from '#engine/remote/shard-services.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 const partition = { topic: 'shared', topicId: 'j_w91F2gSb-dpjLiNgHDpg', partition: 0 };
-/** Written by Apache Kafka 4.4.0: a copy of offsets 0 to 499 begins and finishes, and the partition is deleted. */
+/** Written by Apache Kafka 4.4.0: an upload of offsets 0 to 499 begins and finishes, and the partition is deleted. */
 const ofApache = [
   'AQAAB3NoYXJlZI/8PdRdoEm/naYy4jYBw6YAAAAAAOS1WgZsEk4DgZTQCNRlDpwAAAAAAAAAAAAAAAAAAAAB8wAAAAIAAAGirzBxswAAAaKvMHkFAgAAAAEAAAAAAAAAAAAAABULAAABAAEB',
   'AQEAB3NoYXJlZI/8PdRdoEm/naYy4jYBw6YAAAAAAOS1WgZsEk4DgZTQCNRlDpwAAAAAAgAAAaKvMHowAAEA',
@@ -64,7 +64,7 @@ test("Apache Kafka's records are read, and written again byte for byte", () => {
   assert.equal(catalog.of(partition), undefined);
 });
 
-test('a record that is cut short is refused', () => {
+test('a truncated record is rejected', () => {
   for (const value of ofApache) {
     for (let length = 0; length < value.length; length++) {
       assert.throws(() => decodeRemoteEvent(value.subarray(0, length)), ProtocolError);

@@ -4,7 +4,7 @@ import { Link, type LinkMessage, type LinkReply, type Service } from '#engine/re
 
 const double: Service<number, number> = { name: 'double' };
 
-/** A channel on which each end may be replaced by one that starts anew. */
+/** A channel on which each end may be replaced by one that has restarted. */
 class Channel {
   private readonly ends: (Link | undefined)[] = [];
   private readonly queue: [to: number, message: LinkMessage][] = [];
@@ -24,7 +24,7 @@ class Channel {
   }
 }
 
-test('a question fails while the other end has not started, and is answered once it has', async () => {
+test('a request fails while the other end has not started, and succeeds once it has', async () => {
   const channel = new Channel();
   const asker = channel.start(0);
   channel.deliver();
@@ -36,7 +36,7 @@ test('a question fails while the other end has not started, and is answered once
   assert.equal(await response, 4);
 });
 
-test('a question to a thread that dies fails when the thread has started again', async () => {
+test('a request to a thread that dies fails when the thread has restarted', async () => {
   const channel = new Channel();
   const asker = channel.start(0);
   channel.start(1, () => {});
@@ -48,7 +48,7 @@ test('a question to a thread that dies fails when the thread has started again',
   await assert.rejects(lost, /has started again/);
 });
 
-test('a thread that has started again does not get the answer to its former life', async () => {
+test('a restarted thread does not get a response meant for its predecessor', async () => {
   const channel = new Channel();
   const replies: (() => void)[] = [];
   channel.start(1, (number, reply) => void replies.push(() => reply(null, 2 * number)));

@@ -39,7 +39,7 @@ async function atEveryCrashPoint(
   }
 }
 
-test('copying loses nothing and leaves no orphan, wherever the thread dies', async () => {
+test('uploading loses nothing and leaves no orphan, wherever the thread dies', async () => {
   const steps = await atEveryCrashPoint(
     () => new TierWorld(),
     (world) => world.seal(10, 2),
@@ -58,7 +58,7 @@ test('retention by size moves the log start first, wherever the thread dies', as
 });
 
 for (const fate of ['deleted', 'disabled'] as const) {
-  test(`the segments of a topic that is ${fate} go, wherever the thread dies`, async () => {
+  test(`the segments of a topic that is ${fate} are deleted, wherever the thread dies`, async () => {
     const steps = await atEveryCrashPoint(
       () => worldWith(2),
       (world) => Object.assign(world, { fate }),
@@ -68,7 +68,7 @@ for (const fate of ['deleted', 'disabled'] as const) {
   });
 }
 
-test('a broker whose metadata is behind does not take a topic for deleted', async () => {
+test('a broker whose metadata lags does not consider a topic deleted', async () => {
   const world = await worldWith(2);
   Object.assign(world, { fate: 'deleted', controllerOffset: 8, imageOffset: 7 });
   await world.run(2 * settleRounds);
@@ -78,7 +78,7 @@ test('a broker whose metadata is behind does not take a topic for deleted', asyn
   assert.equal(world.segments.length, 0);
 });
 
-test('a broker that is cut off does not sweep what was tiered after tiering was turned on again', async () => {
+test('a broker that is partitioned away does not sweep what was tiered after tiering was turned on again', async () => {
   const world = await worldWith(1);
   const [old] = world.segments;
   world.bucket.fault = (call) => (call === 'delete' ? 'unreachable' : null);
@@ -92,7 +92,7 @@ test('a broker that is cut off does not sweep what was tiered after tiering was 
   assert.equal(world.segments.at(-1)?.state, segmentState.copyFinished);
 });
 
-test('a leader whose catalogue is behind does not take a finished copy for abandoned', async () => {
+test('a leader whose catalog lags does not consider a finished upload abandoned', async () => {
   const world = await worldWith(1);
   const ofOther = { ...world.segments[0], segmentId: 'AAAAAAAAAAAAAAAAAAAAAw' as Uuid, startOffset: 10, endOffset: 19 };
   const [started, finished] = finishedEvents(ofOther).map(encodeRemoteEvent);
@@ -142,7 +142,7 @@ test('without delete in cleanup.policy nothing expires', async () => {
   assert.equal(world.segments.length, 2);
 });
 
-test('a follower frees its disk, and neither copies nor deletes; nor does a leader copy that is told not to', async () => {
+test('a follower frees its disk, but neither uploads nor deletes; nor does a leader with uploads disabled upload', async () => {
   const world = await worldWith(1);
   world.onDisk = [
     { baseOffset: 0, nextOffset: 4, sizeBytes: 4 },
@@ -161,7 +161,7 @@ test('a follower frees its disk, and neither copies nor deletes; nor does a lead
   assert.deepEqual(world.ranges, ['0-9', '4-13']);
 });
 
-test('after an unclean election the new history is copied, and the lost one goes with the log start', async () => {
+test('after an unclean election the new history is uploaded, and the lost one goes with the log start', async () => {
   const world = await worldWith(3);
   world.epochs.push({ epoch: 1, startOffset: 15 });
   Object.assign(world, { logEndOffset: 10, onDisk: [] });
@@ -187,7 +187,7 @@ test('a segment that another covers goes, and a log start below the tier is rais
   world.assertTidy();
 });
 
-test('a leader that is deposed within a copy takes it back', async () => {
+test('a leader that is deposed during an upload rolls it back', async () => {
   const world = await worldWith(1);
   world.bucket.fault = (call, key) => {
     if (call === 'head' && key.endsWith('.log')) world.isLeader = false;
@@ -224,7 +224,7 @@ for (const fault of ['full', 'forbidden', 'unreachable', 'lost-answer', 'forget'
   });
 }
 
-test('a copy to a bucket that hangs is given up, and made again', async () => {
+test('an upload to a bucket that hangs is aborted and retried', async () => {
   const world = await worldWith(0);
   world.bucket.fault = () => new Promise(() => {});
   world.seal(10);
@@ -235,7 +235,7 @@ test('a copy to a bucket that hangs is given up, and made again', async () => {
   assert.deepEqual([world.ranges, world.onDisk], [['0-9'], []]);
 });
 
-test('a bucket that refuses to delete does not stop the copies', async () => {
+test('a bucket that refuses to delete does not stop the uploads', async () => {
   const world = await worldWith(2);
   world.bucket.fault = (call) => (call === 'delete' ? 'forbidden' : null);
   world.logStartOffset = 10;
@@ -254,7 +254,7 @@ test('a bucket that refuses to delete does not stop the copies', async () => {
   world.assertTidy();
 });
 
-test('a borrowed segment leaves the catalogue, and its objects stay', async () => {
+test('a borrowed segment leaves the catalog, and its objects stay', async () => {
   const world = await worldWith(1);
   const [own] = world.segments;
   const customMetadata = borrowedMetadata(own, world.store.prefix, 'local');
@@ -268,7 +268,7 @@ test('a borrowed segment leaves the catalogue, and its objects stay', async () =
   await world.assertNothingLost();
 });
 
-test('copies keep to their quota, which changes while they wait', async () => {
+test('uploads keep to their quota, which changes while they wait', async () => {
   const world = await worldWith(0);
   world.dynamicConfigs = [['remote.log.manager.copy.max.bytes.per.second', '100']];
   await world.run(1);
@@ -323,7 +323,7 @@ const losses: Readonly<Record<string, readonly [from: number, to: number, missin
   'all of its records': [0, 6, '0 to 29'],
   'its oldest records': [0, 2, '0 to 9'],
   'records in the middle': [2, 4, '10 to 19'],
-  'the record that finished a copy': [5, 6, '20 to 29'],
+  'the record that finished an upload': [5, 6, '20 to 29'],
 };
 
 for (const [what, [from, to, missing]] of Object.entries(losses)) {

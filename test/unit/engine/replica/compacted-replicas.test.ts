@@ -10,7 +10,7 @@ const keys = 30;
 const seeds = Number(process.env.MILLRACE_REPLICATION_SEEDS ?? 8);
 const firstSeed = Number(process.env.MILLRACE_REPLICATION_SEED ?? 1);
 
-/** Three replicas of a compacted log, each cleaned when its own node comes to it, while nodes die and leaders change. */
+/** Three replicas of a compacted log, each cleaned on its own schedule, while nodes die and leaders change. */
 class Life {
   readonly cluster: ReplicaCluster;
   /** Of each key, the newest offset that was acknowledged. */

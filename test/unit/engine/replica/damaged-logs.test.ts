@@ -44,7 +44,7 @@ function remove(cluster: ReplicaCluster, path: string): Promise<void> {
 const removals = { 'its directory': -1, 'its first segment': 0, 'a segment in the middle': 2, 'its last segment': 5 };
 
 for (const [what, at] of Object.entries(removals)) {
-  test(`a sleeping leader that has lost ${what} takes no record, and is refilled when another broker leads`, async () => {
+  test(`a sleeping leader that has lost ${what} takes no record, and is replicated again when another broker leads`, async () => {
     const cluster = await asleep(3);
     await remove(cluster, segmentsOn(cluster, 1)[at] ?? directory);
     assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);

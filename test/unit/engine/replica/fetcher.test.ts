@@ -19,7 +19,7 @@ import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 const topicId = 'AAAAAAAAAAAAAAAAAAAAAQ';
 const fetchVersion = 17;
 
-/** Says what was done to it, and answers as it is told. */
+/** Records its calls, and returns the configured outcomes. */
 class ScriptedLog implements FollowedLog {
   readonly done: string[] = [];
   endOffset = 10;
@@ -28,7 +28,7 @@ class ScriptedLog implements FollowedLog {
   isThrottled = false;
   isOnline = true;
   skipsTieredRecords = false;
-  /** Ends the start behind the tier that is under way. */
+  /** Completes the pending start after the tiered segments. */
   endTierStart: (outcome: CopyOutcome) => void = () => {};
 
   beginBehindTier(start: TierStart, _isWanted: () => boolean, done: (outcome: CopyOutcome) => void): void {
@@ -203,7 +203,7 @@ test('a session names what is new, and forgets what is not followed any longer',
   assert.equal(script.asked(), '5/3 -1');
 });
 
-test('a new session begins if an answer may have gone to an earlier entry of a partition', () => {
+test('a new session begins if a response may have gone to an earlier entry of a partition', () => {
   const script = new Script();
   script.add(0);
   script.add(1);
@@ -214,7 +214,7 @@ test('a new session begins if an answer may have gone to an earlier entry of a p
   assert.equal(script.asked(), '5/0 0@10 1@10');
 });
 
-test('a log whose directory has failed is not fetched any more, and nothing is asked where none is left', () => {
+test('a log whose directory has failed is not fetched any more, and nothing is requested if none is left', () => {
   const script = new Script();
   const logs = [script.add(0), script.add(1)];
   script.fetcher.changed();
@@ -227,7 +227,7 @@ test('a log whose directory has failed is not fetched any more, and nothing is a
   assert.equal(script.fetcher.size, 0);
 });
 
-test('a session that the leader does not know is begun anew, and so is one whose request was lost', () => {
+test('a session that the leader does not know is restarted, and so is one whose request was lost', () => {
   const script = new Script();
   script.add(0);
   script.fetcher.changed();
@@ -241,11 +241,11 @@ test('a session that the leader does not know is begun anew, and so is one whose
   assert.equal(script.asked(), '6/0 0@10');
 });
 
-test('a log that parts from its leader is cut, and one beyond it asks where the leader ends and begins', () => {
+test('a log that diverges from its leader is truncated, and a longer one requests the leader\'s end and start offsets', () => {
   const script = new Script();
   const log = script.add(0);
   script.fetcher.changed();
-  // The leader's high watermark says nothing of a log that has yet to be cut (KAFKA-14704).
+  // The leader's high watermark says nothing of a log that has yet to be truncated (KAFKA-14704).
   script.respondToPartitions({ partitionIndex: 0, highWatermark: 12n, divergingEpoch: { epoch: 2, endOffset: 7n } });
   assert.equal(script.asked(), '5/1 0@7');
   script.respondToPartitions({ partitionIndex: 0, errorCode: errorCode.OFFSET_OUT_OF_RANGE });
@@ -258,7 +258,7 @@ test('a log that parts from its leader is cut, and one beyond it asks where the 
   assert.deepEqual(log.done, ['truncate 2 7', 'begin 20', 'cut 15']);
 });
 
-test('the epoch of the last record is asked with also after an answer without records (KAFKA-15510)', () => {
+test('the epoch of the last record is sent even after a response without records (KAFKA-15510)', () => {
   const script = new Script();
   const log = script.add(0);
   script.fetcher.changed();
@@ -270,7 +270,7 @@ test('the epoch of the last record is asked with also after an answer without re
   assert.deepEqual(script.lastEpochs(), [3]);
 });
 
-test('a partition that is refused is left alone for a while, others go on', () => {
+test('a partition that the leader rejects backs off, and the others continue', () => {
   const script = new Script();
   script.add(0);
   script.add(1);
@@ -282,7 +282,7 @@ test('a partition that is refused is left alone for a while, others go on', () =
   assert.equal(script.asked(), '5/2 0@10');
 });
 
-test('what comes to be followed does not wait until the fetch of the others is over', () => {
+test('a newly followed partition does not wait for the fetch of the others to end', () => {
   const script = new Script();
   script.add(0);
   script.fetcher.changed();
@@ -303,14 +303,14 @@ test('a log that takes nothing any more is not fetched', () => {
   assert.equal(script.fetcher.size, 0);
 });
 
-test('a throttled partition that is behind is left out while the quota is exceeded, and the others are not', () => {
+test('a throttled partition that lags is left out while the quota is exceeded, and the others are not', () => {
   const script = new Script();
   const log = script.add(0);
   log.isThrottled = true;
   script.add(1);
   script.quota.isOver = true;
   script.fetcher.changed();
-  assert.equal(script.asked(), '0/0 1@10', 'whether it is behind is not known before the first answer');
+  assert.equal(script.asked(), '0/0 1@10', 'its lag is unknown before the first response');
   script.fetcher.changed();
   assert.equal(script.interrupts, 0, 'nothing that may be asked for is new');
   script.quota.isOver = false;
@@ -329,7 +329,7 @@ test('a throttled partition that is behind is left out while the quota is exceed
   assert.equal(script.quota.recordedBytes, 14, 'and counts');
 });
 
-test('where all that is followed is held back, it is looked at again after the back-off', () => {
+test('if all partitions are throttled, they are checked again after the backoff', () => {
   const script = new Script();
   script.add(0).isThrottled = true;
   script.quota.isOver = true;
@@ -342,7 +342,7 @@ test('where all that is followed is held back, it is looked at again after the b
   assert.equal(script.asked(), '0/0 0@10');
 });
 
-test('partitions that are added one by one do not delay copies of the earlier ones', () => {
+test('partitions that are added one by one do not delay replication of the earlier ones', () => {
   const script = new Script();
   script.add(0);
   script.fetcher.changed();
@@ -359,7 +359,7 @@ test('partitions that are added one by one do not delay copies of the earlier on
   assert.equal(script.interrupts, 2);
 });
 
-test('a leader that refuses very many partitions is logged with one line', () => {
+test('a leader that rejects very many partitions is logged with one line', () => {
   const script = new Script();
   const partitions = Array.from({ length: 1000 }, (_, partition) => partition);
   for (const partition of partitions) script.add(partition);
@@ -375,7 +375,7 @@ test('a leader that refuses very many partitions is logged with one line', () =>
 
 const moved = { partitionIndex: 0, errorCode: errorCode.OFFSET_MOVED_TO_TIERED_STORAGE, logStartOffset: 5n };
 
-test('a follower begins at the local start of its leader, and other partitions go on meanwhile', () => {
+test('a follower begins at the local start of its leader, and other partitions continue meanwhile', () => {
   const script = new Script();
   const log = script.add(0);
   script.add(1);

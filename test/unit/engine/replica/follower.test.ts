@@ -10,7 +10,7 @@ import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
-/** A follower whose log has five records, all of them durable, and a look into its checkpoint file. */
+/** A follower whose log has five records, all of them durable, and access to its checkpoint file. */
 async function durableFollower() {
   const cluster = await ReplicaCluster.start();
   for (let i = 0; i < 5; i++) assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
@@ -31,7 +31,7 @@ async function durableFollower() {
   return { cluster, partition, checkpointed };
 }
 
-test('a log that is cut below its recovery point grows again when the checkpoint file says so', async () => {
+test('a log that is truncated below its recovery point grows again when the checkpoint file says so', async () => {
   const { cluster, partition, checkpointed } = await durableFollower();
   const followed = new FollowedPartition(partition, partition.leaderEpoch, checksum);
   let saidWhenCut: number | undefined;
@@ -39,11 +39,11 @@ test('a log that is cut below its recovery point grows again when the checkpoint
     assert.equal(outcome, 'ok');
     saidWhenCut = checkpointed();
   });
-  await cluster.until(() => saidWhenCut !== undefined, 'the log is cut');
+  await cluster.until(() => saidWhenCut !== undefined, 'the log is truncated');
   assert.ok(saidWhenCut! <= 2, `${saidWhenCut}`);
 });
 
-test('the follower of the next epoch begins when the log is no longer being cut for the last one', async () => {
+test('the follower of the next epoch begins when the log is no longer being truncated for the last one', async () => {
   const { cluster, partition, checkpointed } = await durableFollower();
   const { leaderEpoch } = partition;
   const events: string[] = [];
@@ -85,7 +85,7 @@ test('a log that has lost durable records is there when the checkpoint file says
   assert.deepEqual(found, [2, 1]);
 });
 
-test('a log that is being cut for one leader is not copied to from the next before that is done', async () => {
+test('a log that is being truncated for one leader does not replicate from the next until that is done', async () => {
   const cluster = await ReplicaCluster.start({ diskMs: 5 });
   // Its leader has no part in this.
   cluster.network.cut('1', '2');
@@ -107,7 +107,7 @@ test('a log that is being cut for one leader is not copied to from the next befo
   assert.equal(endOffset, 1);
 });
 
-test('the controller is to know of a log that cannot be cut or opened while its directory works', async () => {
+test('the controller is notified of a log that cannot be truncated or opened while its directory works', async () => {
   const { cluster, partition } = await durableFollower();
   const { row } = partition.identity;
   const isUnusable = () => cluster.nodes.get(2)!.shards[0]!.replicas.metadata.runtime.isUnusable(row);

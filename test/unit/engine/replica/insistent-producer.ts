@@ -10,10 +10,13 @@ const retriable: ReadonlySet<number> = new Set([
   errorCode.KAFKA_STORAGE_ERROR,
 ]);
 
-/** An idempotent producer: one batch at a time, sent to whoever leads until it is acknowledged. Every other answer is a failure. */
+/**
+ * An idempotent producer: one batch at a time, sent to the current leader until it is acknowledged. Every other
+ * response is a failure.
+ */
 export class InsistentProducer {
   isStopping = false;
-  /** All that it began is acknowledged, and nothing more comes. */
+  /** Waits until all its batches are acknowledged, and sends no more. */
   isDone = false;
   readonly #cluster: ReplicaCluster;
   readonly #partition: number;

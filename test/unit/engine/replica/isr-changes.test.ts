@@ -16,7 +16,7 @@ function responseOf(version: number): Uint8Array {
   return writer.toBytes();
 }
 
-test('an answer that makes no sense is as good as none: the change is asked for again', () => {
+test('a malformed response is treated as a lost one: the change is retried', () => {
   const clock = new SteppedClock();
   const responses = [Uint8Array.of(1, 2, 3), null, responseOf(3)];
   let sent = 0;

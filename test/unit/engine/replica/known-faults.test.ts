@@ -1,4 +1,4 @@
-/** Faults that followers of other brokers had, by the numbers of Apache Kafka's reports. */
+/** Follower bugs that Apache Kafka had, by their issue numbers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CopyOutcome, FollowedPartition } from '#engine/replica/follower.ts';
@@ -6,7 +6,7 @@ import { checksum } from '#native/checksum.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
-test('a follower appends whole batches up to one that is broken, or of an epoch that it has not heard of (KAFKA-18723)', async () => {
+test('a follower appends whole batches up to one that is corrupt, or of an epoch that it has not heard of (KAFKA-18723)', async () => {
   const cluster = await ReplicaCluster.start();
   const { log } = cluster.nodes.get(2)!.partition(clusterTopic, 0);
   const followed = new FollowedPartition(cluster.nodes.get(2)!.partition(clusterTopic, 0), 0, checksum);
@@ -25,7 +25,7 @@ test('a follower appends whole batches up to one that is broken, or of an epoch 
   assert.equal(log.logEndOffset, 2);
 });
 
-test('a log that is cut below its high watermark says so first, and takes the watermark along (KAFKA-9491, KAFKA-14704, KAFKA-19474)', async () => {
+test('a log that is truncated below its high watermark logs that first, and lowers the watermark (KAFKA-9491, KAFKA-14704, KAFKA-19474)', async () => {
   const cluster = await ReplicaCluster.start();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 2 })))?.errorCode, 0);
   cluster.kill(3);
@@ -46,8 +46,8 @@ test('a log that is cut below its high watermark says so first, and takes the wa
   await cluster.until(() => {
     ends.push([log.highWatermark, log.logEndOffset]);
     return log.logEndOffset === 2;
-  }, 'the follower is cut');
-  // Not earlier, or the new leader could copy the missing records before it learns of its election.
+  }, 'the follower has truncated');
+  // Not earlier, or the new leader could replicate the missing records before it learns of its election.
   cluster.network.mend();
   assert.deepEqual(
     ends.filter(([highWatermark, end]) => highWatermark > end),
@@ -57,13 +57,13 @@ test('a log that is cut below its high watermark says so first, and takes the wa
   await cluster.until(() => log.highWatermark === 5, 'it is committed on the follower');
   const said = cluster.logger.lines.map(({ message }) => message);
   const [parts, cut] = [
-    'a log diverges from its leader and is cut',
-    'a log was cut to the point where it agrees with its leader',
+    'a log diverges from its leader and is truncated',
+    'a log was truncated to the point where it agrees with its leader',
   ];
   assert.ok(said.includes(parts) && said.indexOf(parts) < said.indexOf(cut), said.join('\n'));
 });
 
-test('a log is cut by epochs: what lies beyond the high watermark of a follower that starts again stays (KAFKA-7897)', async () => {
+test('a log is truncated by epochs: a restarted follower keeps records beyond its high watermark (KAFKA-7897)', async () => {
   const cluster = await ReplicaCluster.start();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 2 })))?.errorCode, 0);
   for (const id of [2, 3]) cluster.kill(id);

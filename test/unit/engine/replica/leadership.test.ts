@@ -15,9 +15,9 @@ function leadership(epochs: ReadonlyMap<number, number> = new Map([1, 2, 3].map(
   return made;
 }
 
-test('the high watermark is what all in sync have, waits for those about to join, and never goes back', () => {
+test('the high watermark is what all in-sync replicas have, waits for those about to join, and never decreases', () => {
   const made = leadership();
-  assert.equal(made.highWatermark(100, 40, 1, 0), 40, 'a follower in sync has not asked yet');
+  assert.equal(made.highWatermark(100, 40, 1, 0), 40, 'an in-sync follower has not fetched yet');
   assert.ok(made.fetched(2, 90, 0, 20, 100, 10));
   assert.equal(made.highWatermark(100, 40, 1, 10), 90);
   // Not in the ISR, but caught up: it may be in it by the time the record is lost elsewhere.
@@ -40,7 +40,7 @@ test('the high watermark does not wait for a replica that the controller has jus
   assert.equal(made.highWatermark(102, 101, 1, 30), 101, 'it is there after all, and about to join');
 });
 
-test('a replica joins when it has what is committed and what this leader began with, once a request at a time', () => {
+test('a replica joins the ISR when it has reached the high watermark and the epoch start offset, one request at a time', () => {
   const made = leadership();
   assert.ok(made.fetched(3, 99, 0, 30, 120, 10));
   assert.equal(made.expansion(3, 90), null, 'it lacks records from before this epoch');
@@ -65,7 +65,7 @@ test('a replica joins when it has what is committed and what this leader began w
   assert.equal(made.isChanging, false);
 });
 
-test('brokers that are fenced, or registered anew since they asked, are not let in', () => {
+test('brokers that are fenced, or have registered again since their fetch, do not join the ISR', () => {
   const epochs = new Map([
     [1, 10],
     [2, 20],
@@ -81,7 +81,7 @@ test('brokers that are fenced, or registered anew since they asked, are not let 
   assert.equal(made.fetched(4, 110, 0, 40, 110, 30), false);
 });
 
-test('who is behind for too long is taken out; what an answer tells counts only for what it is about', () => {
+test('a follower that lags for too long leaves the ISR; a response applies only to its own request', () => {
   const made = leadership();
   assert.ok(made.fetched(2, 100, 0, 20, 100, 500));
   assert.equal(made.shrinking(100, 10 * lagMs), null, 'it has everything, and need not ask');
@@ -92,7 +92,7 @@ test('who is behind for too long is taken out; what an answer tells counts only 
     [1],
   );
   assert.deepEqual(made.maximalIsr, [1, 2], 'it may be in it still');
-  // The image with the change comes before the answer, and another change is wanted by then.
+  // The image with the change comes before the response, and another change is wanted by then.
   const assignment = { replicas: [1, 2, 3], isr: [1], leaderEpoch: 5, partitionEpoch: 8 };
   assert.ok(made.assign(assignment, 120, 2000));
   assert.ok(made.fetched(2, 120, 0, 20, 120, 2000));
@@ -107,10 +107,10 @@ test('who is behind for too long is taken out; what an answer tells counts only 
   assert.deepEqual(made.maximalIsr, [1]);
 });
 
-test('a follower that had everything when it last asked is caught up since then', () => {
+test('a follower that has reached the log end of its previous fetch counts as caught up at that time', () => {
   const made = leadership();
   assert.ok(made.fetched(2, 100, 0, 20, 150, 1000));
-  // In between more came; it has all that there was at its last fetch.
+  // More records arrived in between; it has everything that existed at its last fetch.
   assert.ok(made.fetched(2, 150, 0, 20, 200, 1900));
   assert.equal(made.shrinking(200, 2000), null);
   assert.notEqual(made.shrinking(200, 2001), null);
@@ -125,10 +125,10 @@ test('a new epoch of the same leader keeps what is known of its followers, a new
   assert.equal(made.highWatermark(130, 50, 1, 20), 100);
 });
 
-test('where another may have led in between, nothing is known of the followers: they may have been cut for it', () => {
+test('if another node may have led in between, follower state is reset, because they may have truncated', () => {
   const made = leadership();
   assert.ok(made.fetched(2, 100, 0, 20, 100, 10));
-  // One image tells of both epochs that followed: of the sixth somebody else was the leader.
+  // One image covers both later epochs; another node led in the sixth.
   made.assign({ replicas: [1, 2, 3], isr: [1, 2], leaderEpoch: 7, partitionEpoch: 9 }, 100, 20);
   assert.equal(made.highWatermark(100, 50, 1, 20), 50);
   assert.ok(made.fetched(2, 60, 0, 20, 100, 30));
@@ -144,10 +144,10 @@ test('a consumer is sent to the replica in its rack that is in sync and has what
   assert.equal(made.preferredReplica(12, 90), -1, 'it does not have that yet');
   assert.equal(made.preferredReplica(12, 5), -1, 'it does not have that any more');
   assert.equal(made.preferredReplica(13, 50), -1, 'it is not in sync');
-  assert.equal(made.preferredReplica(14, 50), -1, 'nobody is in that rack');
+  assert.equal(made.preferredReplica(14, 50), -1, 'no replica is in that rack');
 });
 
-test('the low watermark is the least start of live replicas, unknown while one of them never asked', () => {
+test('the low watermark is the minimum log start of live replicas, and unknown until all have fetched', () => {
   const epochs = new Map([1, 2, 3].map((id) => [id, id * 10]));
   const leader = leadership(epochs);
   assert.equal(leader.lowWatermark(50), -1);

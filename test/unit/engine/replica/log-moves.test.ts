@@ -42,7 +42,7 @@ async function start(options: ReplicaClusterOptions = {}) {
   return { cluster, partition, source, target, send, batches, begin, moved, logged };
 }
 
-test('a log that is appended to without a pause is moved all the same', async () => {
+test('a log that is appended to without a pause is moved anyway', async () => {
   const cluster = await ReplicaCluster.start({ directories: 2 });
   let acknowledged = 0;
   const send = (): void =>
@@ -66,7 +66,7 @@ test('a log that is appended to without a pause is moved all the same', async ()
   assert.equal(acknowledged, 50 + sent);
 });
 
-test('a log with batches of the old formats is moved to another directory as it is, and goes on there', async () => {
+test('a log with batches of the old formats is moved to another directory as it is, and continues there', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 1, directories: 2 });
   const partition = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   const old = [...(await oldRecords(0, 0, 200)), ...(await oldRecords(1, 200, 400))];
@@ -101,7 +101,7 @@ test('a log that begins within a batch begins there after its move, too', async 
   assert.deepEqual([partition().log.logStartOffset, await batches()], [15, before]);
 });
 
-test('files in the place of the copy that are no log of the partition are replaced', async () => {
+test('files in the future log\'s directory that are not a log of the partition are replaced', async () => {
   for (const text of ['version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAw', 'no metadata']) {
     const { cluster, partition, target, send, batches, begin, moved } = await start();
     await send(3);
@@ -117,7 +117,7 @@ test('files in the place of the copy that are no log of the partition are replac
   }
 });
 
-test('a damaged batch is not copied: the log stays and serves, and the move goes on when the batch can be read', async () => {
+test('a damaged batch is not copied: the log stays and serves, and the move continues when the batch can be read', async () => {
   const { cluster, partition, source, send, batches, begin, moved, logged } = await start();
   await send(3);
   const before = await batches();
@@ -132,7 +132,7 @@ test('a damaged batch is not copied: the log stays and serves, and the move goes
   assert.deepEqual((await batches()).slice(0, -1), before);
 });
 
-test('when the directory of the copy fails, the log stays where it is and serves', async () => {
+test('when the directory of the future log fails, the log stays where it is and serves', async () => {
   const { cluster, partition, source, target, send, batches, begin, logged } = await start(slowly);
   await send(200);
   await begin();
@@ -141,10 +141,10 @@ test('when the directory of the copy fails, the log stays where it is and serves
   await cluster.until(() => !cluster.nodes.get(1)!.isMoving, 'the move has ended');
   await send(1);
   assert.deepEqual([partition().logDirectory, (await batches()).length], [source, 201]);
-  assert.equal(logged('a move has failed').length, 1);
+  assert.equal(logged('a log directory move has failed').length, 1);
 });
 
-test('when the directory of the log fails, its copy is kept, and the move goes on after a restart', async () => {
+test('when the directory of the log fails, its future log is kept, and the move resumes after a restart', async () => {
   const { cluster, source, send, batches, begin, moved, logged } = await start(slowly);
   await send(200);
   const before = await batches();
@@ -152,7 +152,7 @@ test('when the directory of the log fails, its copy is kept, and the move goes o
   await cluster.run(100);
   cluster.breakDirectory(1, source);
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);
-  await cluster.until(() => logged('a move has failed').length > 0, 'the move has failed');
+  await cluster.until(() => logged('a log directory move has failed').length > 0, 'the move has failed');
   cluster.kill(1);
   cluster.fence(1);
   await cluster.restart(1);
@@ -161,7 +161,7 @@ test('when the directory of the log fails, its copy is kept, and the move goes o
 });
 
 for (const shared of [0, 2]) {
-  test(`records that an unclean election cuts off are cut from the copy, too (${shared} stay)`, async () => {
+  test(`records that an unclean election truncates are truncated from the future log too (${shared} stay)`, async () => {
     const { cluster, partition, send, batches, begin, moved } = await start({ nodes: 2, ...slowly });
     await send(shared);
     cluster.kill(2);

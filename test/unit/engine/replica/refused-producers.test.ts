@@ -40,12 +40,12 @@ test('only later batches of the same producer and epoch wait for a refused one',
   assert.equal(isHeldBack(1, 10), false);
   assert.equal(isHeldBack(1, 11), false, 'the refused one has come');
   refuse(1, 10);
-  assert.equal(isHeldBack(1, 5, 1), false, 'the client has begun anew');
+  assert.equal(isHeldBack(1, 5, 1), false, 'the client has started again');
   refuse(1, 0x7fff_ffff);
   assert.equal(isHeldBack(1, 0), true, 'sequences begin again at 0');
 });
 
-test('a batch that the client gives up holds no others back, but one that it splits does', () => {
+test('a batch that the client abandons blocks no others, but one that it splits does', () => {
   const { refuse, isHeldBack } = producers();
   refuse(1, 0, errorCode.INVALID_RECORD);
   refuse(2, 0, errorCode.MESSAGE_TOO_LARGE);

@@ -8,9 +8,9 @@ import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cl
 import { InsistentProducer } from './insistent-producer.ts';
 
 /**
- * Three nodes live through what chance brings: kills, cut links, leaders that change, checkpoints in between, on disks that
- * take their time. What was acknowledged to acks=all is afterwards where it was said to be, on every replica; what was sent
- * again until it was acknowledged is there once; and the replicas have the same logs, and know the same of producers.
+ * Three nodes on slow disks go through random faults: kills, network partitions, leader changes and checkpoints in
+ * between. Every record acknowledged with acks=all ends up at its acknowledged offset on every replica; a batch that
+ * was retried until acknowledged is there once; and the replicas have the same logs and producer state.
  */
 const partitions = 2;
 /** Batches are known by their time, counted from here. */
@@ -45,7 +45,7 @@ class Life {
     this.producers = Array.from({ length: partitions }, (_, at) => new InsistentProducer(cluster, at, nextTimestampMs));
   }
 
-  /** To whom the image says leads, or, as clients do whose metadata are old, to anybody. */
+  /** Sent to the leader in the image or, like a client with stale metadata, to any node. */
   produce(): void {
     const { random } = this.cluster;
     const partition = random.below(partitions);
@@ -57,7 +57,7 @@ class Life {
       count: 1 + random.below(4),
       valueBytes: 1 + random.below(300),
       timestampMs: firstMark + mark,
-      // Of a producer of its own: whoever forgets the batch is found out.
+      // It has its own producer, so a replica that forgets the batch is detected.
       producerId: BigInt(partitions + mark),
       producerEpoch: 0,
       baseSequence: 0,
@@ -88,7 +88,7 @@ class Life {
     if (random.oneIn(12)) await cluster.run(random.below(1500), 5);
   }
 
-  /** Found out by the controller when the session is over; now and then a broker that lives is fenced as well. */
+  /** The controller notices when the session expires; now and then a live broker is fenced as well. */
   private async kill(): Promise<void> {
     const { cluster } = this;
     const id = 1 + cluster.random.below(3);
@@ -124,7 +124,7 @@ class Life {
     this.cluster.breakDirectory(id, random.below(2));
   }
 
-  /** Between a node's directories. What it is answered is not waited for: the node may die before. */
+  /** A log directory move. Its response is not awaited, because the node may die first. */
   private moveLog(): void {
     const { nodes, random, directoryNames } = this.cluster;
     const node = nodes.get(1 + random.below(3));
@@ -133,7 +133,10 @@ class Life {
     });
   }
 
-  /** Now and then so soon after each other that replicas are still being cut for one leader when the next is elected. */
+  /**
+   * Now and then so soon after each other that replicas are still being truncated for one leader when the next is
+   * elected.
+   */
   private async moveLeaders(): Promise<void> {
     const { cluster } = this;
     const { controller, random } = cluster;
@@ -221,13 +224,13 @@ async function live(seed: number, directories: number): Promise<Life> {
     ['replica.lag.time.max.ms', '1000'],
     ['replica.fetch.backoff.ms', '50'],
   ]);
-  // Copies go by many steps.
+  // Moves take many steps.
   if (directories > 1) properties.set('replica.fetch.max.bytes', '2000');
   const topicConfigs = new Map([
     ['internal.segment.bytes', '2000'],
     ['min.insync.replicas', String(1 + (seed % 2))],
   ]);
-  // Copies take about as long as what happens meanwhile.
+  // Moves take about as long as what happens meanwhile.
   const brokerConfigs = new Map([['replica.alter.log.dirs.io.max.bytes.per.second', '50000']]);
   const options = {
     seed,

@@ -1,4 +1,4 @@
-/** Throttled replication (KIP-73) over shards, network and disks, in a time of our own. */
+/** Throttled replication (KIP-73) over shards, network and disks, in simulated time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { throttledPartitions } from '#engine/replica/throttle.ts';
@@ -10,7 +10,7 @@ const batches = 50;
 const batch = testBatch({ count: 10, valueBytes: 2000 });
 const copiedBytes = batches * batch.length;
 
-/** Small fetches, so that one answer is a small part of what a second allows. */
+/** Small fetches, so that one response is a small part of what a second allows. */
 const properties = new Map([
   ['replica.fetch.max.bytes', String(batch.length)],
   ['replica.fetch.backoff.ms', '100'],
@@ -21,7 +21,7 @@ interface CatchUp {
   /** From the restart of the third node until its replica of each partition has everything. */
   readonly throttledMs: number;
   readonly freeMs: number;
-  /** A produce of acks=all to the throttled partition, while it is copied. */
+  /** A produce of acks=all to the throttled partition, while it is being replicated. */
   readonly producedMs: number;
 }
 
@@ -54,7 +54,7 @@ async function catchUp(side: 'leader' | 'follower' | 'none'): Promise<CatchUp> {
       const { isOnline } = cluster.nodes.get(3)!.partition(clusterTopic, partition);
       return isOnline && log().logEndOffset >= batches * 10;
     };
-    await cluster.until(isThere, `partition ${partition} is copied`, 60_000);
+    await cluster.until(isThere, `partition ${partition} is replicated`, 60_000);
     return cluster.clock.monotonicMs() - startMs;
   };
   const freeMs = await reached(3);
@@ -77,10 +77,10 @@ async function assertThrottled(side: 'leader' | 'follower'): Promise<void> {
   assert.ok(producedMs < boundMs / 20, `a produce with those in sync takes ${producedMs}`);
 }
 
-test('a copy that its leader throttles takes its bytes by the rate, and holds nobody else up', () =>
+test('replication that the leader throttles keeps to the rate, and delays no other partition', () =>
   assertThrottled('leader'));
 
-test('a copy that its follower throttles takes its bytes by the rate, and holds nobody else up', () =>
+test('replication that the follower throttles keeps to the rate, and delays no other partition', () =>
   assertThrottled('follower'));
 
 test('a list of throttled replicas is read for one broker', () => {

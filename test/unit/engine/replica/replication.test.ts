@@ -8,7 +8,7 @@ import { oldRecords } from '../../../support/samples/old-batches.ts';
 import { readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
-test('what a leader appends is on its followers before acks=all is answered', async () => {
+test('what a leader appends is on its followers before acks=all is acknowledged', async () => {
   const cluster = await ReplicaCluster.start();
   const batch = testBatch({ count: 3 });
   assert.deepEqual(await cluster.produceAndWait(1, 0, batch), { errorCode: 0, baseOffset: 0 });
@@ -30,7 +30,7 @@ test('a follower that is gone leaves the ISR, and comes back into it when it has
   const cluster = await ReplicaCluster.start({ properties });
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
   cluster.kill(3);
-  // Not fenced: the leader alone notices that it is behind.
+  // Not fenced: the leader alone notices that it lags.
   const before = cluster.clock.monotonicMs();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
   assert.ok(cluster.clock.monotonicMs() - before >= 1000, 'the ISR holds the high watermark back');
@@ -91,7 +91,7 @@ test('records do not wait for a replica whose directory has failed, and no leade
   await cluster.until(() => lost.every(isIn), 'they are in sync again');
 });
 
-test('more fetchers share what is followed, and all of it is followed on', async () => {
+test('added fetchers share the followed partitions, and all keep replicating', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 2, shards: 1, partitions: 8 });
   const connections: string[] = [];
   const produceToAll = async (): Promise<void> => {
@@ -131,7 +131,7 @@ test('acks=all does not wait while another partition of the follower catches up'
   cluster.publish();
   await cluster.run(50);
   assert.equal(await produce(behind), 0);
-  // A held log stands for one that takes long to write.
+  // A held log simulates one that takes long to write.
   const slow = cluster.nodes.get(2)!.partition(clusterTopic, behind);
   slow.hold();
   cluster.network.mend();
@@ -143,7 +143,7 @@ test('acks=all does not wait while another partition of the follower catches up'
   assert.deepEqual([await produce(behind), await produce(busy), slow.log.logEndOffset], [0, 0, 3]);
 });
 
-test('with too few replicas in sync acks=all is refused before, or told after, the append', async () => {
+test('with too few in-sync replicas, acks=all is rejected before the append or fails after it', async () => {
   const properties = new Map([['replica.lag.time.max.ms', '2000']]);
   const topicConfigs = new Map([['min.insync.replicas', '2']]);
   const cluster = await ReplicaCluster.start({ properties, topicConfigs });
@@ -181,7 +181,7 @@ test('later batches of a new producer are refused until its refused first batch 
   await cluster.until(() => cluster.state(0).isr.length === 2, 'a follower is in sync again');
   await cluster.run(20);
   assert.equal(await produce(1, 0, 7n, 1), errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
-  assert.equal(await produce(1, 0, 8n, 50), 0, 'a producer that was forgotten goes on where it was');
+  assert.equal(await produce(1, 0, 8n, 50), 0, 'a producer whose state has expired continues with its next sequence');
   for (const sequence of [0, 1]) assert.equal(await produce(1, 0, 7n, sequence), 0);
   // The row of a partition names its new leader a moment before the shard hears of it.
   const node = cluster.nodes.get(2)!;
@@ -198,7 +198,7 @@ test('later batches of a new producer are refused until its refused first batch 
   for (const sequence of [0, 1]) assert.equal(await produce(2, 0, 9n, sequence), 0);
 });
 
-test('what only a lost leader had is cut off when it comes back as a follower', async () => {
+test('what only a lost leader had is truncated when it comes back as a follower', async () => {
   const cluster = await ReplicaCluster.start();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 2 })))?.errorCode, 0);
   // Its followers hear nothing any more of what it appends.
@@ -210,7 +210,7 @@ test('what only a lost leader had is cut off when it comes back as a follower', 
   cluster.produce(1, 0, testBatch(), (produced) => void (stuck = produced?.errorCode ?? null));
   await cluster.run(20);
   cluster.fence(1);
-  await cluster.until(() => stuck !== undefined, 'the old leader learns that it is none');
+  await cluster.until(() => stuck !== undefined, 'the old leader learns that it no longer leads');
   assert.equal(stuck, errorCode.NOT_LEADER_OR_FOLLOWER);
   await cluster.until(() => cluster.nodes.get(2)!.partition(clusterTopic, 0).role === 'leader', 'the next one leads');
   assert.equal((await cluster.produceAndWait(2, 0, testBatch({ count: 3 })))?.baseOffset, 2);
@@ -228,7 +228,7 @@ test('what only a lost leader had is cut off when it comes back as a follower', 
   }
 });
 
-test('a replica that is taken away goes with its files, and is copied anew when it comes back', async () => {
+test('a replica that is reassigned away loses its files, and is replicated from scratch when it comes back', async () => {
   const cluster = await ReplicaCluster.start();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 4 })))?.errorCode, 0);
   const topic = cluster.controller.topics[0]!;
@@ -246,7 +246,7 @@ test('a replica that is taken away goes with its files, and is copied anew when 
   assert.equal(log.logEndOffset, 6);
 });
 
-test('a leader that is taken away while it writes tells producers at once', async () => {
+test('a leader that is removed while it writes fails its producers at once', async () => {
   const cluster = await ReplicaCluster.start({ diskMs: 20 });
   const leader = cluster.nodes.get(1)!;
   const partition = leader.partition(clusterTopic, 0);
@@ -258,11 +258,11 @@ test('a leader that is taken away while it writes tells producers at once', asyn
   assert.equal(log.logEndOffset, 0);
   cluster.controller.reassign(cluster.controller.topics[0]!, 0, [2, 3]);
   leader.publish(cluster.controller.topics, cluster.view());
-  await cluster.until(() => code !== undefined, 'the producer is answered long before its timeout');
+  await cluster.until(() => code !== undefined, 'the producer gets its response long before its timeout');
   assert.equal(code, errorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
-test('a follower whose log ends before the leader begins starts where that does', async () => {
+test('a follower whose log ends below the leader\'s log start offset restarts there', async () => {
   const cluster = await ReplicaCluster.start({ properties: new Map([['replica.lag.time.max.ms', '2000']]) });
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 4 })))?.errorCode, 0);
   cluster.kill(3);
@@ -293,24 +293,24 @@ test('records count as deleted when all live replicas have deleted them', async 
     leader.deleteRecordsBefore(offset, timeoutMs, (code, low) => {
       response = [code, low];
     });
-    await cluster.until(() => response !== undefined, 'an answer');
+    await cluster.until(() => response !== undefined, 'a response');
     return response!;
   };
   assert.deepEqual(await deleteBefore(3, 10_000), [0, 3]);
   for (const node of cluster.nodes.values()) {
     assert.equal(node.partition(clusterTopic, 0).log.logStartOffset, 3);
   }
-  // One is gone, and nobody knows yet: what it has is there still.
+  // One replica is gone but not fenced yet, so its records still count.
   cluster.kill(3);
   assert.deepEqual(await deleteBefore(5, 1500), [errorCode.REQUEST_TIMED_OUT, 3]);
   const before = cluster.clock.monotonicMs();
   const waiting = deleteBefore(6, 60_000);
   cluster.fence(3);
   assert.deepEqual(await waiting, [0, 6]);
-  assert.ok(cluster.clock.monotonicMs() - before < 10_000, 'who is fenced is not waited for');
+  assert.ok(cluster.clock.monotonicMs() - before < 10_000, 'a fenced broker is not waited for');
 });
 
-test('consumers read of the follower in their rack what is committed, when the leader sends them there', async () => {
+test('consumers fetch committed records from the follower in their rack when the leader redirects them', async () => {
   const selector = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
   const cluster = await ReplicaCluster.start({ properties: new Map([['replica.selector.class', selector]]) });
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 4 })))?.errorCode, 0);
@@ -332,7 +332,7 @@ test('consumers read of the follower in their rack what is committed, when the l
   assert.equal((await cluster.fetchAndWait(3, 0, 4, 'rack-3')).records?.length ?? 0, 0);
 });
 
-test('who compares replicas is told the end of each log, consumers only by the leader', async () => {
+test('replica verification gets the end offset of each log, and consumers get it only from the leader', async () => {
   const [consumer, comparer] = [-1, -2];
   const cluster = await ReplicaCluster.start({ nodes: 2 });
   cluster.controller.reassign(cluster.controller.topics[0]!, 1, [2]);
@@ -344,7 +344,7 @@ test('who compares replicas is told the end of each log, consumers only by the l
   assert.equal(await cluster.endOffsetAt(1, 1, comparer), -errorCode.NOT_LEADER_OR_FOLLOWER, 'it has no replica');
 });
 
-test('a new leader tells consumers no end until it knows what was committed before', async () => {
+test('a new leader reports no end offset to consumers until its high watermark has caught up', async () => {
   const [consumer, comparer] = [-1, -2];
   const cluster = await ReplicaCluster.start();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 3 })))?.errorCode, 0);
@@ -359,7 +359,7 @@ test('a new leader tells consumers no end until it knows what was committed befo
   assert.equal(await cluster.endOffsetAt(2, 0, consumer), 3);
 });
 
-test('a replica that is to come goes to the directory that was asked for it, and is moved within its node', async () => {
+test('a new replica goes to the directory that was requested for it, and can be moved within its node', async () => {
   const cluster = await ReplicaCluster.start({ directories: 2 });
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 4 })))?.errorCode, 0);
   const topic = cluster.controller.topics[0]!;
@@ -385,7 +385,7 @@ test('a replica that is to come goes to the directory that was asked for it, and
   }
 });
 
-test('followers copy batches of the old formats as they are', async () => {
+test('followers replicate batches of the old formats as they are', async () => {
   const cluster = await ReplicaCluster.start();
   const { log } = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   const old = [...(await oldRecords(0, 0, 20)), ...(await oldRecords(1, 20, 40))];

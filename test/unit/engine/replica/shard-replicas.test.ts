@@ -6,7 +6,7 @@ import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cl
 
 const partitions = 30;
 
-test('after a kill a few replicas of a directory are recovered at a time, and all are copied to in the end', async () => {
+test('after a kill a few replicas of a directory are recovered at a time, and all replicate in the end', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 2, shards: 1, partitions, diskMs: 2 });
   for (let partition = 0; partition < partitions; partition++) {
     assert.equal((await cluster.produceAndWait((partition % 2) + 1, partition, testBatch()))?.errorCode, 0);
@@ -29,7 +29,7 @@ test('after a kill a few replicas of a directory are recovered at a time, and al
   assert.equal(node.partition(clusterTopic, 1).log.logEndOffset, 2);
 });
 
-test('a partition that is written while its shard looks is led in no epoch but its own', async () => {
+test('a partition whose row is written while its shard reads it is led only in its own epoch', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 2, shards: 1, partitions: 1 });
   const node = cluster.nodes.get(1)!;
   const { replicas } = node.shards[0]!;
@@ -51,7 +51,7 @@ test('a partition that is written while its shard looks is led in no epoch but i
   assert.ok(epoch > 10);
 });
 
-test('a client that has a log moved to and fro causes a few lines a minute', async () => {
+test('a client that has a log moved back and forth causes a few lines a minute', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 1, shards: 1, partitions: 1, directories: 2 });
   const node = cluster.nodes.get(1)!;
   const from = node.partition(clusterTopic, 0).logDirectory;
@@ -72,7 +72,7 @@ test('a client that has a log moved to and fro causes a few lines a minute', asy
   assert.ok(written.size > 0);
 });
 
-test('a log that is still being closed when its topic is deleted says nothing in a row that is given to others', async () => {
+test('a log that is still closing when its topic is deleted does not write to a row that was reused', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 1, shards: 1, partitions: 1, diskMs: 2 });
   const node = cluster.nodes.get(1)!;
   const { replicas } = node.shards[0]!;

@@ -1,4 +1,6 @@
-/** A follower in sync that has gone silent: until it leaves the ISR nothing of acks=all is answered. Only that may wait. */
+/**
+ * An in-sync follower has gone silent, so acks=all requests wait until it leaves the ISR. No other request may wait.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -38,14 +40,14 @@ async function stall(load: Load, properties: ReadonlyMap<string, string> = new M
   return { cluster, responses };
 }
 
-/** Whatever else is asked of either shard is answered as ever. */
+/** All other requests to either shard are served as usual. */
 async function assertServes(cluster: ReplicaCluster, valueBytes: number): Promise<void> {
   for (const client of [cluster.newClient(1), cluster.newClient(1)]) {
     assert.equal(await asksForVersions(cluster, client), true);
     const records = testBatch({ valueBytes });
     let produced: Produced | null | undefined;
     cluster.produce(1, 0, records, (response) => void (produced = response), { acks: 1, timeoutMs, client });
-    await cluster.until(() => produced !== undefined, 'acks=1 is answered', 1000);
+    await cluster.until(() => produced !== undefined, 'acks=1 gets a response', 1000);
     assert.equal(produced?.errorCode, 0);
     assert.equal((await cluster.fetchAndWait(1, 0, 0, '')).errorCode, 0);
   }
@@ -58,7 +60,7 @@ async function asksForVersions(cluster: ReplicaCluster, client: RpcClient): Prom
   client.send(apiKey.ApiVersions, 3, writer.toBytes(), timeoutMs, (response) => {
     responded = response !== null;
   });
-  await cluster.until(() => responded !== undefined, 'ApiVersions is answered', 1000);
+  await cluster.until(() => responded !== undefined, 'ApiVersions gets a response', 1000);
   return responded === true;
 }
 
@@ -66,7 +68,7 @@ async function assertAllCommitted(cluster: ReplicaCluster, responses: (Produced 
   assert.equal(responses.length, 0, 'the follower is waited for');
   cluster.network.mend();
   const count = load.producers * load.requestsEach;
-  await cluster.until(() => responses.length === count, 'all is answered when the follower is back');
+  await cluster.until(() => responses.length === count, 'all requests complete when the follower is back');
   assert.ok(responses.every((response) => response?.errorCode === 0));
   assert.equal(new Set(responses.map((response) => response?.baseOffset)).size, count);
 }
@@ -126,7 +128,7 @@ test('more bytes than there is memory for wait for a follower, and others are se
   await assertAllCommitted(cluster, responses, load);
 });
 
-test('more requests than two shards may have under way between them wait for a follower, and others are served', async () => {
+test('more requests than two shards may have in flight between them wait for a follower, and others are served', async () => {
   const load = { producers: 8, requestsEach: 300, valueBytes: 10 };
   const { cluster, responses } = await stall(load, new Map([['queued.max.requests', '5000']]));
   await assertServes(cluster, 10);

@@ -16,7 +16,7 @@ import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
-/** A partition whose log keeps only what it knows of producers. Appends answer their codes; 0: in the log. */
+/** A partition whose log keeps only its producer state. Appends return their error codes; 0 means appended. */
 function partition() {
   const producers = new ProducerState(10);
   const log = {
@@ -76,7 +76,7 @@ test('a batch begins a transaction only if it was verified since the last one en
   assert.equal(write(2 * size, 201), 0);
 });
 
-test('batches behind one that could not be verified wait until that comes again', () => {
+test('batches after one that could not be verified wait until it is retried', () => {
   const { write } = partition();
   const size = batchLastOffsetDelta(testBatch(), 0) + 1;
   assert.equal(write(0, -errorCode.CONCURRENT_TRANSACTIONS), errorCode.CONCURRENT_TRANSACTIONS);

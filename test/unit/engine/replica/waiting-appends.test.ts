@@ -32,7 +32,7 @@ test('each append has its own time-out, whatever the time-outs of earlier ones',
   assert.deepEqual(ends.at(-1), [1000, over, 7000]);
 });
 
-test('a batch that is sent again does not wait behind newer ones', () => {
+test('a retried batch does not wait behind newer ones', () => {
   const waiting = new WaitingAppends(new SteppedClock());
   const responded: number[] = [];
   const sink = appendSink((endOffset) => responded.push(endOffset));

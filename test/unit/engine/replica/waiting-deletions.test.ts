@@ -15,7 +15,7 @@ function fixture() {
   return { clock, state, waiting, responses, add };
 }
 
-test('what every replica has deleted is answered at once, the rest when the last one has', () => {
+test('a deletion completes at once if every replica has applied it, otherwise when the last one has', () => {
   const { state, waiting, responses, add } = fixture();
   state.low = 10;
   add('a', 10, 1000);
@@ -31,7 +31,7 @@ test('what every replica has deleted is answered at once, the rest when the last
   assert.equal(waiting.isEmpty, true);
 });
 
-test('a wait that is over tells the low watermark as it was at first', () => {
+test('a wait that times out reports the initial low watermark', () => {
   const { clock, state, responses, add } = fixture();
   add('now', 5, 0);
   assert.deepEqual(responses, [`now ${errorCode.REQUEST_TIMED_OUT} 0`]);
@@ -42,13 +42,13 @@ test('a wait that is over tells the low watermark as it was at first', () => {
   assert.equal(responses.length, 1);
   clock.advance(1);
   assert.equal(responses.at(-1), `short ${errorCode.REQUEST_TIMED_OUT} 0`);
-  // Nobody tells of a broker that died: it is looked at.
+  // No event reports a dead broker; the periodic check finds it.
   state.low = 5;
   clock.advance(deletionLimits.lookMs);
   assert.equal(responses.at(-1), 'long 0 5');
 });
 
-test('those who wait are told when the partition is led elsewhere, and no more than so many wait', () => {
+test('waiting deletions fail when leadership moves, and their number is limited', () => {
   const { waiting, responses, add } = fixture();
   for (let n = 0; n < deletionLimits.waitingPerPartition; n++) add(String(n), 5, 1000);
   assert.deepEqual(responses, []);

@@ -97,7 +97,7 @@ test('client classes leave replication and control their slabs, and each other t
   assert.equal(takeAll(replication).length, 1);
   assert.equal(made.stats().freeSlabs, 0);
   made.release(taken[0], 0);
-  assert.equal(takeAll(fetch).length, 1, 'what nobody has in reserve is for whoever comes');
+  assert.equal(takeAll(fetch).length, 1, 'unreserved slabs are available to every class');
 });
 
 test('a class without a slab for small chunks takes a larger one that it has', () => {
@@ -209,7 +209,7 @@ test('any order of allocations, holds and releases agrees with a model, and ends
   }
 });
 
-// Where this is not so, some processors copy what is received many times slower.
+// Where this is not so, some CPUs copy what is received many times slower.
 test('chunks of a page and more start at pages', { skip: placesBlocksLikeGlibc() }, () => {
   const made = arena(640);
   const mark = crypto.getRandomValues(new Uint8Array(32));

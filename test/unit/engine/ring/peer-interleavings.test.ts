@@ -30,7 +30,7 @@ interface PeerModule {
 type Mutations = readonly { readonly from: string; readonly to: string }[];
 const kind = { request: 16, completion: 17, chunk: 18 } as const;
 
-/** No schedule fails, none is cut short, and there are more than `least`. */
+/** No schedule fails or is stopped early, and there are more than the given minimum. */
 function assertAllHold(context: TestContext, result: ReturnType<typeof explore>, min: number): void {
   const { failure, schedules, truncated, longest } = result;
   assert.equal(failure, null, `${failure?.error.message}\n${failure?.schedule.join('\n')}`);

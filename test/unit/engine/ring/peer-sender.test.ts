@@ -9,7 +9,7 @@ import fc from '../../../support/samples/fast-check.ts';
 const request = descriptorKind.firstOwn;
 const completion = descriptorKind.firstOwn + 1;
 
-/** A peer that answers what it reads, unless it is `stuck`, and asks as much as its credits allow. */
+/** A peer that responds to what it reads, unless it is `stuck`, and sends as many requests as its credits allow. */
 class Peer {
   readonly sender: PeerSender;
   readonly inbound: RingConsumer;
@@ -58,7 +58,7 @@ function peers(slots: number, credits: number, control: number) {
   return [new Peer(there, back, credits, control), new Peer(back, there, credits, control)] as const;
 }
 
-test('two peers that fill both rings with requests and control still answer each other', () => {
+test('two peers that fill both rings with requests and control still respond to each other', () => {
   // As tight as the limits allow: 2 × 12 + 4 + 4 = 32.
   const [a, b] = peers(32, 12, 4);
   for (let round = 0; round < 200; round++) {
@@ -70,7 +70,7 @@ test('two peers that fill both rings with requests and control still answer each
   assert.ok(a.completed > 200 && b.completed > 200 && a.controls > 50 && b.controls > 50);
 });
 
-test('in any order of turns no push of a completion meets a full ring, and everything is answered in the end', () => {
+test('in any order of turns no push of a completion meets a full ring, and every request completes in the end', () => {
   const step = fc.record({
     who: fc.integer({ min: 0, max: 1 }),
     what: fc.constantFrom('ask', 'turn', 'turn', 'stick', 'loosen'),

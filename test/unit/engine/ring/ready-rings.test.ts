@@ -8,7 +8,7 @@ function threads(count: number): ReadyRings[] {
   return Array.from({ length: count }, (_, thread) => new ReadyRings(doorbells, thread));
 }
 
-test('a thread looks at all rings once, and then only at those that were announced to it', () => {
+test('a thread checks all rings once, and then only those that were announced to it', () => {
   const [first, second, , fourth] = threads(4);
   assert.equal(first.take(), -1);
   assert.equal(first.hasAny, false);

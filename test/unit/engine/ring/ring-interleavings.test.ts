@@ -169,7 +169,7 @@ function wakeExecution(module: RingModule, brokenTurn = false): Execution {
       yield* sleeper.stayAwake();
       yield* drain();
       if (brokenTurn) {
-        // The flag goes up after the last look at the ring.
+        // The flag goes up after the last check of the ring.
         yield* sleeper.prepareToSleep();
         if (yield* sleeper.sleep()) yield park;
         continue;
@@ -202,7 +202,7 @@ test('doorbell: no interleaving loses a wake-up, with other events coming betwee
   );
 });
 
-test('doorbell: the explorer finds a turn that sets the flag after the last look at the ring', () => {
+test('doorbell: the explorer finds a turn that sets the flag after the last check of the ring', () => {
   const module = load();
   const result = explore(() => wakeExecution(module, true), wakeOptions);
   assert.match(String(result.failure?.error.message), /asleep for good/);
@@ -210,7 +210,7 @@ test('doorbell: the explorer finds a turn that sets the flag after the last look
 
 const wakeMutations: Record<string, Mutations> = {
   'a wait that is never waited for again': [{ from: 'this.waiting = false;\n      onRing', to: 'onRing' }],
-  'a wait that does not look whether the bell rang': [
+  'a wait that does not check whether the bell rang': [
     {
       from: 'Atomics.waitAsync(this.words, this.position, doorbellState.asleep)',
       to: 'Atomics.waitAsync(this.words, this.position, Atomics.load(this.words, this.position))',

@@ -21,7 +21,7 @@ test('nothing is seen before it is published, and everything afterwards', () => 
   assert.equal(consumer.peek(), -1);
 });
 
-test('a full ring answers -1, and takes more once slots were given back', () => {
+test('a full ring returns -1, and takes more once slots were released', () => {
   const { producer, consumer } = pair(8);
   for (let i = 0; i < 8; i++) assert.ok(producer.reserve() >= 0);
   assert.equal(producer.reserve(), -1);

@@ -109,10 +109,10 @@ test('a reader that met its writer in every try says so', () => {
 
 const secondLook = 'if (Atomics.load(words, base + rowWord.sequence) === before)';
 const mutations: Record<string, Mutations> = {
-  'a reader of a column that does not look at the sequence again': [
+  'a reader of a column that does not check the sequence again': [
     { from: `${secondLook} return high`, to: 'return high' },
   ],
-  'a reader of a row that does not look at the sequence again': [
+  'a reader of a row that does not check the sequence again': [
     { from: `${secondLook} return true`, to: 'return true' },
   ],
   'a writer that does not say that it is at work': [

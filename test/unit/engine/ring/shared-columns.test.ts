@@ -85,7 +85,7 @@ test('two threads: a row is never read torn, while its writer does nothing but w
   const into = new Int32Array(4);
   const [rows, columns] = [new Set<number>(), new Set<number>()];
   const ended = once(worker, 'exit');
-  // Before it has started there is nobody to meet.
+  // There is no race until the writer has started.
   await once(worker, 'message');
   try {
     for (let i = 0; i < 50_000_000 && (rows.size < 20_000 || columns.size < 20_000); i++) {

@@ -14,7 +14,7 @@ async function rung(start: (onRing: () => void) => void): Promise<void> {
   port1.close();
 }
 
-test('only a sleeper is woken, and once', async () => {
+test('only a sleeping thread is woken, and only once', async () => {
   const doorbells = createDoorbells(3);
   const words = new Int32Array(doorbells);
   await rung((onRing) => {
@@ -22,7 +22,7 @@ test('only a sleeper is woken, and once', async () => {
     assert.equal(ringDoorbell(words, 1), false, 'awake');
     sleeper.prepareToSleep();
     assert.equal(sleeper.sleep(), true);
-    assert.equal(ringDoorbell(words, 0), false, 'somebody else is not asleep');
+    assert.equal(ringDoorbell(words, 0), false, 'another thread is not asleep');
     assert.equal(ringDoorbell(words, 2), false);
     assert.equal(ringDoorbell(words, 1), true);
     assert.equal(ringDoorbell(words, 1), false, 'it is awake now');

@@ -44,7 +44,7 @@ function frame(correlationId: number, body: string, tags = Buffer.from([0])): Bu
 }
 
 describe('RpcClient', () => {
-  it('gives an attempt to connect up that nobody answers, and tries again', () => {
+  it('gives up a connection attempt that gets no response, and retries', () => {
     const { clock, transports, responses, send } = fixture();
     send('a', 60_000);
     clock.advance(rpcLimits.connectMs);
@@ -53,7 +53,7 @@ describe('RpcClient', () => {
     clock.advance(rpcLimits.reconnectBackoffMs);
     assert.equal(transports.length, 2);
     transports[1]!.connected();
-    // A connection that stands is no attempt any more.
+    // An established connection is no longer subject to the connect timeout.
     clock.advance(rpcLimits.connectMs);
     assert.equal(transports[1]!.takeFrames().length, 1);
     assert.equal(responses.length, 1);
@@ -88,7 +88,7 @@ describe('RpcClient', () => {
     assert.equal(transports.length, 1);
   });
 
-  it('takes frames however the stream is cut', () => {
+  it('takes frames however the stream is split', () => {
     for (const cut of [1, 3, 4, 5, 9]) {
       const { transports, responses, send } = fixture();
       send('a');
@@ -103,7 +103,7 @@ describe('RpcClient', () => {
     }
   });
 
-  it('says at once that a refused connection answers nothing, and waits longer and longer before the next', () => {
+  it('fails requests at once when a connection is refused, and backs off exponentially', () => {
     const { clock, transports, responses, send } = fixture();
     const gaps: number[] = [];
     let lastMs = 0;
@@ -119,7 +119,7 @@ describe('RpcClient', () => {
     assert.deepEqual(gaps, [0, 1, 50, 100, 200, 400, 800, max]);
   });
 
-  it('forgets its failures with the first answer', () => {
+  it('forgets its failures with the first response', () => {
     const { clock, transports, responses, send } = fixture();
     send('a');
     transports[0]!.events.closed(undefined);
@@ -176,7 +176,7 @@ describe('RpcClient', () => {
     assert.equal(responses.length, 3);
   });
 
-  it('ends a connection whose answers are too large, too small, or to nothing that was asked', () => {
+  it('closes a connection whose responses are too large, too small, or unsolicited', () => {
     const tooLarge = Buffer.alloc(4);
     tooLarge.writeInt32BE(maxResponseBytes + 1);
     const negative = Buffer.alloc(4, 0xff);
@@ -205,7 +205,7 @@ describe('RpcClient', () => {
     assert.deepEqual(responses, [['one too many', null]]);
   });
 
-  it('answers what is under way, and what comes after, with null when it is closed', () => {
+  it('completes requests in flight, and later ones, with null when it is closed', () => {
     const { clock, transports, client, responses, send } = fixture();
     send('a');
     transports[0]!.connected();

@@ -21,7 +21,7 @@ function rule(id: string, more: Partial<AccessRule> = {}): AccessRule {
   };
 }
 
-test('before the rules are read, only super users may do anything', () => {
+test('before the ACLs are read, only super users may do anything', () => {
   const authorizer = new Authorizer({ ...settings, allowsWithoutRule: true });
   assert.equal(authorizer.accessOf(userAt('root', '10.0.0.1')).allows('Write', 'Topic', 'orders'), true);
   const access = authorizer.accessOf(userAt('ann', '10.0.0.1'));
@@ -31,7 +31,7 @@ test('before the rules are read, only super users may do anything', () => {
   assert.equal(access.allows('Write', 'Topic', 'orders'), true);
 });
 
-test('a kept decision ends with the rule that it came from', () => {
+test('a cached decision ends with the ACL that it came from', () => {
   const authorizer = new Authorizer(settings);
   authorizer.apply({ all: true, set: [rule('1')], removed: [] });
   const access = authorizer.accessOf(userAt('ann', '10.0.0.1'));
@@ -48,7 +48,7 @@ test('a kept decision ends with the rule that it came from', () => {
   assert.deepEqual([...authorizer.rulesNow()], []);
 });
 
-test('each question is audited, also one whose decision was kept', () => {
+test('each check is audited, even if its decision was cached', () => {
   const audited: AuditedDecision[] = [];
   const authorizer = new Authorizer(settings, (decision) => audited.push(decision));
   authorizer.apply({ all: true, set: [], removed: [] });
@@ -61,7 +61,7 @@ test('each question is audited, also one whose decision was kept', () => {
   ]);
 });
 
-test('a check that only shapes an answer is audited if it allows something, or never', () => {
+test('a check that only shapes a response is audited if it allows something, or never', () => {
   const audited: string[] = [];
   const authorizer = new Authorizer(settings, ({ operation, isAllowed }) => audited.push(`${operation} ${isAllowed}`));
   authorizer.apply({ all: true, set: [rule('1')], removed: [] });

@@ -36,7 +36,7 @@ test("a listener's own settings come before the general ones, and a mechanism's 
   assert.equal(listenerValues(config, 'CONTROLLER', 'SCRAM-SHA-256').textOrNull('sasl.jaas.config'), null);
 });
 
-test('ssl.client.auth without a name of a listener is not for clients that log in', () => {
+test('ssl.client.auth without a name of a listener is not for clients that use SASL', () => {
   assert.equal(listenerValues(resolveBroker(fixed, noDynamicConfigs), 'OTHER').text('ssl.client.auth'), 'none');
   const [warning, ...others] = protocolWarnings(fixed);
   assert.match(warning!, /^ssl.client.auth=required is not for OTHER, .* set listener.name.other.ssl.client.auth /);

@@ -21,7 +21,7 @@ function isFrom(host: string, wanted: string): boolean {
   return isPossible && all!.length === first!.length && all!.startsWith(first!.slice(0, Number(length)));
 }
 
-/** The decision of a plain list of rules; null if no rule is about the resource. */
+/** The decision of a plain list of ACLs; null if no ACL matches the resource. */
 function naive(
   rules: Iterable<AccessRule>,
   principal: string,
@@ -51,7 +51,7 @@ function naive(
   return verdict;
 }
 
-test(`CVE-2024-27309: after adding and removing, rules are enforced as a plain list of them (seed ${seed})`, () => {
+test(`CVE-2024-27309: after adding and removing, ACLs are enforced as a plain list of them (seed ${seed})`, () => {
   const random = new SeededRandom(seed);
   const index = new RuleIndex();
   const list = new Map<string, AccessRule>();
@@ -77,7 +77,7 @@ test(`CVE-2024-27309: after adding and removing, rules are enforced as a plain l
   assert.deepEqual(seen, new Set([true, false, null]));
 });
 
-test('the time for rules and decisions about them grows with their number', async () => {
+test('the time for ACLs and decisions about them grows with their number', async () => {
   await assertProportional(500, (count) => {
     const index = new RuleIndex();
     const asker = askerAt('User:ann', '10.0.0.1');

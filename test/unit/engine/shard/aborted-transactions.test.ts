@@ -39,7 +39,7 @@ async function fetched(group: ShardGroup, client: FakeClient, request: Uint8Arra
   return decodeFetchResponse(new Reader(client.respondsTo()[0]!, 5), version).responses[0]!.partitions[0]!;
 }
 
-test('who reads what is committed is told of the aborted transactions among it, on each shard', async () => {
+test('a read_committed fetch gets the aborted transactions in its range, on each shard', async () => {
   const disk = new SimulatedDisk();
   for (let partition = 0; partition < topic.partitions; partition++) await fill(disk, partition);
   const group = new ShardGroup(2, [topic], disk);

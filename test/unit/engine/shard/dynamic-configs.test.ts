@@ -87,7 +87,7 @@ function noteAsked(shard: Shard, asked: Set<string>): void {
   shard.config.effective = { ...effective, values: new AskedValues(effective.values, asked) };
 }
 
-/** Copies, deletions and reads of a tier that has started before. */
+/** Uploads, deletions and reads of a tier that has started before. */
 async function askedByTier(asked: Set<string>): Promise<void> {
   const [world, stage] = [new TierWorld(), new TierStage()];
   await world.run(1);
@@ -170,7 +170,7 @@ function askedByTransactions(asked: Set<string>): void {
   assert.deepEqual(codes, [0]);
 }
 
-/** How clients log in at a broker, and the broker at others, before and after each change. */
+/** How clients authenticate to a broker, and the broker to others, before and after each change. */
 async function askedByLogins(asked: Set<string>): Promise<void> {
   const properties = {
     'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
@@ -261,6 +261,6 @@ test('every dynamic key takes effect at once, is refused, or is named in the log
       else if (name === 'max.connections.per.ip.overrides') assert.equal(shard.config.perIpOverrides.size, 1);
       else assert.ok(asked.has(name), `${name} is not asked for by a broker that runs`);
       configureShard(shard, []);
-    } else assert.ok(isNamed, `${name} has no effect, and nobody is told`);
+    } else assert.ok(isNamed, `${name} has no effect, and there is no warning`);
   }
 });

@@ -72,7 +72,7 @@ async function responseTo(group: ShardGroup, client: FakeClient): Promise<Uint8A
 const recordsIn = (response: Uint8Array): (Uint8Array | null)[] =>
   decodeFetchResponse(new Reader(response, 5), versions.fetch).responses[0]!.partitions.map(({ records }) => records);
 
-test('what is sent from files and what is sent from memory are the same, in one answer too', async (t) => {
+test('what is sent from files and what is sent from memory are the same, in one response too', async (t) => {
   for (const shards of [1, 2]) {
     const group = await filledGroup(t, shards);
     const plain = group.connect(0);
@@ -109,7 +109,7 @@ test('a reader that takes its time holds no memory, and gets what was there when
   assert.deepEqual(recordsIn(await responseTo(group, client)), recordsIn(expected));
 });
 
-test('another shard keeps its files lent until they are sent, or the reader is gone', async (t) => {
+test('another shard keeps its files pinned until they are sent, or the reader is gone', async (t) => {
   const group = await filledGroup(t, 2);
   const loans = (): number[] => group.shards.map((shard) => shard.stats().fetchGuests);
   for (const end of ['release', 'close'] as const) {
@@ -124,7 +124,7 @@ test('another shard keeps its files lent until they are sent, or the reader is g
   }
 });
 
-test('a follower that is far behind is sent what is committed from files, and all else from memory', async (t) => {
+test('a lagging follower gets committed records from files, and everything else from memory', async (t) => {
   const group = await filledGroup(t, 1, [1, 2]);
   const follower = group.connect(0, new FileClient());
   const copy = async (offset: number): Promise<{ readonly offsets: number[]; readonly isFromFiles: boolean }> => {

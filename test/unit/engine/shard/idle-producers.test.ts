@@ -34,7 +34,7 @@ function connect(group: ShardGroup): FakeClient {
 async function assertResponded(group: ShardGroup, client: FakeClient): Promise<void> {
   await group.settle();
   const [response] = client.respondsTo();
-  assert.notEqual(response, undefined, 'the request is not answered');
+  assert.notEqual(response, undefined, 'the request has no response');
   const { responses } = decodeProduceResponse(new Reader(response!, 5), version);
   for (const one of responses[0]!.partitionResponses) assert.equal(one.errorCode, errorCode.NONE);
 }
@@ -83,7 +83,7 @@ test('while half-sent requests hold all memory of a shard, others send theirs, t
   }
 });
 
-test('while half-sent requests hold all memory of a shard, records are fetched of it, also beside those who wait for some', async () => {
+test('while partial requests hold all memory of a shard, its records can be fetched, even while others wait for memory', async () => {
   const group = new ShardGroup(2, [topic]);
   const fetch = (offsets: ReadonlyMap<number, number>, maxWaitMs: number): Uint8Array => {
     const writer = new Writer();
@@ -107,7 +107,7 @@ test('while half-sent requests hold all memory of a shard, records are fetched o
   }
 });
 
-test('who stops in the middle of a request larger than any chunk keeps others from sending such for a while, and not for ever', async () => {
+test('a client that stalls in a request larger than any chunk blocks other such requests only for a while', async () => {
   const configs = new Map([['max.message.bytes', String(16 << 20)]]);
   const group = new ShardGroup(2, [{ ...topic, configs }]);
   const stopped = connect(group);

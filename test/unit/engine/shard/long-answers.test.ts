@@ -1,4 +1,4 @@
-/** A shard serves other requests while it makes an answer about very many topics and partitions. */
+/** A shard serves other requests while it makes a response about very many topics and partitions. */
 
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
@@ -42,7 +42,7 @@ afterEach(() => {
   bounds.describedAtOnce = describedAtOnce;
 });
 
-/** The answer as it is made in one turn. */
+/** The response as it is made in one turn. */
 async function wholeResponse(group: ShardGroup, request: Uint8Array): Promise<Uint8Array> {
   const client = group.connect(0);
   client.send(request);
@@ -51,11 +51,11 @@ async function wholeResponse(group: ShardGroup, request: Uint8Array): Promise<Ui
   return response!;
 }
 
-/** Runs the shard until each client has its answers, and counts the turns. `between` runs in each turn. */
+/** Runs the shard until each client has its responses, and counts the turns. `between` runs in each turn. */
 async function responsesOf(group: ShardGroup, clients: readonly FakeClient[], between: (turn: number) => unknown) {
   const responded = clients.map((client) => ({ client, responses: [] as Uint8Array[], turns: 0 }));
   for (let turn = 0; responded.some(({ responses }) => responses.length === 0); turn++) {
-    assert.ok(turn < 10_000, 'there is an answer');
+    assert.ok(turn < 10_000, 'there is a response');
     await group.settle();
     for (const one of responded) {
       one.responses.push(...one.client.respondsTo());
@@ -112,7 +112,7 @@ const requests = {
   'a page of topics': describePage(),
 };
 
-test('an answer about very many partitions is made over many turns, between which other requests are answered', async () => {
+test('a response about very many partitions is made over many turns, between which other requests are served', async () => {
   const group = new ShardGroup(1, topics);
   for (const [what, request] of Object.entries(requests)) {
     bounds.describedAtOnce = Number.MAX_SAFE_INTEGER;
@@ -134,7 +134,7 @@ test('an answer about very many partitions is made over many turns, between whic
   }
 });
 
-test('a long answer describes each topic as it is when its turn comes', async () => {
+test('a long response describes each topic as it is when its turn comes', async () => {
   const group = new ShardGroup(1, topics);
   const { metadata } = group;
   bounds.describedAtOnce = 16;
@@ -161,9 +161,9 @@ test('a long answer describes each topic as it is when its turn comes', async ()
   assert.ok(length > 0 && length < 300 && length % 16 === 0, `${length} partitions`);
 });
 
-test('long answers are made one after the other, and those for closed connections are skipped', async () => {
+test('long responses are made one after the other, and those for closed connections are skipped', async () => {
   const group = new ShardGroup(1, topics);
-  // One answer has not begun when its connection closes, the other has.
+  // One response has not begun when its connection closes, the other has.
   for (const request of [describeTopics(), describeLogDirs()]) {
     bounds.describedAtOnce = Number.MAX_SAFE_INTEGER;
     const whole = await wholeResponse(group, request);

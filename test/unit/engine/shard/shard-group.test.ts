@@ -82,7 +82,7 @@ async function fill(group: ShardGroup, client: FakeClient, counts: readonly numb
   );
 }
 
-test('a produce to partitions of every shard is appended and answered in one reply', async () => {
+test('a produce to partitions of every shard is appended, and gets one response', async () => {
   const group = new ShardGroup(3, [topic]);
   const client = group.connect(0);
   const nowMs = group.clock.wallMs();
@@ -101,7 +101,7 @@ test('a produce to partitions of every shard is appended and answered in one rep
   }
 });
 
-test('requests cut at every byte are the same requests', async () => {
+test('requests split at every byte are the same requests', async () => {
   const group = new ShardGroup(2, [topic]);
   const client = group.connect(1);
   const nowMs = group.clock.wallMs();
@@ -113,7 +113,7 @@ test('requests cut at every byte are the same requests', async () => {
   assert.ok(fetched(responses[1]!).every(({ records }) => records !== null && records.length > 61));
 });
 
-test('each partition answers for itself: an error of one is none of the others', async () => {
+test('each partition has its own result: an error in one does not affect the others', async () => {
   const group = new ShardGroup(2, [topic]);
   const client = group.connect(0);
   const broken = batch(['a'], group.clock.wallMs());
@@ -145,7 +145,7 @@ test('acks=0 gets no reply, and a failure of it closes the connection', async ()
   assert.equal(client.isDestroyed, true);
 });
 
-test('what waits for replicas on a shard that dies is answered, for its outcome is unknown', async () => {
+test('a produce that waits for replicas on a shard that dies gets an error, because its outcome is unknown', async () => {
   const group = new ShardGroup(2, [{ ...topic, replicas: [1, 2] }]);
   const client = group.connect(0);
   const nowMs = group.clock.wallMs();
@@ -170,7 +170,7 @@ test('what waits for replicas on a shard that dies is answered, for its outcome 
   }
 });
 
-test('a fetch waits for min_bytes over several shards, and is answered when they have come', async () => {
+test('a fetch waits for min_bytes over several shards, and completes when they have come', async () => {
   const group = new ShardGroup(3, [topic]);
   const producer = group.connect(0);
   const consumer = group.connect(1);
@@ -188,7 +188,7 @@ test('a fetch waits for min_bytes over several shards, and is answered when they
   assert.ok(bytes >= 400, `${bytes} bytes`);
 });
 
-test('a fetch that gets nothing is answered when its time is up', async () => {
+test('a fetch that gets nothing completes when its time is up', async () => {
   const group = new ShardGroup(2, [topic]);
   const consumer = group.connect(1);
   consumer.send(fetch(5, fromStart(0, 1, 2), { maxWaitMs: 300 }));
@@ -205,7 +205,7 @@ test('a fetch that gets nothing is answered when its time is up', async () => {
   );
 });
 
-test('an offset out of range is answered at once', async () => {
+test('an offset out of range fails at once', async () => {
   const group = new ShardGroup(2, [topic]);
   const consumer = group.connect(1);
   consumer.send(
@@ -226,7 +226,7 @@ test('an offset out of range is answered at once', async () => {
   );
 });
 
-test('max_bytes is dealt out in the order of the request, and the first batch is answered whatever its size', async () => {
+test('max_bytes is allocated in the order of the request, and the first batch is returned whatever its size', async () => {
   const group = new ShardGroup(3, [topic]);
   const client = group.connect(2);
   await fill(group, client, [40, 40, 40, 40]);
@@ -242,7 +242,7 @@ test('max_bytes is dealt out in the order of the request, and the first batch is
   assert.equal(small[1], 0);
 });
 
-test('who takes no bytes of a partition gets its first batch all the same', async () => {
+test('a fetch with a partition limit of 0 bytes still gets the first batch', async () => {
   const group = new ShardGroup(2, [topic]);
   const filler = group.connect(0);
   await fill(group, filler, [3, 3]);
@@ -252,7 +252,7 @@ test('who takes no bytes of a partition gets its first batch all the same', asyn
       client.send(fetch(1, fromStart(partition), { partitionMaxBytes: 0 }));
       await group.settle();
       const [response] = client.respondsTo();
-      assert.ok(response !== undefined, `partition ${partition} by shard ${shard}: no answer`);
+      assert.ok(response !== undefined, `partition ${partition} by shard ${shard}: no response`);
       assert.ok((fetched(response)[0]?.records?.length ?? 0) > 0);
     }
   }
@@ -275,7 +275,7 @@ test('a connection that goes while its fetch waits leaves nothing behind', async
   assert.equal(fetched(consumer.respondsTo()[0]!).length, 4);
 });
 
-test('a peer that does not read stops being served, and nobody else does', async () => {
+test('a peer that does not read stops being served, and no other peer does', async () => {
   const group = new ShardGroup(2, [topic]);
   const deaf = group.connect(0);
   const other = group.connect(0);

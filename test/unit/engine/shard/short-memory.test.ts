@@ -61,7 +61,7 @@ class PatientClient extends FakeClient {
   }
 }
 
-test('clients that send more than fits into memory are all answered, and none is disconnected', async (t) => {
+test('clients that send more than fits into memory all get responses, and none is disconnected', async (t) => {
   t.diagnostic(`MILLRACE_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const group = new ShardGroup(2, [topic]);
@@ -73,7 +73,7 @@ test('clients that send more than fits into memory are all answered, and none is
     all[random.below(clients)]!.ask(frame, random.below(frame.length));
     if (random.below(3) === 0) group.turn();
   }
-  // Less than what it takes until those who hold memory are let go.
+  // Less than the time after which clients that hold memory are disconnected.
   for (let second = 0; second < 12 && !all.every((client) => client.isDone); second++) {
     for (let tenth = 0; tenth < 10; tenth++) {
       for (const client of all) client.sendRest();

@@ -75,7 +75,7 @@ test('consumers that do not read are let go when others find no memory, and foll
   consumer.send(fetchAll);
   await group.settle();
   assert.deepEqual(recordsBytes(consumer), [], 'there is no memory left');
-  // It has no replica here, but is told so: what another broker asks waits for no consumer.
+  // It has no replica here, and gets that error at once: requests of other brokers do not wait for consumers.
   const follower = group.connect(0);
   follower.send(fetchOf(7));
   await group.settle();

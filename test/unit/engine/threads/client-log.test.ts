@@ -39,7 +39,7 @@ test('a client that fails in thousands of ways uses up a few lines, and none of 
   assert.equal(written().length, 4, 'and thousands of clients have 20 lines together');
 });
 
-test('lines without a client have a few lines for each message, at each level, and all stand at the debug level', () => {
+test('lines without a client have a few lines for each message, at each level, and all are logged at the debug level', () => {
   const { logger, one, written } = setUp();
   for (let n = 0; n < 50; n++) {
     one.info({ group: `g${n}`, reason: 'a member joins' }, 'a group is rebalanced');

@@ -54,7 +54,7 @@ test('very many windows are kept as fewer and longer ones', () => {
   assert.equal(many.count * many.windowMs, (2 ** 31 - 1) * 2000);
 });
 
-test('a quota is exceeded by whoever moved the bytes, and the bound may change', () => {
+test('a quota counts the bytes of all shards, and its limit may change', () => {
   let bound = Number.POSITIVE_INFINITY;
   const description = SharedRate.allocate(2, windows);
   const [first, second] = [0, 1].map(

@@ -49,7 +49,7 @@ function end(
   return host.call({ api: 'endTransaction', ...producer, isCommit, clientVersion, freshProducerId: null });
 }
 
-/** The identity that the answer to InitProducerId or EndTxn brings. */
+/** The identity that the response to InitProducerId or EndTxn brings. */
 function following({ transactionalId }: Producer, reply: ProducerReply | undefined): Producer {
   assert.equal(reply?.errorCode, 0);
   return { transactionalId, producerId: reply!.producerId, epoch: reply!.epoch };
@@ -86,7 +86,7 @@ test('a transaction is committed under the next epoch, with a marker for each pa
   assert.deepEqual({ epoch, isCommit, transactionVersion }, { epoch: 1, isCommit: true, transactionVersion: 2 });
   assert.deepEqual(host.markers[0]!.topics, topics);
   assert.equal(stateOf(host, 'a'), 'CompleteCommit');
-  // Its answer was lost, so the client asks again: the same answer, and no further record.
+  // Its response was lost, so the client asks again: the same response, and no further record.
   const records = host.log.length;
   assert.deepEqual(end(host, first, true), ended);
   assert.equal(end(host, first, false)?.errorCode, errorCode.INVALID_TXN_STATE);
@@ -186,7 +186,7 @@ test('a client continues with its identity after the time-out of its transaction
       const next = following(producer, response);
       assert.equal(next.epoch, lastEpoch === 0 ? 1 : 0);
       assert.equal(next.producerId === producer.producerId, lastEpoch === 0);
-      assert.deepEqual(ask(), response, 'the answer was lost, and the client asks again');
+      assert.deepEqual(ask(), response, 'the response was lost, and the client asks again');
       assert.equal(add(host, next), 0);
       assert.equal(end(host, next, true)?.errorCode, 0);
       assert.equal(init(host, 'a', producer)?.errorCode, errorCode.PRODUCER_FENCED);
@@ -312,7 +312,7 @@ test('a record that cannot be written leaves the transaction as it was', () => {
   assert.equal(end(host, producer, true)?.errorCode, 0);
 });
 
-test('ids that nobody uses expire; those of open transactions do not', () => {
+test('unused ids expire; those of open transactions do not', () => {
   const host = new TransactionHost();
   begun(host, 'idle');
   add(host, begun(host, 'open'));
@@ -407,7 +407,7 @@ test('other ids are served meanwhile, and their records commit those before them
   assert.deepEqual(host.reply(again), { errorCode: 0 });
 });
 
-test('a call that waits for such a record in vain is told to come again', () => {
+test('a call that waits too long for such a record is told to retry', () => {
   const host = new TransactionHost();
   const again = host.send({ api: 'addPartitions', ...addedInTail(host), topics, clientVersion: 0 });
   host.pass(transactionLimits.longestWaitMs);

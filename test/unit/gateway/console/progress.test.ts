@@ -4,7 +4,7 @@ import { progressOf, totalBehind } from '../../../../gateway/console/groups/prog
 
 const place = (partition: number) => ({ topic: 'orders', partition });
 
-test('a group is behind in partitions that it reads and has committed nothing of', () => {
+test('a group has lag in partitions that it reads and has committed nothing of', () => {
   const group = { members: [[place(0), place(1)]], committed: [{ ...place(0), offset: 90 }] };
   const ranges = new Map([
     ['orders-0', { start: 0, end: 100 }],

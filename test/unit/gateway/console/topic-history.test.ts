@@ -10,7 +10,7 @@ const state = (
   leaders: readonly number[] = [1, 2],
 ): TopicState => ({ written, behind: new Map(Object.entries(behind)), leaders });
 
-test('the course of a topic shows rates, lags and changes of leaders', () => {
+test('the timeline of a topic shows rates, lags and changes of leaders', () => {
   const history = new TopicHistory();
   const other = ['other', state(7)] as const;
   const orders = [

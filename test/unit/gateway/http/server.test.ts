@@ -34,7 +34,7 @@ it('lets pages use an address behind a proxy that changes the host', async () =>
   assert.equal(await statusOf(service.port, 'POST', headers), 200);
 });
 
-it('answers under the names that the configuration allows, and lets no other page reach an open address', async () => {
+it('responds under the names that the configuration allows, and lets no other page reach an open address', async () => {
   const rules = [
     { host: '127.0.0.1', isOpen: false },
     { host: '0.0.0.0', isOpen: true },

@@ -59,13 +59,13 @@ test('a browser that comes back from the provider gets a session, and the page t
   assert.equal(await sessions.tokenOf(session), null);
 });
 
-test('a log-in counts once, for ten minutes, and in the browser where it began', async () => {
+test('a login counts once, for ten minutes, and in the browser where it began', async () => {
   const { state } = await sessions.begin('/', returnTo);
   const response = new URLSearchParams({ state, code: 'c' });
   await assert.rejects(sessions.finish(response, undefined), /began in another browser/);
-  await assert.rejects(sessions.finish(new URLSearchParams(), undefined), /this log-in has ended/);
+  await assert.rejects(sessions.finish(new URLSearchParams(), undefined), /this login has ended/);
   await sessions.finish(response, state);
-  await assert.rejects(sessions.finish(response, state), /this log-in has ended/);
+  await assert.rejects(sessions.finish(response, state), /this login has ended/);
   const late = await sessions.begin('/', returnTo);
   nowMs += 11 * minute;
   await assert.rejects(sessions.finish(new URLSearchParams({ state: late.state }), late.state), /has ended/);

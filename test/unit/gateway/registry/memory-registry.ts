@@ -35,7 +35,7 @@ export async function elsewhere(task: SchemaTask): Promise<readonly string[]> {
   return outcome.texts;
 }
 
-/** The routes of such a registry. `ask` returns the answer's JSON. */
+/** The routes of such a registry. `ask` returns the response's JSON. */
 export function registryOverHttp() {
   const { registry } = registryWith();
   const respond = makeApplication({
@@ -48,7 +48,7 @@ export function registryOverHttp() {
     const text = await (await respond(new Request(`http://registry${path}`, { method, ...sent }))).text();
     return text === '' ? undefined : JSON.parse(text);
   };
-  /** The code of a refusal; undefined if the request was accepted. */
+  /** The code of a rejection; undefined if the request was accepted. */
   const codeOf = async (...request: Parameters<typeof ask>): Promise<unknown> =>
     ((await ask(...request)) as { readonly error_code?: number } | undefined)?.error_code;
   return { registry, ask, codeOf };

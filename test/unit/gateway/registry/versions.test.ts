@@ -1,4 +1,4 @@
-/** Versions of subjects: their numbers, how they are deleted, and what answers say about them. */
+/** Versions of subjects: their numbers, how they are deleted, and what responses say about them. */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import { registryOverHttp } from './memory-registry.ts';
@@ -63,7 +63,7 @@ test('an import keeps numbers and ids, and changes no schema that has the id alr
   for (const body of [first, { ...first, version: 5 }, first]) assert.equal(await idOf(body), 7);
   assert.deepEqual(await ask('GET', '/subjects/s/versions'), [3, 5]);
   assert.equal(await codeOf('POST', '/subjects/t/versions', { ...first, schema: '"int"' }), 42205);
-  // The answers of one registry can be sent to another.
+  // The responses of one registry can be sent to another.
   const response = (await ask('GET', '/subjects/s/versions/3')) as object;
   assert.equal(await codeOf('POST', '/subjects/copy/versions', response), undefined);
   await ask('PUT', '/mode', { mode: 'READWRITE' });

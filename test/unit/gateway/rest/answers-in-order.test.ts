@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { responsesInOrder } from '../../../../gateway/rest/v3/answers-in-order.ts';
 
-/** Work whose answers come when the test says so. */
+/** Work whose responses come when the test says so. */
 function workOf(count: number) {
   const begun: PromiseWithResolvers<number>[] = [];
   let isRead = false;
@@ -22,12 +22,12 @@ function workOf(count: number) {
   return { items: items(), begin, begun, isRead: () => isRead };
 }
 
-/** Long enough for everything that needs no answer. */
+/** Long enough for everything that needs no response. */
 async function rest(): Promise<void> {
   for (let index = 0; index < 20; index++) await turn();
 }
 
-test('items begin without waiting for answers, which come in the order of the items', async () => {
+test('items begin without waiting for responses, which come in the order of the items', async () => {
   const { items, begin, begun } = workOf(5);
   const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 1000 });
   const first = responses.next();
@@ -61,7 +61,7 @@ test('items that are large together wait for each other', async () => {
   assert.equal(begun.length, 3);
 });
 
-test('an error comes after the answers before it, and ends the work', async () => {
+test('an error comes after the responses before it, and ends the work', async () => {
   const { items, begin, begun, isRead } = workOf(9);
   const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 1000 });
   const first = responses.next();

@@ -18,7 +18,7 @@ test('errors of the cluster have the codes of the REST proxy', () => {
   assert.equal(errorOf(new Error('a mistake of ours')), undefined);
 });
 
-test('version 3 answers to a missing field as to one of a wrong type', () => {
+test('version 3 responds to a missing field as to one of a wrong type', () => {
   for (const body of [{}, { name: 5 }]) {
     assert.throws(
       () => object({ name: text }).read(body, 'the body'),

@@ -35,7 +35,7 @@ test('an API whose handler would not run its check is found', () => {
   const forwards = forwarded(() => {});
   const decodes = decoded(() => {});
   const checked = onCluster('Alter');
-  assert.match(lackOfCheck({ handler: decodes })!, /has no check of its permission/);
+  assert.match(lackOfCheck({ handler: decodes })!, /has no authorization check/);
   assert.match(lackOfCheck({ authorize: checked, handler: forwards })!, /a check that its handler does not run/);
   assert.match(lackOfCheck({ authorize: 'atController', handler: decodes })!, /is not forwarded/);
   assert.equal(lackOfCheck({ authorize: checked, handler: decodes }), null);

@@ -3,7 +3,7 @@ import test from 'node:test';
 import type { FileCosts } from '../../../../tools/test/file-costs.ts';
 import { Schedule } from '../../../../tools/test/schedule.ts';
 
-/** Wall time and processor time. */
+/** Wall time and CPU time. */
 function costs(rows: Readonly<Record<string, readonly [number, number]>>): FileCosts {
   return new Map(Object.entries(rows).map(([file, [wallSeconds, cpuSeconds]]) => [file, { wallSeconds, cpuSeconds }]));
 }
@@ -19,7 +19,7 @@ test('the longest files start first, and those that nobody knows at last', () =>
   assert.deepEqual(schedule.take(1), []);
 });
 
-test('more files start while processors are idle, one at a time and up to a limit', () => {
+test('more files start while cores are idle, one at a time and up to a limit', () => {
   const schedule = new Schedule(['a', 'b', 'c', 'd', 'e', 'f'], costs({}), 2);
   assert.deepEqual(schedule.take(2), ['a', 'b']);
   assert.deepEqual(schedule.take(0.2), []);

@@ -6,12 +6,12 @@ import { repositoryRoot } from '../../../../tools/source-files.ts';
 import { type FileCosts, readFileCosts } from '../../../../tools/test/file-costs.ts';
 import { alwaysShort, expectedMinutes, filesNeedingPrograms, selectFiles } from '../../../../tools/test/selection.ts';
 
-/** The same wall and processor time for each file. */
+/** The same wall and CPU time for each file. */
 function costs(rows: Readonly<Record<string, number>>): FileCosts {
   return new Map(Object.entries(rows).map(([file, seconds]) => [file, { wallSeconds: seconds, cpuSeconds: seconds }]));
 }
 
-test('the short run takes what needs only Node, the cheapest first, until five minutes on two processors are full', () => {
+test('the short run takes what needs only Node, the cheapest first, until five minutes on two cores are full', () => {
   const [always] = alwaysShort;
   const files = ['cheap', 'dear', 'java', 'middling', 'dearest', always!];
   const table = costs({ cheap: 1, dear: 200, java: 1, middling: 120, dearest: 300, [always!]: 200 });

@@ -75,7 +75,7 @@ test('whatever a client pushes, damaged or not, the page can be read in both for
   );
 });
 
-test('a push with too many points is read only up to the limit, and bytes that are cut off are no push', () => {
+test('a push with too many points is read only up to the limit, and truncated bytes are rejected', () => {
   const samples = Array.from({ length: 3 * clientMetricLimits.points }, (_, value) => ({
     suffix: '',
     labels: [],
@@ -86,7 +86,7 @@ test('a push with too many points is read only up to the limit, and bytes that a
   assert.equal(readPoints(bytes.subarray(0, -1)), null);
 });
 
-test('long texts are cut, and a series with many of them is left out', () => {
+test('long texts are truncated, and a series with many of them is left out', () => {
   const long = 'x'.repeat(5000);
   const labels = Array.from({ length: 10 }, (_, at) => [`label${at}`, long] as const);
   const samples = [labels.slice(0, 1), labels].map((own) => ({ suffix: '', labels: own, value: 1 }));

@@ -26,7 +26,7 @@ test('replicas are compared up to what both have and know to be committed', () =
   }
 });
 
-test('a replica that did not answer delays the comparison', () => {
+test('a replica that did not respond delays the comparison', () => {
   const replicas = partition();
   assert.deepEqual(replicas.compare([replica(1, 6, whole)]), []);
   assert.deepEqual([replicas.offset, replicas.lag], [0, 6]);

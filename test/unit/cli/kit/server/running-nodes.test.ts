@@ -6,7 +6,7 @@ const launcher = '/opt/millrace/bin/millrace.js';
 const files: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   '/etc/one.properties': { 'node.id': '1', 'process.roles': 'broker,controller' },
   '/srv/two.properties': { 'broker.id': '2', 'process.roles': 'broker' },
-  // What stands behind a value in a file belongs to it, and not to the number.
+  // What stands after a value in a file belongs to it, and not to the number.
   '/etc/four.properties': { 'node.id': '4 ', 'process.roles': 'controller ' },
   '/etc/three.properties': { 'node.id': '3', 'process.roles': 'controller' },
 };

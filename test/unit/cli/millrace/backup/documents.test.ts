@@ -61,7 +61,7 @@ test('a manifest with a BOM and CRLF reads like a clean one', () => {
   assert.deepEqual(read(Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`)), manifest);
 });
 
-test('every changed bit and every cut of a manifest is refused', () => {
+test('every changed bit and every truncation of a manifest is refused', () => {
   const bytes = Uint8Array.from(encodeDocument(manifest));
   for (let at = 0; at < bytes.length - 1; at++) {
     assert.throws(() => read(bytes.subarray(0, at)), DamagedBackup);

@@ -66,7 +66,7 @@ test('the estimate goes by the real speed where that is below the throttle', asy
   for (const endMs of ends) assert.ok(Math.abs(endMs - cluster.nowMs()) < 1.2 * minuteMs, `${endMs}`);
 });
 
-test('slow answers lower the throttle, which comes back when they are over', async () => {
+test('slow responses lower the throttle, which comes back when they are over', async () => {
   const cluster = lopsided();
   cluster.respondToMs = () => (cluster.rate > 5e6 && cluster.nowMs() < minuteMs && cluster.moving.size > 0 ? 1500 : 1);
   const { settings, lines } = runOf();
@@ -74,7 +74,7 @@ test('slow answers lower the throttle, which comes back when they are over', asy
   assert.deepEqual(
     lines.filter((line) => line.startsWith('The throttle')),
     [
-      'The throttle is now 5 MB/s: broker 1 takes 1500 ms to answer.',
+      'The throttle is now 5 MB/s: broker 1 takes 1500 ms to respond.',
       'The throttle is now 10 MB/s: all is well again.',
     ],
   );
@@ -82,7 +82,7 @@ test('slow answers lower the throttle, which comes back when they are over', asy
 });
 
 const troubles: readonly (readonly [RegExp, (cluster: SimulatedCluster) => void])[] = [
-  [/broker 1 takes 1500 ms to answer/, (cluster) => (cluster.respondToMs = () => 1500)],
+  [/broker 1 takes 1500 ms to respond/, (cluster) => (cluster.respondToMs = () => 1500)],
   [/broker 2 is down/, (cluster) => cluster.kill(2)],
   [/1 partition \(t-5\) lost the leader/, (cluster) => cluster.put(cluster.partitions.get('t-5')!, { inSync: [] })],
   [/have not come closer to their end/, (cluster) => (cluster.networkBytesPerSecond = 0)],
@@ -180,7 +180,7 @@ test('runs that are interrupted, killed and lose brokers end in balance, with a 
   assert.ok(ends.isSupersetOf(new Set(['interrupted', 'is down', 'may still be set'])));
 });
 
-/** Runs `auto` for a day, and answers the moves of its second half. */
+/** Runs `auto` for a day, and returns the moves of its second half. */
 async function aDay(cluster: SimulatedCluster): Promise<string[]> {
   const { settings, interrupt } = runOf({ bytesPerSecond: 1e10 });
   const startMs = cluster.nowMs();

@@ -11,7 +11,7 @@ import { freePort } from '../../../../support/nodes/free-port.ts';
 import { TrialCertificates } from '../../../../support/nodes/trial-certificates.ts';
 import { eventually } from '../../../../support/nodes/until.ts';
 
-test('the gateway ends at a signal that comes while no broker has answered yet', { timeout: 30_000 }, async () => {
+test('the gateway ends at a signal that comes while no broker has responded yet', { timeout: 30_000 }, async () => {
   const sockets: Socket[] = [];
   const silent = createServer((socket) => sockets.push(socket)).listen(0, '127.0.0.1');
   await once(silent, 'listening');
@@ -27,7 +27,7 @@ test('the gateway ends at a signal that comes while no broker has answered yet',
   assert.equal(await ended, 0);
 });
 
-test('the gateway lends its certificate to other machines only if it is told to, and checks host names', async (t) => {
+test('the gateway uses its certificate for other machines only if it is told to, and checks host names', async (t) => {
   const broker = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   await once(broker, 'listening');
   t.after(() => broker.close());
@@ -71,7 +71,7 @@ test('the gateway lends its certificate to other machines only if it is told to,
   }
   assert.equal(await ended, 0);
 
-  // Without a certificate it has no credentials to lend, so it only warns.
+  // Without a certificate it has no credentials to share, so it only warns.
   writeFileSync(file, 'default.api.timeout.ms=500\n');
   said = '';
   const endedAgain = start();

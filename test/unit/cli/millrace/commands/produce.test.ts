@@ -5,7 +5,7 @@ import { lineReader } from '../../../../../cli/millrace/commands/produce.ts';
 import { Context } from '../../../../../cli/millrace/context.ts';
 import { makeProgram } from '../../../../../cli/millrace/main.ts';
 
-/** The value in a line of the input of `millrace produce`, with these words behind it. */
+/** The value in a line of the input of `millrace produce`, with these words after it. */
 function valueIn(line: string, ...words: string[]): string {
   const streams = { stdin: Readable.from([]), stdout: new Writable(), stderr: new Writable() };
   const program = makeProgram(new Context(streams));

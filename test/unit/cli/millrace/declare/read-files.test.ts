@@ -62,7 +62,7 @@ test('a file as Windows saves it reads like a clean one', () => {
   for (const bytes of [Buffer.from(windows), Buffer.from(windows, 'utf16le')]) assert.deepEqual(read(bytes), read(own));
 });
 
-test('a refusal names the line and the cause, and shows no password', () => {
+test('a rejection names the line and the cause, and shows no password', () => {
   const laughs = Array.from({ length: 12 }, (_, at) => `a${at + 1}: &a${at + 1} [${`*a${at}, `.repeat(9)}]`);
   const errors: [string | Uint8Array, RegExp][] = [
     ['topics:\n  a:\n    partition: 3', /a\.yaml:3: partition is not known in a \(did you mean partitions\?\)/],

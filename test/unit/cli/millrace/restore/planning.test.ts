@@ -140,7 +140,7 @@ test('the backup of a rebuilt cluster with the old id does not pass for that of 
     return found.map(({ needsFlag, text }) => `${needsFlag} ${text}`).join();
   };
   for (const topics of [[], [topic('a', 'new')]]) {
-    assert.match(await differences(topics, 'new offsets'), /^true Backup 1 .* built anew.*`--backup 0`/);
+    assert.match(await differences(topics, 'new offsets'), /^true Backup 1 .* rebuilt.*`--backup 0`/);
   }
   assert.equal(await differences([topic('a', 'new')], 'old offsets'), '', 'only the topic was created again');
   assert.equal(await differences([topic('a', 'new')], 'new offsets', restoreEpochStep), '', 'it has been restored');
@@ -198,7 +198,7 @@ test('segments of a later backup are not borrowed if their indexes lack the epoc
   assert.deepEqual(borrowed(second, third), [0, 10]);
 });
 
-test('only segments that are whole below the cut are borrowed', () => {
+test('only segments that are whole below the restore point are borrowed', () => {
   const history = historyOf(partition(segment(0, 9), segment(10, 19)), true);
   assert.deepEqual(
     [9, 10, 19, 20].map((end) => borrowable(history, end).length),

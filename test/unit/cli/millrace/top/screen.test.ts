@@ -19,7 +19,7 @@ function shard(sinceMs: number, atMs: number, bytesIn: number): ShardLoad {
   return { sinceMs, atMs, busyMs: (atMs - sinceMs) / 2, requests: 0, connections: 2, partitions, clients, groups };
 }
 
-test('rates are by shard, so one that began anew or died spoils none', () => {
+test('rates are by shard, so one that restarted or died spoils none', () => {
   const before = { shards: [shard(0, 1000, 500), shard(0, 1000, 9e9), shard(0, 1000, 9e9)] };
   const rates = loadRates(before, { shards: [shard(0, 3000, 700), shard(2500, 3000, 5), null] });
   assert.deepEqual(

@@ -35,7 +35,7 @@ async function produce(broker: FakeBroker, version: number, targets: readonly Ta
   );
 }
 
-test('every version answers with the base offset', async () => {
+test('every version returns the base offset', async () => {
   const broker = new FakeBroker();
   const topicId = broker.addTopic('a');
   for (let version = 3; version <= 13; version++) {
@@ -117,7 +117,7 @@ test('zstd is accepted from version 7 on', async () => {
   assert.equal(broker.produceCalls.length, 0);
 });
 
-test('with acks=0 there is no answer, and a failure closes the connection', async () => {
+test('with acks=0 there is no response, and a failure closes the connection', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   const fine = await broker.send(apiKey.Produce, 9, request([{ name: 'a', indexes: [0] }], 0));
@@ -126,7 +126,7 @@ test('with acks=0 there is no answer, and a failure closes the connection', asyn
   await assert.rejects(produce(broker, 9, [{ name: 'nope', indexes: [0] }], 0), Aborted);
 });
 
-test('the answer for a batch that the log refuses has the log start offset', async () => {
+test('the response for a batch that the log refuses has the log start offset', async () => {
   const broker = new FakeBroker();
   broker.holdsCalls = true;
   broker.addTopic('a', { partitions: 2 });
@@ -148,7 +148,7 @@ test('the answer for a batch that the log refuses has the log start offset', asy
   );
 });
 
-test('one answer names a limited number of refused records, over all batches', async () => {
+test('one response lists a limited number of rejected records, over all batches', async () => {
   const broker = new FakeBroker();
   broker.holdsCalls = true;
   broker.addTopic('a', { partitions: 3 });

@@ -28,7 +28,7 @@ async function fetch(broker: FakeBroker, version: number, topics: Asked, more: o
   return { code: response.errorCode, sessionId: response.sessionId, found };
 }
 
-test('every version answers', async () => {
+test('every version is supported', async () => {
   const broker = new FakeBroker();
   const topicId = broker.addTopic('a');
   for (let version = 4; version <= 18; version++) {
@@ -55,7 +55,7 @@ test('a partition that is named twice is fetched once, as it was named last', as
   );
 });
 
-test('what is not here is answered at once', async () => {
+test('a fetch of partitions that are not here completes at once', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   broker.addTopic('elsewhere', { state: { leader: 2, replicas: [2], isr: [2] } });
@@ -67,7 +67,7 @@ test('what is not here is answered at once', async () => {
     { topic: 'elsewhere', partitions: [0] },
     { topic: 'lost', partitions: [0] },
   ];
-  // Whoever knows of followers may read of any replica, and is told by the partition's owner.
+  // A client that supports follower fetching may read from any replica; the partition's owner decides.
   const { found } = await fetch(broker, 10, asked, { maxWaitMs: 60_000 });
   assert.deepEqual(found, [
     ['nope', 0, errorCode.UNKNOWN_TOPIC_OR_PARTITION],
@@ -111,7 +111,7 @@ test('a follower is read for by leaders alone, a consumer that knows of follower
   assert.deepEqual(await codes(10, { replicaId: -3 }), [0, NOT_LEADER_OR_FOLLOWER]);
 });
 
-test('who compares replicas reads any of them, up to its end', async () => {
+test('a tool that compares replicas reads any of them, up to its log end', async () => {
   const broker = new FakeBroker();
   broker.addTopic('followed', { state: { leader: 2, replicas: [2, 1], isr: [2, 1] } });
   for (const [version, replicaId] of [
@@ -125,7 +125,7 @@ test('who compares replicas reads any of them, up to its end', async () => {
   }
 });
 
-test('no more is waited for than is answered', async () => {
+test('a fetch does not wait for more bytes than the response can hold', async () => {
   const broker = new FakeBroker({ properties: { 'fetch.max.bytes': '2000' } });
   broker.addTopic('a');
   const asked = [{ topic: 'a', partitions: [0] }];
@@ -147,7 +147,7 @@ test('an unknown isolation fails the request', async () => {
   assert.deepEqual([odd.code, odd.found], [errorCode.UNKNOWN_SERVER_ERROR, []]);
 });
 
-test('sessions: made by epoch 0, continued in steps, named in answers', async () => {
+test('sessions: created by epoch 0, continued incrementally, identified in responses', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a', { partitions: 2 });
   const first = await fetch(broker, 12, [{ topic: 'a', partitions: [0, 1] }], { sessionEpoch: 0 });
@@ -161,7 +161,7 @@ test('sessions: made by epoch 0, continued in steps, named in answers', async ()
   assert.deepEqual(await step(1), { code: 0, sessionId, found: [] });
   const missing = [['nope', 0, errorCode.UNKNOWN_TOPIC_OR_PARTITION]];
   assert.deepEqual((await step(2, {}, [{ topic: 'nope', partitions: [0] }])).found, missing);
-  // An error is told each time.
+  // An error is reported each time.
   assert.deepEqual((await step(3)).found, missing);
   assert.deepEqual((await step(4, { forgottenTopicsData: [{ topic: 'nope', partitions: [0] }] })).found, []);
   const wrongById = await fetch(broker, 13, [], { sessionId, sessionEpoch: 9 });
@@ -182,7 +182,7 @@ test('sessions: one that fetches nothing any longer ends', async () => {
   assert.equal(after.code, errorCode.FETCH_SESSION_ID_NOT_FOUND);
 });
 
-test('sessions: one that grows beyond what there is memory for ends, and its client is told of every partition', async () => {
+test('sessions: one that exceeds the memory limit is closed, and its client gets a full response', async () => {
   const broker = new FakeBroker();
   const many = Array.from({ length: 300 }, (_, partition) => partition);
   broker.addTopic('a', { partitions: many.length });
@@ -221,7 +221,7 @@ test('a connection that goes gives its fetch up', async () => {
   assert.equal(broker.peer.onClose, undefined);
 });
 
-test('an answer whose records are cut away while they are sent ends with its connection', async () => {
+test('the connection is closed if the log is truncated while its records are being sent', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   broker.holdsCalls = true;
@@ -242,5 +242,5 @@ test('an answer whose records are cut away while they are sent ends with its con
   assert.ok(exchange.reply!.length > 5000);
   assert.equal(exchange.abortReason, undefined);
   cut!();
-  assert.match(exchange.abortReason!, /cut away/);
+  assert.match(exchange.abortReason!, /was truncated/);
 });

@@ -30,7 +30,7 @@ async function listOffsets(broker: FakeBroker, version: number, topics: Record<s
   );
 }
 
-test('every version answers, with epochs from version 4', async () => {
+test('every version is supported, with epochs from version 4', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   for (let version = 1; version <= 11; version++) {
@@ -61,7 +61,7 @@ test('each owner is asked once, for all its partitions', async () => {
   }
 });
 
-test('a partition that is named twice is invalid and asked of nobody', async () => {
+test('a duplicate partition is invalid and is not looked up', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a', { partitions: 2 });
   const twice = [{ partitionIndex: 0 }, { partitionIndex: 1 }, { partitionIndex: 0, timestamp: -2n }];
@@ -75,7 +75,7 @@ test('a partition that is named twice is invalid and asked of nobody', async () 
   );
 });
 
-test('named places exist from their version on', async () => {
+test('special timestamps exist from their version on', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   const since = new Map([
@@ -156,7 +156,7 @@ test('isolation, timestamp and epoch reach the owner', async () => {
   assert.equal(item.topicGeneration, broker.metadata.topics.generationOf(broker.metadata.topics.findByNameString('a')));
 });
 
-test('an owner that died answers for none of its partitions, the others are answered', async () => {
+test('the partitions of an owner that died fail, and the others succeed', async () => {
   const broker = new FakeBroker({
     respond: (owner, request) =>
       owner === 0 ? undefined : request.items.map(() => ({ errorCode: 0, offset: 9, timestampMs: -1, leaderEpoch: 0 })),

@@ -58,7 +58,7 @@ test('a null list in version 0 closes the connection', async () => {
   await assert.rejects(broker.sendRaw(apiKey.Metadata, 0, Buffer.from([0xff, 0xff, 0xff, 0xff])), /null|negative/);
 });
 
-test('topics that are missing or have impossible names; each is answered once', async () => {
+test('missing topics and invalid names are each listed once', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   const response = await metadata(broker, 12, named('a', 'nope', 'bad name', '', '.', 'a', '__transaction_state'));
@@ -171,7 +171,7 @@ test('version 0 leaves out replicas that are offline, and says so', async () => 
   ]);
 });
 
-test('what may be done is told when asked for', async () => {
+test('authorized operations are returned on request', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   const asked = { includeClusterAuthorizedOperations: true, includeTopicAuthorizedOperations: true };
@@ -188,7 +188,7 @@ test('what fails while a topic is made fails its request alone', async () => {
   await assert.rejects(metadata(broker, 12, named('new'), { allowAutoTopicCreation: true }), Aborted);
 });
 
-test('the controller of an answer is any broker that is up and listens where the client came by', async () => {
+test('the controller in a response is any live broker that has the client\'s listener', async () => {
   const elsewhere = { endpoints: [{ listener: 'OTHER', host: 'h', port: 1, securityProtocol: 0 }] };
   const brokers = [brokerView(1), brokerView(2), brokerView(3, { fenced: true }), brokerView(4, elsewhere)];
   const broker = new FakeBroker({ brokers });

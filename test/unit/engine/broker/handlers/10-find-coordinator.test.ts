@@ -13,7 +13,7 @@ async function find(broker: FakeBroker, version: number, message: object): Promi
 
 const nobody = { nodeId: -1, host: '', port: -1 };
 
-test('the offsets topic is made as configured when a group is first looked for, and the answer waits for that', async () => {
+test('the offsets topic is created as configured when a coordinator is first looked up, and the response waits for that', async () => {
   const properties = {
     'offsets.topic.num.partitions': '7',
     'offsets.topic.replication.factor': '2',
@@ -49,7 +49,7 @@ test('the offsets topic is made as configured when a group is first looked for, 
   ]);
 });
 
-test('a topic that cannot be made is said in the log, and nobody coordinates', async () => {
+test('a topic that cannot be created is logged, and there is no coordinator', async () => {
   const broker = new FakeBroker();
   broker.onCreateInternal = () => errorCode.INVALID_REPLICATION_FACTOR;
   for (let version = 0; version <= 3; version++) {

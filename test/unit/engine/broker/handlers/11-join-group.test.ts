@@ -19,7 +19,7 @@ const joining = {
   protocols: [{ name: 'range', metadata: Uint8Array.of(1) }],
 };
 
-test('the answer waits for the group; meanwhile the bytes of the request are not held', async () => {
+test('the response waits for the group; meanwhile the bytes of the request are not held', async () => {
   const broker = waitingBroker();
   const exchange = await broker.send(apiKey.JoinGroup, 9, joining);
   assert.equal(exchange.reply, undefined);

@@ -61,7 +61,7 @@ test('names of client software are checked and remembered', async () => {
   }
 });
 
-test('a version that is too new is answered in version 0, with the range', async () => {
+test('a version that is too new gets a version 0 response, with the range', async () => {
   const broker = new FakeBroker();
   const exchange = new FakeExchange(new Uint8Array(0));
   const api = apiRow(apiKey.ApiVersions)!;

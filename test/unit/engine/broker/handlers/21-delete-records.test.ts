@@ -22,7 +22,7 @@ async function deleteRecords(broker: FakeBroker, version: number, topics: readon
   );
 }
 
-test('every version answers with the new start', async () => {
+test('every version returns the new log start offset', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a', { partitions: 2 });
   for (const version of [0, 1, 2]) {
@@ -42,7 +42,7 @@ test('every version answers with the new start', async () => {
   }
 });
 
-test('what is unknown, internal or led elsewhere is refused without a question', async () => {
+test('partitions that are unknown, internal or led elsewhere are rejected without asking their owner', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   broker.addTopic('__consumer_offsets', { isInternal: true });

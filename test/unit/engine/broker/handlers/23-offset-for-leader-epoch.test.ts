@@ -21,7 +21,7 @@ async function epochEnds(
   return (await broker.call(apiKey.OffsetForLeaderEpoch, version, request)) as OffsetForLeaderEpochResponse;
 }
 
-test('every version answers in the order of the request, as often as was asked', async () => {
+test('every version lists partitions in the order of the request, including duplicates', async () => {
   const broker = new FakeBroker({ shards: 2 });
   broker.addTopic('a', { partitions: 3 });
   for (const version of [2, 3, 4]) {

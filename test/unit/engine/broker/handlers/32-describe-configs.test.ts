@@ -29,7 +29,7 @@ function resource(resourceType: number, resourceName: string, ...configurationKe
 
 const { topic, broker: brokerType, brokerLogger, clientMetrics, group } = configResourceType;
 
-test('every version answers: types and documentation from version 3, synonyms on request', async () => {
+test('every version is supported: types and documentation from version 3, synonyms on request', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a', { overrides: { 'retention.ms': '5' } });
   for (const version of [1, 2, 3, 4]) {
@@ -169,7 +169,7 @@ test('empty names and unknown types are refused one by one', async () => {
   assert.equal(codes[6], 0);
 });
 
-test('resources beyond the limit of one answer return INVALID_REQUEST', async () => {
+test('resources beyond the limit of one response return INVALID_REQUEST', async () => {
   const broker = new FakeBroker();
   for (const [type, name] of [
     [brokerType, '1'],
@@ -217,6 +217,6 @@ test('a message that quotes a very long name is shortened; a name that cannot be
   body[100] = 0xff;
   const exchange = await broker.sendRaw(apiKey.DescribeConfigs, 4, body);
   await exchange.finished;
-  assert.match(String(exchange.abortReason), /no answer can be written/);
+  assert.match(String(exchange.abortReason), /the response cannot be encoded/);
   assert.deepEqual(broker.logger.lines, []);
 });

@@ -23,7 +23,7 @@ async function alter(broker: FakeBroker, dirs: Dirs, version = 2): Promise<strin
   );
 }
 
-test('owners are asked by name, also for what is not here; a path that is none of the node is not found', async () => {
+test('owners are asked by name, even for partitions that are not here; an unknown path is not found', async () => {
   const broker = new FakeBroker({ shards: 3 });
   broker.directories = [directory('/one'), directory('/two')];
   broker.addTopic('a', { partitions: 2 });
@@ -62,7 +62,7 @@ test('a partition that is named twice goes where it was named last', async () =>
   assert.deepEqual(request.items, [{ topic: 'a', partition: 0, directory: 0 }]);
 });
 
-test('nothing asked for is answered with nothing; a shard that died leaves its part unknown', async () => {
+test('an empty request gets an empty response; the outcome on a shard that died is unknown', async () => {
   const broker = new FakeBroker({ respond: () => undefined });
   broker.directories = [directory('/one')];
   assert.deepEqual(await alter(broker, []), []);

@@ -86,7 +86,7 @@ test('the topics that were asked for, each partition once; none for an empty lis
   assert.equal(none!.errorCode, 0);
 });
 
-test('a directory that is offline names nothing, one without an answer has no sizes', async () => {
+test('an offline directory lists no logs, and one that does not respond has no sizes', async () => {
   const broker = new FakeBroker();
   broker.directories = [directory('/gone', false), { path: '/odd', isOnline: true, totalBytes: -1, usableBytes: -1 }];
   broker.addTopic('a', { partitions: 2 });
@@ -111,7 +111,7 @@ test('directories that get no new partitions are marked, if the metadata.version
   }
 });
 
-test('a log that is being moved is listed where it is and where it goes to, with what it lacks there', async () => {
+test('a log that is being moved is listed in both directories, with the lag of the future log', async () => {
   const broker = new FakeBroker();
   broker.directories = [directory('/one'), directory('/two')];
   broker.addTopic('a');
@@ -124,7 +124,7 @@ test('a log that is being moved is listed where it is and where it goes to, with
       topics.flatMap(({ partitions }) => partitions.map((p) => [p.partitionSize, p.offsetLag, p.isFutureKey])),
     );
   assert.deepEqual(await listed(), [[[77n, 0n, false]], [[50n, 1n, true]]]);
-  // Where the log itself is not to be had, nobody knows.
+  // If the current log is unavailable, the lag is unknown.
   broker.directories = [directory('/one', false), directory('/two')];
   assert.deepEqual(await listed(), [[], [[50n, -1n, true]]]);
 });

@@ -26,7 +26,7 @@ const resource = (resourceType: number, resourceName: string, ...names: string[]
   configs: names.map((name) => ({ name, configOperation: 0, value: '1' })),
 });
 
-/** A broker with id 1 whose controller answers each resource, the last one first, with POLICY_VIOLATION. */
+/** A broker with id 1 whose controller rejects each resource, the last one first, with POLICY_VIOLATION. */
 function brokerOf(seen: string[][], properties: Readonly<Record<string, string>> = {}): FakeBroker {
   const broker = new FakeBroker({ properties });
   broker.onForward = (body) => {
@@ -159,7 +159,7 @@ test('the controller is not asked if this broker has decided everything', async 
   );
 });
 
-test('a request that cannot be read, or that the controller does not answer, closes its connection', async () => {
+test('a request that cannot be read, or that the controller does not respond to, closes its connection', async () => {
   const broker = brokerOf([]);
   const unreadable = await broker.sendRaw(apiKey.IncrementalAlterConfigs, 1, Buffer.from([9]));
   await unreadable.finished;
@@ -183,11 +183,11 @@ test('a message that quotes a very long name is shortened; a name that cannot be
   body[100] = 0xff;
   const exchange = await broker.sendRaw(apiKey.IncrementalAlterConfigs, 1, body);
   await exchange.finished;
-  assert.match(String(exchange.abortReason), /no answer can be written/);
+  assert.match(String(exchange.abortReason), /the response cannot be encoded/);
   assert.deepEqual(broker.logger.lines, []);
 });
 
-test('the time for many resources is proportional to their number, refused here or answered by the controller', async () => {
+test('the time for many resources is proportional to their number, rejected here or handled by the controller', async () => {
   const broker = brokerOf([]);
   const many = (type: number, count: number) => Array.from({ length: count }, (_, id) => resource(type, `${id + 2}`));
   await assertProportional(2000, async (count) => {

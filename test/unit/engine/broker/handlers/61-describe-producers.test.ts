@@ -70,7 +70,7 @@ test('producers are listed by partition; what is not there is said so', async ()
   assert.match(response.topics[2]!.partitions[0]!.errorMessage!, /bad name/);
 });
 
-test('many producers come in pieces, one partition a message', async () => {
+test('many producers are fetched in pages, one partition a message', async () => {
   const count = 2 * limits.producersPerResponse + 5;
   const broker = new FakeBroker({ shards: 1, respond: ownerWith(count) });
   broker.addTopic('a', { partitions: 2 });
@@ -82,7 +82,7 @@ test('many producers come in pieces, one partition a message', async () => {
   for (const { request } of broker.requests) assert.equal(request.items.length, 1);
 });
 
-test('a partition that is named again and again is asked once, and answered so often as is not too much', async () => {
+test('a repeated partition is looked up once, and described repeatedly up to a limit', async () => {
   const broker = new FakeBroker({ respond: ownerWith(1000) });
   broker.addTopic('a');
   const often = 5000;

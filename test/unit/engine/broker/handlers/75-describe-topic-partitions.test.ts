@@ -61,7 +61,7 @@ test('the broker has a limit of its own', async () => {
   assert.deepEqual(cut.next, ['b', 1]);
 });
 
-test('a cursor goes on where it points, also behind a topic that is gone or has no more', async () => {
+test('a cursor continues where it points, even after a topic that is deleted or has no more partitions', async () => {
   const broker = withTopics();
   const rest = [['b', [0, 1]]];
   assert.deepEqual((await describe(broker, [], 3, ['a', 2])).topics, [['a', [2]], ...rest]);

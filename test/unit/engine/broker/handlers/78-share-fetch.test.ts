@@ -51,7 +51,7 @@ test('Read on the topic is checked for each request, also for partitions that th
   assert.deepEqual(steps, ['fetch', 'acknowledge']);
 });
 
-test('the question for progress needs Describe on group and topic, and acknowledges nothing', async () => {
+test('DescribeShareProgress needs Describe on group and topic, and acknowledges nothing', async () => {
   const allowed: string[] = [];
   const { member, steps } = setUp(allowed);
   const codes: number[] = [];

@@ -65,7 +65,7 @@ const cases: Readonly<Record<string, GroupCase>> = {
   ConsumerGroupDescribe: { key: apiKey.ConsumerGroupDescribe, message: () => ({ groupIds: ['g'] }) },
 };
 
-/** Every error code of an answer that is not 0. */
+/** Every error code of a response that is not 0. */
 function codesIn(response: unknown): number[] {
   if (Array.isArray(response)) return response.flatMap(codesIn);
   if (typeof response !== 'object' || response === null) return [];
@@ -121,7 +121,7 @@ test('clients write to internal topics only by the name of the administrator', a
   assert.deepEqual(codesIn(response), [errorCode.INVALID_TOPIC_EXCEPTION]);
 });
 
-test('an answer may name more than a call of a function takes arguments', async () => {
+test('a response may list more items than a function call can take as arguments', async () => {
   const many = 150_000;
   const onResponse = (request: GroupRequest): GroupResponse => {
     const { call } = request;
@@ -187,7 +187,7 @@ test('the same holds for a group of the consumer protocol', async () => {
   assert.equal(response.groups.at(-1)!.errorCode, errorCode.INVALID_REQUEST);
 });
 
-test('however many groups a request names, those who keep them are asked about many at a time, and are done with these first', async () => {
+test('however many groups a request names, their coordinators are asked in batches, one batch at a time', async () => {
   const requests: GroupRequest[] = [];
   let waiting = 0;
   const broker = new FakeBroker({

@@ -5,7 +5,9 @@ import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { DescribeShareGroupOffsetsResponse } from '#engine/protocol/generated/describe-share-group-offsets-response.js';
 import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
-/** Its coordinator answers every question with the same topic, which has more partitions than an answer may have. */
+/**
+ * Its coordinator responds to every request with the same topic, which has more partitions than a response may have.
+ */
 function setUp() {
   const asked: string[] = [];
   const reply = [{ topicName: 'jobs', partitions: { length: 1_000_001 } }];
@@ -40,7 +42,7 @@ test('the id of a share group has 500 characters at most', async () => {
   assert.equal(asked.length, 1);
 });
 
-test('when an answer is full, the partitions of further groups are not looked up', async () => {
+test('when a response is full, the partitions of further groups are not looked up', async () => {
   const { asked, describe } = setUp();
   assert.deepEqual(await describe('g', 'g', 'g'), Array(3).fill(errorCode.INVALID_REQUEST));
   assert.deepEqual(asked, ['sharePartitions']);

@@ -195,7 +195,7 @@ describe('broker registration', () => {
     assert.deepEqual(slow.events, ['unfenced', 'left']);
   });
 
-  it('waits longer for a controller that answers, and not for ever', () => {
+  it('waits longer for a controller that responds, but not forever', () => {
     const fixture = new Fixture().running();
     fixture.registration.leave(1000, () => fixture.events.push('left'));
     fixture.clock.advance(0);
@@ -269,7 +269,7 @@ describe('broker registration', () => {
     const first = fixture.next(63);
     assert.deepEqual(first.request.cordonedLogDirs, [directory1]);
     publish([]);
-    assert.deepEqual(fixture.asked, [], 'the first heartbeat is not answered yet');
+    assert.deepEqual(fixture.asked, [], 'the first heartbeat has no response yet');
     first.respond({ errorCode: 0, isFenced: false });
     fixture.clock.advance(0);
     const second = fixture.next(63);
@@ -312,7 +312,7 @@ describe('broker registration', () => {
     assert.deepEqual(fixture.next(62).request.logDirs, []);
   });
 
-  it('an image that shows it gone while a heartbeat is under way is acted on when that is answered', () => {
+  it('an image without the broker that arrives while a heartbeat is in flight is handled after the response', () => {
     const fixture = new Fixture().running();
     fixture.clock.advance(2000);
     const heartbeat = fixture.next(63);

@@ -25,7 +25,7 @@ interface Sent {
   readonly respond: (body: Uint8Array | null) => void;
 }
 
-/** A broker that knows controllers 2 and 3, and where it can be told who leads. */
+/** A broker that knows controllers 2 and 3, and whose known leader the test can set. */
 class Fixture {
   readonly clock = new SteppedClock();
   readonly sent: Sent[] = [];
@@ -85,7 +85,7 @@ class Fixture {
     return this.sent.splice(0)[0]!;
   }
 
-  /** Answers the question for versions. */
+  /** Responds to ApiVersions. */
   negotiated(to: number, maxVersion = 2): this {
     this.next(to, apiVersions).respond(versions([{ apiKey: heartbeat, minVersion: 0, maxVersion }]));
     return this;
@@ -150,7 +150,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.outcomes, ['1 answered 2 0', '2 answered 2 0']);
   });
 
-  it('a connection that drops in the middle costs no request, and a late answer of it counts for nothing', () => {
+  it('a connection that drops loses no request, and a late response on it is ignored', () => {
     const fixture = new Fixture();
     fixture.request(1);
     fixture.request(2);
@@ -181,7 +181,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.outcomes, ['1 answered 2 0']);
   });
 
-  it('waits longer each time that there is nobody, until the request is given up', () => {
+  it('backs off while there is no controller, until the request times out', () => {
     const fixture = new Fixture();
     let looks = 0;
     const look = (): number => {
@@ -198,10 +198,10 @@ describe('the channel to the active controller', () => {
     assert.deepEqual([fixture.outcomes, fixture.channel.size], [['1 timed-out'], 0]);
     looks = 0;
     fixture.clock.advance(60_000);
-    assert.ok(looks <= 1, 'nobody looks for a controller when nothing waits');
+    assert.ok(looks <= 1, 'no controller is looked for while no request is waiting');
   });
 
-  it('a controller that does not say its versions, or whose place is unknown, is tried again', () => {
+  it('a controller that does not report its versions, or whose address is unknown, is retried', () => {
     const fixture = new Fixture();
     fixture.unknown.add(2);
     fixture.request(1);
@@ -241,7 +241,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.outcomes, ['1 answered 2 5', '2 answered 2 6', '3 malformed']);
   });
 
-  it('a slow controller: what is given up is answered once, and an attempt is no longer than what is left', () => {
+  it('a slow controller: a request that times out completes once, and no attempt exceeds the remaining time', () => {
     const fixture = new Fixture();
     fixture.request(1, { timeoutMs: 1000 });
     fixture.clock.advance(400);

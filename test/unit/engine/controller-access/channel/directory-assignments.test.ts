@@ -70,7 +70,7 @@ function respond(errorCode: number): Uint8Array {
   return writer.toBytes();
 }
 
-test('what lies elsewhere than the image says is told, and nothing else', async () => {
+test('only replicas whose directory differs from the image are reported', async () => {
   const fixture = new Fixture();
   const a = fixture.broker.addTopic('a', { partitions: 4, state: placed });
   const b = fixture.broker.addTopic('b', { state: placed });
@@ -123,7 +123,7 @@ test('one request at a time, and again until the image has it', async () => {
   assert.equal(fixture.asked.length, 0);
 });
 
-test('many are told in several requests', async () => {
+test('many assignments are split over several requests', async () => {
   const fixture = new Fixture();
   const count = limits.partitionsPerRequest + 10;
   fixture.broker.addTopic('a', { partitions: count, state: placed });
@@ -139,7 +139,7 @@ test('many are told in several requests', async () => {
   assert.deepEqual(told, [...Array(count).keys()]);
 });
 
-test('a log that took the place of one that is gone is told of when it has records, or somebody leads (KAFKA-14139)', async () => {
+test('a log that replaced a lost one is reported once it has records, or the partition has a leader (KAFKA-14139)', async () => {
   const fixture = new Fixture();
   const gone = 'W2oXNn0yT1uFbJmYtq3Zsw';
   const replaced = { ...placed, leader: -1, replicas: [1, 2], directories: [gone, unassigned] };
@@ -195,7 +195,7 @@ test('a replica whose log cannot be opened is reported as lost, before all other
   assert.deepEqual(fixture.told(), toldOf(first));
 });
 
-test('a controller that does not track directories yet is told nothing', async () => {
+test('nothing is reported to a controller that does not track directories yet', async () => {
   const fixture = new Fixture();
   fixture.areAssigned = false;
   fixture.broker.addTopic('a', { state: placed });

@@ -96,7 +96,7 @@ const topic = (name: string): object => ({
 });
 
 describe('the channels of a broker to the active controller', () => {
-  it('a client request reaches the controller of another node, and its answer waits until this broker has the change', async () => {
+  it('a client request reaches the controller of another node, and its response waits until this broker has the change', async () => {
     const cluster = new ChannelCluster([1, 2]);
     const toController = cluster.broker(9);
     cluster.elect(2);
@@ -114,7 +114,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.deepEqual([created?.name, created?.errorCode], ['t', 0]);
   });
 
-  it('a client request is answered even if this broker does not catch up', async () => {
+  it('a client request gets a response even if this broker does not catch up', async () => {
     const cluster = new ChannelCluster([1]);
     const toController = cluster.broker(9);
     cluster.elect(1);
@@ -154,14 +154,14 @@ describe('the channels of a broker to the active controller', () => {
     cluster.elect(2, false);
     assert.equal(next.image.committed.topicByName('t'), undefined);
     await cluster.until(() => cluster.clock.monotonicMs() > 500);
-    assert.equal(sent.hasResponse, false, 'nobody has told the broker who leads');
+    assert.equal(sent.hasResponse, false, 'the broker does not know the leader yet');
     cluster.tell(2);
     await cluster.until(() => sent.hasResponse, 50);
     assert.equal((await sent.response()).topics[0]?.errorCode, 0);
     assert.notEqual(next.image.committed.topicByName('t'), undefined);
   });
 
-  it('connections to the controller break with the answer under way: the topic is there, as Apache Kafka would say', async () => {
+  it('connections to the controller break with the response in flight: the topic is there, as Apache Kafka would say', async () => {
     const cluster = new ChannelCluster([1, 2]);
     const toController = cluster.broker(9);
     cluster.elect(1);
@@ -206,7 +206,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.equal((await sent.response()).topics[0]?.errorCode, errorCode.REQUEST_TIMED_OUT);
   });
 
-  it('DescribeQuorum is answered by the leader, and waits for no image', async () => {
+  it('DescribeQuorum is handled by the leader, and waits for no image', async () => {
     const cluster = new ChannelCluster([1, 2]);
     const toController = cluster.broker(9);
     cluster.elect(2);
@@ -248,7 +248,7 @@ describe('the channels of a broker to the active controller', () => {
       responded = true;
     });
     await cluster.settle();
-    // The controller holds both answers until its records are committed. The heartbeat's then arrives first.
+    // The controller holds both responses until its records are committed. The heartbeat's then arrives first.
     log.commit();
     await cluster.until(() => responded, 0);
     assert.equal(slow.hasResponse, false);

@@ -111,7 +111,7 @@ const responseTo = (request: Request, code: number): void => {
 };
 
 describe('Envelope on the controller', () => {
-  it('serves the request as the client itself would have made it, and embeds the answer with its header', async () => {
+  it('serves the request as the client itself would have made it, and embeds the response with its header', async () => {
     const fixture = new Fixture();
     fixture.serve = (request) => {
       responseTo(request, 36);
@@ -158,7 +158,7 @@ describe('Envelope on the controller', () => {
     assert.equal(fixture.served.length, 2);
   });
 
-  it('NOT_CONTROLLER anywhere in the answer is said of the Envelope', async () => {
+  it('NOT_CONTROLLER anywhere in the response becomes the error of the Envelope', async () => {
     const fixture = new Fixture();
     fixture.serve = (request) => {
       responseTo(request, errorCode.NOT_CONTROLLER);
@@ -168,7 +168,7 @@ describe('Envelope on the controller', () => {
     assert.deepEqual([response.errorCode, response.responseData], [errorCode.NOT_CONTROLLER, null]);
   });
 
-  it('does not read the answer of an active controller, which may be very long', async () => {
+  it('does not read the response of an active controller, which may be very long', async () => {
     const fixture = new Fixture();
     fixture.controller.isActive = true;
     fixture.serve = (request) => {
@@ -178,7 +178,7 @@ describe('Envelope on the controller', () => {
     assert.equal((await fixture.start(sealEnvelope(inner)).response).errorCode, 0);
   });
 
-  it('a request that makes no sense is told so, and the connection of the broker stays', async () => {
+  it('a malformed request gets an error, and the connection of the broker stays open', async () => {
     const fixture = new Fixture();
     fixture.serve = (request) => {
       request.exchange.abort('malformed');
@@ -188,7 +188,7 @@ describe('Envelope on the controller', () => {
     assert.equal(fixture.aborted, undefined);
   });
 
-  it('a failure of ours is told to whoever looks after those', async () => {
+  it('an internal failure is passed to the failure handler', async () => {
     const fixture = new Fixture();
     const error = new Error('ours');
     fixture.serve = () => {

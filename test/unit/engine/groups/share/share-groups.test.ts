@@ -160,7 +160,7 @@ function disturb(host: ShareHost, random: SeededRandom): void {
 }
 
 const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
-test(`after any course, members get all partitions, each with state, as the log says; MILLRACE_SEED=${firstSeed}`, () => {
+test(`after any scenario, members get all partitions, each with state, as the log says; MILLRACE_SEED=${firstSeed}`, () => {
   for (let seed = firstSeed; seed < firstSeed + byLength(60, 20_000); seed++) {
     const random = new SeededRandom(seed);
     const host = hostWithTopic();

@@ -75,7 +75,7 @@ export class ShareHost {
     this.take();
   }
 
-  /** Commits records until the call is answered. With `withJobs`, the share coordinators do their work too. */
+  /** Commits records until the call has a response. With `withJobs`, the share coordinators do their work too. */
   ask<C extends GroupCall>(call: C, withJobs = true): GroupReplies[C['api']] {
     let reply: GroupReplies[C['api']] | undefined;
     this.send(call, (given) => {
@@ -126,7 +126,7 @@ export class ShareHost {
       else if (effect.kind === 'send') this.jobs.push(effect.message as StateJob);
       else {
         const onResponse = this.pending.get(effect.waiter);
-        if (onResponse === undefined) throw new Error('a call is answered twice');
+        if (onResponse === undefined) throw new Error('a call gets two responses');
         this.pending.delete(effect.waiter);
         onResponse(effect.reply as never);
       }

@@ -1,4 +1,4 @@
-/** What depends on time, limits or restarts. Answers and records are compared with Apache Kafka's in test/clients. */
+/** What depends on time, limits or restarts. Responses and records are compared with Apache Kafka's in test/clients. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { streamsLimits } from '#engine/groups/streams/limits.ts';
@@ -56,7 +56,7 @@ test('a static member that joins again under its own id gets its tasks, and anot
   assert.equal(join('b').errorCode, errorCode.UNRELEASED_INSTANCE_ID);
 });
 
-test('a member that has missed an answer is told its tasks again', () => {
+test('a member that has missed a response gets its tasks again', () => {
   const world = new StreamsWorld();
   const [a, b] = [world.thread('a'), world.thread('b')];
   const missResponse = (thread: typeof a) => world.call(world.heartbeatOf(thread.heartbeat())).response.activeTasks;

@@ -21,7 +21,7 @@ class Run {
   readonly world = new StreamsWorld(7, 3);
   warmUps = 0;
   private readonly random: SeededRandom;
-  /** With the time of the last heartbeat that was answered. */
+  /** With the time of the last heartbeat that got a response. */
   private readonly threads = new Map<StreamsThread, number>();
   private readonly asking = new Set<StreamsThread>();
   /**

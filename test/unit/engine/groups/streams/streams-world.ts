@@ -148,11 +148,11 @@ export class StreamsWorld {
     this.settle();
   }
 
-  /** For a call that is answered at once. */
+  /** For a call that completes at once. */
   call<C extends GroupCall>(call: C): GroupReplies[C['api']] {
     let response: GroupReplies[C['api']] | undefined;
     this.send(call, (reply) => (response = reply));
-    assert.ok(response !== undefined, `${call.api} is not answered`);
+    assert.ok(response !== undefined, `${call.api} has no response`);
     return response;
   }
 

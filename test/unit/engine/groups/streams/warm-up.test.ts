@@ -14,7 +14,7 @@ function scaledOut(offset = 1_000_000n, configs: Record<string, string> = {}, jo
 
 const all = '0_0 0_1 0_2 0_3 0_4 0_5 1_0 1_1';
 
-test('large tasks move when their copies have caught up, two at a time', () => {
+test('large tasks move when their warm-up tasks have caught up, two at a time', () => {
   const { world, a, b } = scaledOut();
   world.rounds(b, a);
   assert.deepEqual([shown(a), shown(b)], [all, 'warmup:0_2 warmup:0_3']);
@@ -24,7 +24,7 @@ test('large tasks move when their copies have caught up, two at a time', () => {
   world.rounds(a, b);
   assert.deepEqual([shown(a), b.epoch], [all, epoch]);
   world.beat(b, lagging(10_000, '0_3'));
-  assert.match(shown(b), /warmup:0_3/, 'the copy stays until the task is free');
+  assert.match(shown(b), /warmup:0_3/, 'the warm-up task stays until the task is free');
   world.rounds(a, b);
   assert.deepEqual([shown(a), shown(b)], ['0_0 0_1 0_2 0_4 0_5 1_0 1_1', '0_3 warmup:0_2 warmup:0_4']);
   for (const tasks of [['0_2', '0_4'], ['0_5']]) {
@@ -74,7 +74,7 @@ test('a task waits while its lag shrinks, and moves after ten minutes without pr
   assert.equal(shown(b), '0_2 0_3 0_4 0_5');
 });
 
-test('a copy that does not know its lag is complete when its offset has stood still for two reports', () => {
+test('a warm-up task that does not know its lag is complete when its offset has stood still for two reports', () => {
   const { world, a, b } = scaledOut();
   world.rounds(b, a);
   const at = (offset: bigint) => [{ subtopologyId: '0', partition: 2, offset }];
@@ -88,7 +88,7 @@ test('a copy that does not know its lag is complete when its offset has stood st
   assert.equal(halfMinute(3n), '0_2 warmup:0_3 warmup:0_4');
 });
 
-test('an end offset that the client does not know is no sign of a warm copy', () => {
+test('an unknown end offset does not mean that a warm-up task has caught up', () => {
   const { world, a, b } = scaledOut();
   world.rounds(b, a);
   const unknown = [{ subtopologyId: '0', partition: 2, offset: 2n ** 63n - 1n }];
@@ -97,7 +97,7 @@ test('an end offset that the client does not know is no sign of a warm copy', ()
   assert.equal(shown(a), all);
 });
 
-test('a new coordinator goes on with the same copies, and with a move that has begun', () => {
+test('a new coordinator continues with the same warm-up tasks, and with a move that has begun', () => {
   const { world, a, b } = scaledOut();
   world.rounds(b, a);
   const { epoch } = b;
@@ -112,7 +112,7 @@ test('a new coordinator goes on with the same copies, and with a move that has b
   assert.equal(shown(b), '0_2 warmup:0_3 warmup:0_4');
 });
 
-test('tasks go at once to a copy that is not warm if their owner leaves, and stay if the copy leaves', () => {
+test('tasks go at once to a lagging warm-up task if their owner leaves, and stay if its member leaves', () => {
   for (const leaving of ['a', 'b'] as const) {
     const { world, ...threads } = scaledOut();
     world.rounds(threads.b, threads.a);

@@ -68,7 +68,7 @@ it('goes over the budget rather than close what is in use', () => {
   assert.equal(cache.openCount, 1);
 });
 
-it('keeps count under chance', () => {
+it('keeps count under random operations', () => {
   const random = new SeededRandom(11);
   const { cache, open } = trial(10);
   let files: RealFile[] = [];

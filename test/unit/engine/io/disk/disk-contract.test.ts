@@ -147,7 +147,7 @@ for (const [kind, make] of Object.entries(kinds)) {
       await assert.rejects(calls.write(calls.disk.file('a/f'), 0, text('x')), code('ENOENT'));
     });
 
-    it('answers EOFFLINE once it is offline', async (t) => {
+    it('returns EOFFLINE once it is offline', async (t) => {
       const calls = new DiskCalls(make(t));
       const file = calls.disk.file('f');
       await calls.write(file, 0, text('abc'));

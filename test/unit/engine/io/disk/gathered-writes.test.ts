@@ -44,7 +44,7 @@ function gathered() {
   return { writer, writes, timed, occupied: () => occupied };
 }
 
-it('hands the writes of a turn over together, also those that come of their answers', () => {
+it('hands over the writes of a turn together, including those made by their callbacks', () => {
   const { writer, writes, timed } = gathered();
   const told: number[] = [];
   const note: Written = (_error, written) => told.push(written);

@@ -24,7 +24,7 @@ function sent({ fd, positionBytes, lengthBytes }: LentRange): string {
   return bytes.toString('latin1', 0, readSync(fd, bytes, 0, lengthBytes, positionBytes));
 }
 
-/** A disk that answers at memory speed. */
+/** A disk that responds at memory speed. */
 async function quickDisk(root: string, maxOpen = 64): Promise<DiskCalls> {
   const calls = new DiskCalls(realDisk(root, { policy: quickDirectory(), maxOpen }));
   await calls.write(calls.disk.file('first'), 0, new Uint8Array(1));
@@ -40,7 +40,7 @@ async function written(calls: DiskCalls, path: string): Promise<DiskFile> {
 const lend = ({ disk }: DiskCalls, file: DiskFile, positionBytes = 0, lengthBytes = text.length): LentRange | null =>
   disk.lend!(file, positionBytes, lengthBytes, true);
 
-it('lends nothing while the directory is slow, the file not open or the directory offline', async (t) => {
+it('pins nothing while the directory is slow, the file not open or the directory offline', async (t) => {
   const slow = new DiskCalls(realDisk(tempDirFor(t)));
   assert.equal(lend(slow, await written(slow, 'f')), null);
   const calls = await quickDisk(tempDirFor(t));
@@ -51,7 +51,7 @@ it('lends nothing while the directory is slow, the file not open or the director
   assert.equal(lend(calls, file), null, 'offline');
 });
 
-it('keeps the descriptor open until all is given back, without making those wait who close or remove the file', async (t) => {
+it('keeps the descriptor open until all regions are released, without delaying a close or removal', async (t) => {
   const calls = await quickDisk(tempDirFor(t));
   const file = await written(calls, 'f');
   const ranges = [lend(calls, file)!, lend(calls, file, 8, 4)!];
@@ -67,7 +67,7 @@ it('keeps the descriptor open until all is given back, without making those wait
   assert.ok(!isOpen(fd));
 });
 
-it('does not give a lent descriptor up for another file', async (t) => {
+it('does not evict a pinned descriptor for another file', async (t) => {
   const calls = await quickDisk(tempDirFor(t), 4);
   const file = await written(calls, 'f');
   const range = lend(calls, file)!;
@@ -76,7 +76,7 @@ it('does not give a lent descriptor up for another file', async (t) => {
   range.giveBack();
 });
 
-it('lends of a part of its files only, and again when they are given back', async (t) => {
+it('pins only a fraction of its files, and more once they are released', async (t) => {
   const calls = await quickDisk(tempDirFor(t), 8);
   const files: DiskFile[] = [];
   for (let index = 0; index < 4; index++) files.push(await written(calls, `f${index}`));
@@ -84,14 +84,14 @@ it('lends of a part of its files only, and again when they are given back', asyn
   const lent = files.map((file) => lend(calls, file));
   assert.equal(lent.filter((range) => range !== null).length, max);
   const second = lend(calls, files[0]!);
-  assert.ok(second !== null, 'of a file that is lent already there is no bound');
+  assert.ok(second !== null, 'a file that is already pinned has no limit');
   lent[0]!.giveBack();
   assert.equal(lend(calls, files[max]!), null);
   second.giveBack();
   assert.ok(lend(calls, files[max]!) !== null);
 });
 
-it('tells those whose range a cut reaches into, before it happens, and nobody else', async (t) => {
+it('notifies exactly the regions that a truncation reaches, before it happens', async (t) => {
   const calls = await quickDisk(tempDirFor(t));
   const file = await written(calls, 'f');
   const seen: string[] = [];

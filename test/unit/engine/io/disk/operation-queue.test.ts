@@ -37,10 +37,10 @@ it('runs so many at a time, in order, and counts a finish once', () => {
   assert.equal(trial.queue.queued, 2);
 });
 
-it('lets lanes take turns, and keeps a place from removals', () => {
+it('alternates between lanes, and keeps a slot free of removals', () => {
   const trial = new Trial(2);
   for (const name of ['x1', 'x2', 'x3']) trial.submit(lane.removal, name);
-  assert.deepEqual(trial.started, ['x1'], 'one place is not for removals');
+  assert.deepEqual(trial.started, ['x1'], 'one slot is not for removals');
   for (const name of ['w1', 'w2', 'w3']) trial.submit(lane.change, name);
   for (const name of ['r1', 'r2']) trial.submit(lane.read, name);
   for (const name of ['w1', 'r1', 'w2', 'r2', 'w3']) trial.finish(name);
@@ -49,7 +49,7 @@ it('lets lanes take turns, and keeps a place from removals', () => {
   assert.equal(trial.started.at(-1), 'x2');
 });
 
-it('keeps a place from syncs and removals, which take long', () => {
+it('keeps a slot free of syncs and removals, which take long', () => {
   const trial = new Trial(3);
   for (const name of ['s1', 's2', 's3']) trial.submit(lane.sync, name);
   trial.submit(lane.removal, 'x1');

@@ -65,7 +65,7 @@ class GrowingFiles {
 }
 
 describe('pages taken ahead', { skip }, () => {
-  it('lie behind the end of a file that grows fast, which stays as long as it is, until it is closed', async (t) => {
+  it('lie beyond the end of a fast-growing file, without changing its size, until it is closed', async (t) => {
     const growing = new GrowingFiles(t);
     const file = growing.calls.disk.file('log');
     await growing.grow(file, 0, fastBytes / 2);
@@ -104,7 +104,7 @@ describe('pages taken ahead', { skip }, () => {
     );
   });
 
-  it('change nothing for who writes, cuts and closes meanwhile', async (t) => {
+  it('do not affect concurrent writes, truncations and closes', async (t) => {
     const growing = new GrowingFiles(t);
     for (let round = 0; round < 30; round++) {
       const name = `log-${round}`;

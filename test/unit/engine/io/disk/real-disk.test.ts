@@ -81,7 +81,7 @@ it('opens files while a rename is being made durable, and ends the rename only t
   assert.deepEqual(synced, [root, `${root}/a-0`]);
 });
 
-describe('a directory that answers at memory speed', () => {
+describe('a directory that responds at memory speed', () => {
   it('is written synchronously, until it stalls', async (t) => {
     let readings = 0;
     let stallMs = 0;
@@ -136,7 +136,7 @@ describe('a directory that answers at memory speed', () => {
     assert.equal(await readsAtOnce(calls, file), isKept);
   });
 
-  it('lets others have their turn while somebody walks through much that is in memory', async (t) => {
+  it('yields to other work during a long scan of cached data', async (t) => {
     const policy = quickDirectory();
     const calls = new DiskCalls(realDisk(tempDirFor(t), { policy }));
     const file = calls.disk.file('f');
@@ -171,7 +171,7 @@ describe('a directory that stalls', { skip: !isLinux }, () => {
     const stalled = new DiskCalls(realDisk(stalledRoot, { operationsInFlight: 3 }));
     const healthy = new DiskCalls(realDisk(tempDirFor(t)));
     let stalledDone = 0;
-    // Opening a pipe that nobody writes to takes the kernel until somebody does: a stall as long as the test wants.
+    // Opening a pipe blocks in the kernel until it has a writer, so the stall lasts as long as the test wants.
     const reads = Array.from({ length: 12 }, () => stalled.readFile('fifo').then(() => stalledDone++));
     const file = healthy.disk.file('f');
     for (let index = 0; index < 50; index++) {
@@ -185,7 +185,7 @@ describe('a directory that stalls', { skip: !isLinux }, () => {
       try {
         closeSync(openSync(fifo, constants.O_WRONLY | constants.O_NONBLOCK));
       } catch (error) {
-        assert.ok(code('ENXIO')(error), 'nobody is opening it at this moment');
+        assert.ok(code('ENXIO')(error), 'no open is in flight at this moment');
       }
     }, 1);
     await Promise.all(reads);
@@ -205,7 +205,7 @@ describe('failures', { skip: !isLinux }, () => {
     const other = new DiskCalls(realDisk(tempDirFor(t), { state: new DirectoryState(word.subarray(1)) }));
     const file = first.disk.file('f');
     await first.write(file, 0, new Uint8Array(10));
-    // What cannot be synced: a pipe answers EINVAL.
+    // A pipe cannot be synced: it returns EINVAL.
     await assert.rejects(first.sync(first.disk.file('fifo')), code('EOTHER'));
     assert.ok(!first.disk.isOnline() && !onOtherThread.disk.isOnline() && other.disk.isOnline());
     await assert.rejects(first.sync(file), code('EOFFLINE'));
@@ -239,7 +239,7 @@ describe('failures', { skip: !isLinux }, () => {
     assert.equal(await calls.modifiedMs('absent'), -1);
   });
 
-  it('what is larger than one call writes lands as one piece, directly and through the pool', async (t) => {
+  it('data larger than one system call is written contiguously, both directly and through the pool', async (t) => {
     for (const promoteAfterOperations of [1, Number.POSITIVE_INFINITY]) {
       const root = tempDirFor(t);
       const policy = quickDirectory(promoteAfterOperations);

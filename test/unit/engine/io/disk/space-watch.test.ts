@@ -5,10 +5,10 @@ import { SpaceWatch } from '#engine/io/disk/space-watch.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { until } from '../../../../support/nodes/until.ts';
 
-test('the space of a volume is known after a look, and of a path that is gone no more', async (t) => {
+test('the space of a volume is known after a refresh, and unknown once the path is gone', async (t) => {
   const directory = tempDirFor(t);
   const [here, nowhere] = [new SpaceWatch(directory), new SpaceWatch(join(directory, 'gone'))];
-  await until(() => here.space !== undefined, 'the system answers');
+  await until(() => here.space !== undefined, 'the system responds');
   const { totalBytes, usableBytes } = here.space!;
   assert.ok(totalBytes >= usableBytes && usableBytes > 0);
   assert.equal(nowhere.space, undefined);

@@ -9,7 +9,7 @@ import { nativeSockets } from '#native/sockets.ts';
 
 const skip = canDuplicateDescriptors ? false : 'descriptors.c was not compiled: there is no C compiler';
 
-/** In a thread that stands still for ever once it has told where it is. */
+/** Runs in a thread that blocks forever once it has reported where it is. */
 const prelude = `
   import net from 'node:net';
   import { syncBuiltinESMExports } from 'node:module';
@@ -33,7 +33,7 @@ async function connectTo(port: number, t: TestContext): Promise<Socket> {
   return client;
 }
 
-/** Ends the thread when it stands where it is to, and waits for the client to notice. */
+/** Terminates the thread when it has reached that point, and waits for the client to notice. */
 async function endAt(where: string, worker: Worker, client: Socket): Promise<void> {
   assert.deepEqual(await once(worker, 'message'), [where]);
   const ended = once(client.resume(), 'end');

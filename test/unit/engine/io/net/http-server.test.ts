@@ -26,7 +26,7 @@ async function serve(t: TestContext, body = 'a page\n'): Promise<HttpServer> {
   return server;
 }
 
-/** Sends bytes and answers all that comes until the server closes the connection. */
+/** Sends bytes and returns everything received until the server closes the connection. */
 async function exchange(server: HttpServer, bytes: string, andThen: (socket: Socket) => void = () => {}) {
   const socket = connect(server.port, '127.0.0.1');
   const chunks: Buffer[] = [];

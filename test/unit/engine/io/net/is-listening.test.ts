@@ -7,7 +7,7 @@ import { freePorts } from '../../../../support/nodes/free-port.ts';
 const ask = (host: string, port: number): Promise<boolean | null> =>
   new Promise((resolve) => isListening(host, port, resolve));
 
-test('a port that somebody listens on is told from one that is closed', async (t) => {
+test('an open port is distinguished from a closed one', async (t) => {
   const server = createServer((socket) => socket.destroy());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close());
@@ -18,6 +18,6 @@ test('a port that somebody listens on is told from one that is closed', async (t
   assert.equal(await ask('127.0.0.1', closed!), false);
 });
 
-test('a name that is not found says nothing of a process', async () => {
+test('a name that does not resolve says nothing about a process', async () => {
   assert.equal(await ask('no-such-host.invalid', 9092), null);
 });

@@ -28,7 +28,7 @@ interface Pair {
 async function started(t: TestContext, options: Partial<ListenOptions> = {}): Promise<Listener> {
   const listener = await listen({
     host,
-    // Nobody else comes by it while the listener is paused.
+    // No other socket can take it while the listener is paused.
     port: await freePort(),
     accept: () => null,
     failed: (error) => assert.fail(error),
@@ -93,7 +93,7 @@ describe('transport', () => {
     assert.deepEqual([server.remoteAddress, server.localAddress], [host, host]);
   });
 
-  it('tells when nothing came to the place that it asked for', async (t) => {
+  it('reports when nothing arrived in the buffer that it requested', async (t) => {
     const { server, serverEvents, client } = await pair(t);
     if (server.writeFile === undefined && !skipForWant(t, 'native sockets')) return;
     // As much as there is room for: there may be more.
@@ -106,7 +106,7 @@ describe('transport', () => {
     assert.equal(serverEvents.landings, landings + 1, 'it asks when there is something');
   });
 
-  it('keeps the order of small and large writes, corked and not, and of those made when told done', async (t) => {
+  it('keeps the order of small and large writes, corked or not, including writes from callbacks', async (t) => {
     const { server, client, clientEvents } = await pair(t);
     const random = new SeededRandom(7);
     const expected: Uint8Array[] = [];
@@ -190,7 +190,7 @@ describe('transport', () => {
     assert.ok(before < bytes.length);
   });
 
-  it('counts what small pieces cost to keep, which is more than they have', async (t) => {
+  it('counts the overhead of small queued writes, which exceeds their size', async (t) => {
     const { server, client } = await pair(t);
     client.pauseReading();
     server.write(pattern(16 << 20, 3));
@@ -202,10 +202,10 @@ describe('transport', () => {
     assert.ok(server.unsentBytes() - before > 100 * count, `${server.unsentBytes() - before} for ${count}`);
   });
 
-  it('stands for the oldest memory that a peer keeps by not reading, as long as that is the same', async (t) => {
+  it('identifies the oldest memory that a peer holds by not reading, as long as it stays the same', async (t) => {
     const { server, serverEvents, client } = await pair(t);
     client.pauseReading();
-    // Nobody waits to have this back.
+    // This write has no callback.
     server.write(pattern(16 << 20, 3));
     assert.equal(server.heldMemory!(), undefined);
     const held: unknown[] = [];
@@ -230,7 +230,7 @@ describe('transport', () => {
     await serverEvents.until(() => serverEvents.receivedBytes === 1000);
   });
 
-  it('still answers a peer that is done sending', async (t) => {
+  it('still responds to a peer that is done sending', async (t) => {
     const { server, serverEvents, client, clientEvents } = await pair(t);
     client.write(pattern(10, 1));
     client.end();
@@ -387,13 +387,13 @@ describe('listener', () => {
 });
 
 describe('bind probe', () => {
-  it('answers the port that was free', async (t) => {
+  it('returns the free port that it chose', async (t) => {
     const port = await probeBind(host, 0);
     const listener = await started(t, { port });
     assert.equal(listener.port, port);
   });
 
-  it('refuses a port that somebody has, even where it is shared', async (t) => {
+  it('refuses a port that is in use, even if it is shared', async (t) => {
     const reusePort = await supportsReusePort();
     const listener = await started(t, { reusePort });
     await assert.rejects(probeBind(host, listener.port), (error: Error) => {

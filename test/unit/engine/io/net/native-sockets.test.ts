@@ -32,7 +32,7 @@ test('a peer that goes closes a connection that waits to be read, whatever it ha
   const events = new MemoryEvents();
   const { server, client } = await acceptedConnection(t, events, 'here');
   server.pauseReading(true);
-  // What it sent is not read, which a closed connection answers with a reset.
+  // What it sent is not read, which a closed connection responds to with a reset.
   client.on('error', () => {});
   client.end(new Uint8Array(1000));
   await events.until(() => events.closedWith !== null);

@@ -28,10 +28,10 @@ interface Written {
   isVoid: boolean;
 }
 
-/** The first producers write in transactions, the next without, and the last is none. */
+/** The first producers are transactional, the next are only idempotent, and the last has no producer id. */
 const producers = { transactional: 3, idempotent: 4, all: 6 } as const;
 
-/** A compacted log that is cleaned while all the rest is done to it. */
+/** A compacted log that is cleaned concurrently with all other operations. */
 class Life {
   readonly #random: SeededRandom;
   readonly #fixture = logFixture(compression);
@@ -146,7 +146,7 @@ class Life {
     await promised<number>((done) => log.applyRetention(this.#fixture.clock.nowMs, done));
   }
 
-  /** As a follower does: never what is committed, and for a new leader. */
+  /** Truncates as a follower does: never committed records, and only for a new leader. */
   async #truncate(): Promise<void> {
     const log = this.#log;
     const offset = Math.max(log.highWatermark, log.logEndOffset - this.#random.below(40));
@@ -155,7 +155,10 @@ class Life {
     await this.#settle();
   }
 
-  /** After a clean stop, a kill, or a power cut that comes when all is flushed; at times in the middle of a cleaning. */
+  /**
+   * After a clean stop, a kill, or a power failure that comes when all is flushed; at times in the middle of a
+   * cleaning.
+   */
   async #restart(): Promise<void> {
     const log = this.#log;
     const how = this.#random.below(3);
@@ -175,7 +178,7 @@ class Life {
     this.#log = await openTestLog(this.#disk, this.#fixture, choices);
   }
 
-  /** A new leader's term begins: what was not decided is aborted. */
+  /** A new leader epoch begins: undecided transactions are aborted. */
   async #settle(): Promise<void> {
     const log = this.#log;
     this.#epoch += 1;
@@ -186,7 +189,7 @@ class Life {
     await completed((done) => log.submit(done));
   }
 
-  /** Who reads the log from its start has the newest value of each key, and none that was deleted. */
+  /** A consumer that reads the log from its start has the newest value of each key, and none that was deleted. */
   async #check(): Promise<void> {
     const log = this.#log;
     const batches = await this.#readAll();
@@ -207,7 +210,7 @@ class Life {
     }
   }
 
-  /** Who reads only what is committed, and goes by what it is told of aborted transactions, finds the same records. */
+  /** A read_committed consumer that follows the reported aborted transactions finds the same records. */
   async #checkCommitted(): Promise<void> {
     const { logStartOffset, lastStableOffset } = this.#log;
     const coming = await promised<AbortedTransaction[]>((done) =>
@@ -240,7 +243,7 @@ class Life {
   }
 }
 
-test('a log that is cleaned while it is written, deleted from, cut and opened again keeps the newest of each key', async () => {
+test('a log that is compacted during appends, deletions, truncations and reopening keeps the newest record of each key', async () => {
   const first = Number(process.env.MILLRACE_SEED ?? 1);
   const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? 40);
   for (let seed = first; seed < first + seeds; seed++) {

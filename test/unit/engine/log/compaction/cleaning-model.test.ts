@@ -19,7 +19,7 @@ const config = {
   fileDeleteDelayMs: 10,
 };
 
-/** Each reader is led to the first batch that is left at or after what it asks for. */
+/** Each reader gets the first remaining batch at or after its fetch offset. */
 async function assertEveryOffsetIsFound(log: Awaited<ReturnType<typeof openTestLog>>, batches: readonly Uint8Array[]) {
   for (let offset = log.logStartOffset; offset < log.logEndOffset; offset++) {
     const expected = batches.find((batch) => batchLastOffset(batch, 0) >= offset);
@@ -83,7 +83,7 @@ async function runModel(random: SeededRandom): Promise<number> {
   }
   return cleanings;
 
-  /** Who opens the log again, from its snapshots or from its batches alone, knows the same of its producers. */
+  /** Reopening the log, from its snapshots or from its batches alone, gives the same producer state. */
   async function checkReopened(before: typeof log, onDisk: SimulatedDisk, chance: SeededRandom): Promise<typeof log> {
     const known = producersOf(before);
     const { cleanedOffset, logEndOffset } = before;

@@ -104,14 +104,14 @@ test('batches of any size are kept in their order, also those larger than one wr
   assert.ok(Buffer.concat(await batchesOf(log)).equals(Buffer.concat(before.slice(5))));
 });
 
-test('reads, look-ups and appends go on while segments are replaced', async () => {
+test('reads, lookups and appends continue while segments are replaced', async () => {
   const random = new SeededRandom(3);
   const defer: SimulatedDiskOptions['defer'] = ({ kind }, run) => {
     const later = (turns: number): void => void setImmediate(() => (turns === 0 ? run() : later(turns - 1)));
-    // Names change faster than a segment is looked through.
+    // Files are renamed faster than a segment is scanned.
     later(kind === 'read' ? random.below(15) : random.below(2));
   };
-  // Without an entry in its index a segment is looked through from its start, in several reads.
+  // Without an entry in its index a segment is scanned from its start, in several reads.
   const coarse = { segmentBytes: 12_000, indexIntervalBytes: 1 << 20, fileDeleteDelayMs: 0 };
   const { disk, fixture, log } = await filled(coarse, { defer }, 0, 600);
   const keys = 400;
@@ -121,7 +121,7 @@ test('reads, look-ups and appends go on while segments are replaced', async () =
     while (!isOver) {
       const offset = random.below(log.logEndOffset);
       const response = await readFrom(log, offset, 1 + random.below(300)).catch((error: Error) => error);
-      // A location that was overtaken is located again, by whoever asked.
+      // The caller locates the offset again when its location has become stale.
       if (response instanceof Error) assert.match(response.message, /is gone/);
       else {
         assert.ok(response !== 'out-of-range' && response.bytes.length > 0, `nothing at ${offset}`);
@@ -150,12 +150,12 @@ test('reads, look-ups and appends go on while segments are replaced', async () =
   assert.deepEqual(strays(disk), []);
 });
 
-test('to be closed, or truncated, makes an end of a cleaning first', async () => {
+test('closing or truncating a log stops its cleaning first', async () => {
   for (const how of ['close', 'truncate'] as const) {
     const { disk, fixture, log } = await filled();
     let ending: Promise<void> | undefined;
     const beforeReplace = (): void => {
-      // The segment lies there, complete; what comes now is to find it gone.
+      // The cleaned segment is complete; the next step finds that its sources are gone.
       ending ??= completed((done) => (how === 'close' ? log.close(done) : log.truncateTo(7, done)));
     };
     const report = await cleanTestLog(log, jobsOver(disk, { beforeReplace }), fixture.clock.nowMs);
@@ -184,7 +184,7 @@ test('a log that is not to be compacted any more is not cleaned any further', as
   assert.deepEqual(strays(disk), []);
 });
 
-test('truncation below the cleaned offset takes it back', async () => {
+test('truncation below the cleaned offset lowers it', async () => {
   const { disk, fixture, log } = await filled();
   await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs);
   assert.ok(log.cleanedOffset > 20);
@@ -216,7 +216,7 @@ test('segments that retention deletes meanwhile are left out', async () => {
   assert.deepEqual(strays(disk), []);
 });
 
-test('what was to become one with a segment that retention deleted meanwhile is cleaned the next time', async () => {
+test('segments that were to be merged with one that retention deleted meanwhile are cleaned the next time', async () => {
   const { disk, fixture, log } = await filled({ cleanupDelete: true, retentionBytes: 100_000 });
   let isDeleted = false;
   const beforeReplace = async (): Promise<void> => {
@@ -274,7 +274,7 @@ test('what a transaction committed stays, though retention deletes one that its 
   assert.ok(recordsIn(await batchesOf(log)).some(({ key }) => key === 'commit'));
 });
 
-test('a broken batch ends the cleaning; one that inflates to too much stays as it is', async () => {
+test('a corrupt batch ends the cleaning; one that inflates to too much stays as it is', async () => {
   const broken = await filled();
   const files = { ...broken.disk.contents() };
   const name = `topic-0/${'0'.repeat(20)}.log`;
@@ -297,7 +297,7 @@ test('a broken batch ends the cleaning; one that inflates to too much stays as i
   assert.equal((await cleanTestLog(bomb.log, jobsOver(bomb.disk), 0)).status, 'cleaned');
 });
 
-test('a disk without room for it ends the cleaning, and the log goes on', async () => {
+test('a full disk ends the cleaning, and the log stays usable', async () => {
   let isFull = true;
   const fault: SimulatedDiskOptions['fault'] = ({ kind, path, bytes }) =>
     isFull && kind === 'write' && bytes > 0 && path.endsWith('.cleaned') ? { code: 'ENOSPC' } : null;
@@ -311,7 +311,7 @@ test('a disk without room for it ends the cleaning, and the log goes on', async 
   assert.equal((await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs)).status, 'cleaned');
 });
 
-test('a replacement that fails half-way takes the directory offline, and is completed by the next who opens it', async () => {
+test('a swap that fails halfway takes the directory offline, and is completed when the log is next opened', async () => {
   let renames = Number.POSITIVE_INFINITY;
   const fault: SimulatedDiskOptions['fault'] = ({ kind }) => {
     if (kind !== 'rename') return null;
@@ -334,7 +334,7 @@ test('a replacement that fails half-way takes the directory offline, and is comp
   assert.deepEqual(strays(next), []);
 });
 
-test('what a cleaning left that broke off does not cost the records of a later one that is cut short', async () => {
+test('leftovers of an interrupted cleaning do not lose the records of a later interrupted one', async () => {
   const fault: SimulatedDiskOptions['fault'] = ({ kind, path }) =>
     kind === 'rename' && path.endsWith('.log.swap') && Number(path.slice(-29, -9)) >= 60 ? { code: 'EIO' } : null;
   const { disk, fixture, log } = await filled({}, { fault });
@@ -397,7 +397,7 @@ test('an active segment of a compacted topic rolls when max.compaction.lag.ms is
   }
 });
 
-test('of a log that was closed, or whose topic was deleted, nothing is to be cleaned', async () => {
+test('a log that was closed, or whose topic was deleted, has nothing to clean', async () => {
   const { disk, fixture, log } = await filled();
   await completed((done) => log.close(done));
   const changes = { ...config, maxCompactionLagMs: 10_000 };
@@ -421,7 +421,7 @@ test('one cleaning of a log runs at a time', async () => {
   assert.equal(log.isIdle, true);
 });
 
-test('a log whose records all have timestamp 0 is cleaned, also when it was opened anew', async () => {
+test('a log whose records all have timestamp 0 is cleaned, even after it was reopened', async () => {
   const fixture = logFixture(compression);
   let disk = new SimulatedDisk();
   let log = await openTestLog(disk, fixture, { config });

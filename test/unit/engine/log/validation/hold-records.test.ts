@@ -19,7 +19,7 @@ const nowMs = 1_700_000_000_000;
 const delays: DelayRules = { maxDelayMs: 60_000, maxRecords: 100, retries: null };
 const at = (ms: number | string) => ['millrace.deliver-at', String(ms)] as const;
 
-/** The batch as the log gets it, or the refusal. */
+/** The batch as the log gets it, or the rejection. */
 async function accept(batch: Uint8Array, given: Partial<ValidationConfig> = {}) {
   const config = validationConfig({ delays, ...given });
   const outcome = await completeBatch(batch, config, nowMs, checksum, compression);
@@ -97,7 +97,7 @@ test('no producer can set the marks itself, and a batch that inflates beyond a s
   assert.equal((await accept(small, { segmentBytes: 5000 })).errorCode, errorCode.MESSAGE_TOO_LARGE);
 });
 
-test('a retry topic counts failures, keeps the first place and the last message, and ends with a dead letter', async () => {
+test('a retry topic counts failures, keeps the first origin and the last message, and ends with a dead letter', async () => {
   const retry = async (headers: NonNullable<SampleRecord['headers']>, deadLetterTopic = 'dlq.a') => {
     const rules = { ...delays, retries: { pausesMs: [100, 2000], deadLetterTopic } };
     const { marks, records } = await accept(delayedBatch([{ value: 'v', headers }], nowMs), { delays: rules });

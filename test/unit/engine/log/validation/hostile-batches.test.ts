@@ -33,10 +33,10 @@ const configs: Readonly<Record<HostileTopic, ValidationConfig>> = {
 
 const out = new ValidationResult();
 
-/** All steps of a produce; answers the bytes to append. */
+/** All steps of a produce; returns the bytes to append. */
 async function validate(bytes: Uint8Array, topic: HostileTopic, nowMs: number): Promise<Uint8Array> {
   const config = configs[topic];
-  // As in an arena, much else lies behind the batch.
+  // As in an arena, other data follows the batch.
   const place = new Uint8Array(bytes.length + 1_000_000);
   place.set(bytes, 7);
   let status = validateBatch(place, 7, bytes.length, config, checksum, nowMs, out);
@@ -48,7 +48,7 @@ async function validate(bytes: Uint8Array, topic: HostileTopic, nowMs: number): 
   return completed.replacement ?? batch;
 }
 
-describe('our answers', () => {
+describe('our responses', () => {
   const nowMs = Date.now();
   for (const { name, topic, bytes, ours, recordErrors } of hostileCases(nowMs)) {
     test(name, async () => {
@@ -68,7 +68,7 @@ describe('our answers', () => {
   }
 });
 
-test('Apache Kafka answers the same, and stores the same bytes', async (t) => {
+test('Apache Kafka responds the same way, and stores the same bytes', async (t) => {
   if (!requireApacheKafka(t)) return;
   const kafka = await startApacheKafka();
   t.after(() => kafka.kill());

@@ -58,7 +58,7 @@ test('each refused record is named with its id', () => {
   assert.equal(out.unknownSchema, messageOf(3));
 });
 
-test('bytes without an id are refused for good', () => {
+test('bytes without an id are rejected permanently', () => {
   for (const value of [Buffer.alloc(0), Buffer.alloc(4), Buffer.from('{"a": 1}'), Buffer.from([1, 0, 0, 0, 2])]) {
     const out = check([schemaRecord(null, withSchema(99)), schemaRecord(null, value)]);
     assert.deepEqual([out.errorCode, out.unknownSchema, out.recordErrors.length], [errorCode.INVALID_RECORD, null, 2]);
@@ -112,7 +112,7 @@ test('as long as schemas are being read, producers are told to try again', () =>
   );
 });
 
-test('compressed batches are looked through on the shard and in the background', async () => {
+test('compressed batches are checked on the shard and in the background', async () => {
   const out = new ValidationResult();
   for (const [id, status] of [
     [2, 'ok'],

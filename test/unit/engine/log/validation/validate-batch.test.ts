@@ -176,7 +176,7 @@ test('a time that no number holds exactly is refused in words, also where the to
   );
 });
 
-test('a refusal names no more records than an answer should hold', () => {
+test('a rejection lists no more record errors than a response should hold', () => {
   const builder = new BatchBuilder();
   for (let i = 0; i < batchLimits.recordErrors + 100; i++) builder.append(nowMs, null, null);
   const batch = builder.build(checksum);

@@ -147,7 +147,7 @@ test('partitions added later keep the rows of the old ones', () => {
   );
 });
 
-test('a deleted topic is not found; its rows get other tenants only after the acknowledgement', () => {
+test('a deleted topic is not found; its rows are reused only after the acknowledgement', () => {
   const { writer, reader, create } = pair();
   const row = create(topic('gone'), [state(1), state(2)]);
   const partition = reader.topics.partitionRow(row, 0);

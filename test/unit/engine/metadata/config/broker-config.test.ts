@@ -44,7 +44,7 @@ function outcome(pairs: string): string {
 
 const golden = readGolden(goldenFiles.offline).filter((line) => Array.isArray(line)) as [string, string][];
 
-test('starts and refusals to start, and the words of refusals, are those of Apache Kafka', async (t) => {
+test('the configurations that are accepted or rejected, and the error messages, are those of Apache Kafka', async (t) => {
   assert.ok(golden.length > 140);
   for (const [command, theirs] of golden) {
     const pairs = command.slice('server|'.length);
@@ -181,7 +181,7 @@ test('what is advertised has a host: that of this machine where none is given', 
   assert.deepEqual(hosts('PLAINTEXT://:9092,CONTROLLER://:9093', 'PLAINTEXT://h:1,CONTROLLER://c:2'), ['h', 'c']);
 });
 
-test('IPv6 hosts stand in brackets', () => {
+test('IPv6 hosts are written in brackets', () => {
   const config = parseBrokerConfig(
     withPairs('listeners=PLAINTEXT://[::1]:9092,CONTROLLER://:9093 ; controller.quorum.voters=1@[::1]:9093'),
   );

@@ -15,7 +15,7 @@ function configWith(pairs: Readonly<Record<string, string>>): ReturnType<typeof 
 
 const portsOf = (endpoints: readonly { readonly port: number }[]): number[] => endpoints.map(({ port }) => port);
 
-test('chosen ports stand in all addresses that had port 0, and nowhere else', () => {
+test('chosen ports appear in all addresses that had port 0, and nowhere else', () => {
   const config = configWith({ listeners: 'PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0' });
   assert.deepEqual(portsOf(config.listeners), [4001, 4002]);
   assert.deepEqual(portsOf([...config.brokerListeners, ...config.advertisedBrokerListeners]), [4001, 4001]);

@@ -35,7 +35,7 @@ test('what is no address is refused', () => {
   }
 });
 
-test("Millrace's own keys are checked, told of where they are set, and fixed; others that look like them are unknown", () => {
+test("Millrace's own keys are checked, described where they are set, and fixed; others that look like them are unknown", () => {
   assert.throws(() => parse({ 'millrace.metrics.topics.max': '-1' }), /Value must be at least 0/);
   assert.throws(() => parse({ 'millrace.metrics.partitions.max': 'x' }), /Not a number of type INT/);
   const config = parse({ [listener]: 'http://h:1', 'millrace.metrics.listner': 'x' });

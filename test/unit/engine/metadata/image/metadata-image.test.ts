@@ -171,7 +171,7 @@ describe('metadata image', () => {
     });
   });
 
-  it('leaves configs as somebody has read them, whatever is written and committed then', () => {
+  it('never changes configs that a caller has read, whatever is written and committed later', () => {
     const config = (value: string | null) => ({
       apiKey: recordKey.config,
       version: 0,

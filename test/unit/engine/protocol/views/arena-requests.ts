@@ -34,7 +34,7 @@ export function inArena(encode: (writer: Writer) => void): ArenaRequest {
 }
 
 /**
- * Requests that are cut short or changed: opening one fails with a ProtocolError, or all that it names can be looked
+ * Requests that are truncated or changed: opening one fails with a ProtocolError, or all that it names can be looked
  * through.
  */
 export function assertDamageIsHarmless(

@@ -316,7 +316,7 @@ test('long records are sent from where they lie, and have to be complete', () =>
   assert.equal(writer.segments()[1], first);
 });
 
-test('records that are sent from files stand among the rest where they belong', () => {
+test('file regions are at the right positions among the other parts', () => {
   const responses = new FetchResponseWriter();
   const write = (records: (bytes: number) => Uint8Array | FileRange): readonly Sendable[] => {
     responses.begin(new Writer(), 12, 0, 0, 0, 1);
@@ -336,7 +336,7 @@ test('records that are sent from files stand among the rest where they belong', 
   assert.deepEqual(bytesOf(parts), fromMemory);
 });
 
-test('opening a request that is cut short or changed fails with a ProtocolError or not at all', () => {
+test('opening a request that is truncated or changed fails with a ProtocolError or not at all', () => {
   const view = new FetchRequestView();
   assertDamageIsHarmless(
     fc.tuple(request, version).map(([given, v]) => ({ ...lieInSharedMemory(fit(given, v), v), version: v })),

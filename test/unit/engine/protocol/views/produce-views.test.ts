@@ -206,7 +206,7 @@ test('the writer makes the bytes of the generated encoder', () => {
   );
 });
 
-test('opening a request that is cut short or changed fails with a ProtocolError or not at all', () => {
+test('opening a request that is truncated or changed fails with a ProtocolError or not at all', () => {
   const view = new ProduceRequestView();
   assertDamageIsHarmless(
     fc.tuple(request, version).map(([given, v]) => ({ ...lieInSharedMemory(fit(given, v), v), version: v })),

@@ -34,7 +34,7 @@ test('voters are where the voter set says, by the listener of controllers, and b
   assert.deepEqual(book.endpointsOf(1), voter(1, 9001).endpoints);
 });
 
-test('a leader is where it said last, until newer voters say where; one that is voted out is still found', () => {
+test('a leader is at its last announced address until a newer voter set changes it; a removed one is still found', () => {
   const voters = { now: [voter(1, 9001), voter(2, 9002), voter(3, 9003)] };
   const book = bookOf(voters);
   book.learnAddress(2, { host: 'moved', port: 7 });

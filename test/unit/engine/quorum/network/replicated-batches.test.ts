@@ -4,7 +4,7 @@ import { replicatedBatches } from '#engine/quorum/network/replicated-batches.ts'
 import { checksum } from '#native/checksum.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 
-test('of what a leader of the metadata log sent nothing is taken that is broken, and what is cut off is left out (KAFKA-18723)', () => {
+test('corrupt batches from the metadata leader are rejected, and an incomplete one is left out (KAFKA-18723)', () => {
   const [first, second] = [testBatch({ count: 2 }), testBatch({ baseOffset: 2 })];
   const both = Buffer.concat([first, second]);
   const ends = (bytes: Uint8Array) => replicatedBatches(bytes, checksum).map(({ lastOffset }) => lastOffset);

@@ -13,7 +13,7 @@ function batches(from: number, count: number, batch: TestBatch = {}): Uint8Array
   return Array.from({ length: count }, (_, at) => testBatch({ ...batch, baseOffset: from + at }));
 }
 
-test('a read that outlasts its fetch goes on, and the next fetch finds the page', async () => {
+test('a read that outlasts its fetch continues, and the next fetch finds the page', async () => {
   const stage = new TierStage();
   await stage.addSegment(batches(0, 5));
   const partition = await stage.partition();
@@ -22,14 +22,14 @@ test('a read that outlasts its fetch goes on, and the next fetch finds the page'
   assert.equal(await stage.fetch(partition, 0, { waitMs: 500 }), null);
   assert.equal(await stage.fetch(partition, 0, { waitMs: 20_000 }), errorCode.KAFKA_STORAGE_ERROR, 'after 10 s');
   await stage.pass(100, 50);
-  assert.equal(await stage.fetch(partition, 0), null, 'the failure is not answered again at once');
+  assert.equal(await stage.fetch(partition, 0), null, 'the failure is not returned again at once');
   resolve(null);
   await stage.pass(10);
   stage.bucket.fault = () => assert.fail('the store is asked again');
   assert.equal((await stage.take(partition, 3, { waitMs: 0 })).upTo, 5);
 });
 
-test('a reader that goes on is read ahead, across segments; a single read is not', async () => {
+test('a sequential reader gets read-ahead, across segments; a single read does not', async () => {
   const stage = new TierStage();
   for (let from = 0; from < 40; from += 10) await stage.addSegment(batches(from, 10, { valueBytes: 100_000 }));
   const partition = await stage.partition();
@@ -114,7 +114,7 @@ test('the fetch quota holds reads back without an error', async () => {
   assert.equal((await stage.take(partition, 1, { waitMs: 4000 })).upTo, 2);
 });
 
-test('reads beyond the limits of the node wait, and a look-up ends at its time limit', async () => {
+test('reads beyond the limits of the node wait, and a lookup ends at its timeout', async () => {
   const stage = new TierStage({ 'remote.log.reader.threads': '1', 'remote.log.reader.max.pending.tasks': '1' });
   for (const from of [0, 1, 2]) await stage.addSegment(batches(from, 1));
   const partition = await stage.partition();

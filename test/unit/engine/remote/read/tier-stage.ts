@@ -108,7 +108,7 @@ export class TierStage {
     return this.bucket.contents.get(this.store.keysOf(segment).find((key) => key.endsWith('.log'))!)!.bytes;
   }
 
-  /** A replica whose local log begins behind the segments. It has only what reads use of a partition. */
+  /** A replica whose local log begins after the segments. It has only what reads use of a partition. */
   async partition(known = epochs): Promise<Partition> {
     const log = await openTestLog(new SimulatedDisk(), logFixture(), { config: { isTiered: true } });
     const beginning = { logStartOffset: 0, localLogStartOffset: this.endOffset, epochs: known, producerSnapshot: null };
@@ -124,7 +124,7 @@ export class TierStage {
     }
   }
 
-  /** Waits as a fetch does, until the partition's watches are told of a page or an error; null if `waitMs` pass. */
+  /** Waits as a fetch does, until the partition's waiters are notified of a page or an error; null if `waitMs` pass. */
   async fetch(partition: Partition, offset: number, { readsCommitted = false, maxBytes = 1, waitMs = 20 } = {}) {
     const look = () => this.reads.page(partition, offset, maxBytes, readsCommitted);
     let found = look();

@@ -97,7 +97,7 @@ test('whenever the leader dies around the time of a record, the next one deliver
   }
 });
 
-test('after an unclean election a replica forgets the waiting records that it cut off, and knows the new ones', async () => {
+test('after an unclean election a replica forgets the waiting records that it truncated, and knows the new ones', async () => {
   const { cluster, send, values, partition } = await start({}, { nodes: 2 });
   const topic = cluster.controller.topics[0]!;
   await send([{ value: 'kept', afterMs: 5000 }]);
@@ -148,7 +148,7 @@ test('a waiting record that is larger than one step of replay is delivered', asy
   assert.deepEqual(await values(), ['small', 'large']);
 });
 
-test('retention stops at a waiting record on all replicas, and goes on after it', async () => {
+test('retention stops at a waiting record on all replicas, and continues after it', async () => {
   const { cluster, send, values, fill, partition } = await start({
     'internal.segment.bytes': '1000',
     'retention.bytes': '1500',
@@ -222,7 +222,7 @@ test('without the key, what waits is still delivered once, also by a new replica
   assert.deepEqual(await values(), ['after']);
   cluster.controller.moveLeader(cluster.controller.topics[0]!, 0);
   cluster.publish();
-  // A follower hears of the high watermark with its next answer, up to half a second after the delivery.
+  // A follower hears of the high watermark with its next fetch response, up to half a second after the delivery.
   await cluster.run(11_000, 50);
   for (const id of [1, 2]) assert.deepEqual(await values(id), ['after', 'before']);
 });
@@ -261,7 +261,7 @@ test('a start reads only what came after the checkpoint, and the whole log if th
   }
 });
 
-test('a topic without the key has nothing of all this', async () => {
+test('a topic without the config has no delay state', async () => {
   const { send, values, files, partition } = await start({ 'millrace.delayed.delivery': 'false' }, { nodes: 2 });
   await send([{ value: 'a', afterMs: 5000 }]);
   assert.deepEqual([await values(), partition(1).delays, partition(2).delays], [['a'], null, null]);
@@ -269,7 +269,7 @@ test('a topic without the key has nothing of all this', async () => {
 });
 
 for (const hasKey of [false, true]) {
-  test(`batches in which a producer of old has set the bits are served as they are, ${hasKey ? 'with' : 'without'} the key`, async () => {
+  test(`batches in which an old producer has set the bits are served as they are, ${hasKey ? 'with' : 'without'} the key`, async () => {
     const { cluster, send, partition } = await start({ 'millrace.delayed.delivery': String(hasKey) }, { nodes: 2 });
     const { log } = partition();
     const stored: Uint8Array[] = [];

@@ -1,4 +1,4 @@
-/** A leader's list of calls, and a follower's listener that reads it through the bytes of the protocol. */
+/** A leader's wake list, and a follower's listener that reads it through the bytes of the protocol. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sleepLimits } from '#engine/base/partition-limits.ts';
@@ -16,7 +16,7 @@ import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 const nameOf = (partition: number) => ({ topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition });
 const nothing: FetchWakeListResponse = { errorCode: 0, pages: [], rejectedJoins: [] };
 
-/** Node 2 listens; the test answers its requests. */
+/** Node 2 listens; the test responds to its requests. */
 function listening() {
   const clock = new SteppedClock();
   const requests: { body: Uint8Array; onResponse(body: Uint8Array | null): void }[] = [];
@@ -36,7 +36,7 @@ function listening() {
     refused: () => {},
   });
   const sent = () => decodeOffsetForLeaderEpochRequest(new Reader(requests[0]!.body), 4).fetchWakeList;
-  /** Without `said`: as Apache Kafka answers. */
+  /** Without `said`: as Apache Kafka responds. */
   const respond = (said?: FetchWakeListResponse): void => {
     const writer = new Writer();
     encodeOffsetForLeaderEpochResponse(writer, { wakeList: said }, 4);
@@ -46,7 +46,7 @@ function listening() {
   return { clock, listener, requests, sent, respond };
 }
 
-test('a leader that does not call gets one plain request, also if it takes the place of one that did', () => {
+test('a leader without a wake list gets one plain request, even if it replaces one that had it', () => {
   const { clock, listener, requests, sent, respond } = listening();
   assert.equal(sent(), undefined);
   respond(nothing);
@@ -61,7 +61,7 @@ test('a leader that does not call gets one plain request, also if it takes the p
   assert.deepEqual([listener.state, requests.length], ['unserved', 0]);
 });
 
-test('a refusal or a page of an impossible shard makes a listener ask again later', () => {
+test('an error or a page of an impossible shard makes a listener retry later', () => {
   const impossible = { shard: 2 ** 30, generation: 1, position: 0, entries: [] };
   for (const bad of [{ errorCode: 31 }, { pages: [impossible] }]) {
     const { clock, listener, requests, respond } = listening();
@@ -73,7 +73,7 @@ test('a refusal or a page of an impossible shard makes a listener ask again late
   }
 });
 
-test('a follower that has read to the end knows exactly its calls, however far it was behind', () => {
+test('a follower that has read to the end knows exactly its wake list, however far it lagged', () => {
   const { listener, sent, respond } = listening();
   respond(nothing);
   const random = new SeededRandom(1);
@@ -94,10 +94,10 @@ test('a follower that has read to the end knows exactly its calls, however far i
       expected,
     );
   }
-  assert.ok(cursor().generation > 1, 'the list was written anew');
+  assert.ok(cursor().generation > 1, 'the list was compacted');
 });
 
-test('a follower forgets the calls of a shard that has released the partition, but not those of its new owner', () => {
+test('a follower forgets the wake-ups of a shard that has released the partition, but not those of its new owner', () => {
   const { listener, sent, respond } = listening();
   respond(nothing);
   const shards = [new Calls(0, 1), new Calls(1, 1)];
@@ -117,7 +117,7 @@ test('a follower forgets the calls of a shard that has released the partition, b
   );
 });
 
-test('a call ends the wait of its own followers only', () => {
+test('a wake-up ends the wait of its own followers only', () => {
   const calls = new Calls(0, 1);
   const moved: number[] = [];
   for (const id of [2, 3, 4]) {
@@ -128,7 +128,7 @@ test('a call ends the wait of its own followers only', () => {
   assert.deepEqual(moved, [3]);
 });
 
-test('rows get their turns in order, and no more than the limit at a time', () => {
+test('rows are started in order, and no more than the limit at a time', () => {
   const turns = new RowTurns(2);
   assert.deepEqual(
     [1, 2, 3, 4, 5].map((row) => turns.tryAtOnce(row, row)),
@@ -143,7 +143,7 @@ test('rows get their turns in order, and no more than the limit at a time', () =
   assert.deepEqual(turns.begin(10, 8), [5]);
 });
 
-test('a follower cannot ask to join before it knows that its leader calls', () => {
+test('a follower cannot ask to join before it knows that its leader has a wake list', () => {
   const { listener } = listening();
   listener.close();
   assert.throws(() => listener.join([]), /only a listening follower/);

@@ -106,7 +106,7 @@ test('a follower that died in its sleep leaves the ISR when a record needs it, a
   assert.equal(cluster.state(0).partitionEpoch, 1, 'the follower that only slept never left');
 });
 
-test('a follower that could not be called catches up when it can', async () => {
+test('a follower that could not be woken catches up when it can', async () => {
   const cluster = await start(shortIdle);
   await pass(cluster, 100);
   cluster.network.cut('1', '3');
@@ -146,7 +146,7 @@ test('a replica that has lost its log does not join the ISR before it has the re
   assert.equal(logOf(cluster, 3).logEndOffset, 4);
 });
 
-test('records that only a lost leader had are cut off although the next leader sleeps without a log', async () => {
+test('records that only a lost leader had are truncated although the next leader sleeps without a log', async () => {
   const cluster = await start(shortIdle);
   cluster.network.cut('1', '2');
   cluster.network.cut('1', '3');
@@ -200,7 +200,7 @@ test('DeleteRecords and retention reach sleeping followers', async () => {
   const leader = cluster.nodes.get(1)!;
   let response: readonly number[] | undefined;
   leader.partition(clusterTopic, 0).deleteRecordsBefore(2, 5000, (...told) => void (response = told));
-  await until(cluster, () => response !== undefined, 'the deletion is answered');
+  await until(cluster, () => response !== undefined, 'the deletion completes');
   assert.deepEqual(response, [0, 2]);
   await untilAsleep(cluster);
   // As retention does, without a request.

@@ -23,12 +23,12 @@ import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 const messages = new Map(readSchema().messages.map((message) => [message.name, message]));
 const styles: readonly SampleStyle[] = ['full', 'random-1', 'random-2', 'null'];
 
-/** Answers questions at random, and notes them. */
+/** Decides authorization checks at random, and records them. */
 class AskedAccess implements Access {
   readonly isFree = false;
   readonly asked = new Set<string>();
   private readonly random: SeededRandom;
-  /** How many of ten questions are answered with yes. */
+  /** How many of ten checks are allowed. */
   private readonly mercy: number;
 
   constructor(seed: number, mercy: number) {
@@ -61,7 +61,7 @@ async function sampleOf(
   return codec.decode(new Reader(writer.toBytes()), version) as never;
 }
 
-/** An answer without errors. */
+/** A response without errors. */
 function successful<T>(message: T): T {
   if (Array.isArray(message)) return message.map(successful) as T;
   if (typeof message !== 'object' || message === null || message instanceof Uint8Array) return message;
@@ -116,7 +116,7 @@ async function askedBy(key: number, check: AnyCheck, isPrivate = false): Promise
         const where = `${name} ${version}, ${style}`;
         if ('errorCode' in checked) {
           assert.ok(mercy < 10, where);
-          // Refusals of the controller's APIs have their own form.
+          // Error responses of the controller's APIs have their own form.
           if (!decidedApis.some((api) => api.key === key)) {
             const told = written({ errorCode: checked.errorCode }, version);
             if (version === maxVersion) assert.ok(hasErrorCode(told, checked.errorCode), where);
@@ -126,7 +126,7 @@ async function askedBy(key: number, check: AnyCheck, isPrivate = false): Promise
           written(checked.response, version);
         } else if (checked.complete !== undefined) {
           written(checked.complete({} as never), version);
-          // The answer must have as many groups as the request.
+          // The response must have as many groups as the request.
           const response = key === apiKey.OffsetFetch ? {} : await sampleOf(key, 'Response', version, 'full');
           written(checked.complete(successful(response) as never), version);
         }

@@ -42,7 +42,7 @@ async function usersWith(name: string, password: string): Promise<StoredScramUse
   return new StoredScramUsers(table, digests, secret, () => nowMs);
 }
 
-/** Runs a whole log-in and returns the server's last step. */
+/** Runs a whole SASL exchange and returns the server's last step. */
 async function run(client: SaslClient, server: SaslServer): Promise<SaslStep> {
   let message: Uint8Array | null = client.first();
   for (;;) {
@@ -57,7 +57,7 @@ async function run(client: SaslClient, server: SaslServer): Promise<SaslStep> {
   }
 }
 
-test('the right password logs in and a wrong one does not, with every mechanism', async () => {
+test('the right password authenticates and a wrong one does not, with every mechanism', async () => {
   const users = await usersWith('a=l,ice', 'geheim');
   const servers: readonly (readonly [(password: string) => SaslClient, () => SaslServer])[] = [
     [(password) => plainClient('a=l,ice', password), () => plainServer(new Map([['a=l,ice', 'geheim']]), digests)],
@@ -77,7 +77,7 @@ test('the right password logs in and a wrong one does not, with every mechanism'
   }
 });
 
-test('a delegation token logs in as its owner until it expires', async () => {
+test('a delegation token authenticates as its owner until it expires', async () => {
   const users = await usersWith('alice', 'x');
   const login = (name: string): Promise<SaslStep> => {
     const password = toBase64(tokenHmac(digests, secret, name));
@@ -147,7 +147,7 @@ test('a message of SCRAM with an extension that must be known is refused', async
   assert.equal((await server.next(utf8('n,,m=x,n=alice,r=mine'))).kind, 'refused');
 });
 
-test('a recorded log-in cannot be replayed', async () => {
+test('a recorded SASL exchange cannot be replayed', async () => {
   const users = await usersWith('alice', 'a');
   const client = new ScramClient(sha256, { name: 'alice', password: 'a' }, digests);
   const server = new ScramServer(sha256, users, digests);
@@ -187,7 +187,7 @@ test('CVE-2021-38153: secrets compared with early exit', async () => {
   assert.deepEqual(await scram('nobody'), known);
 });
 
-test('a log-in costs the server far less than a guess costs an attacker', async () => {
+test('an authentication costs the server far less than a guess costs an attacker', async () => {
   const users = await usersWith('alice', 'a');
   const guess = { ...digests, stretch: async () => saltedPassword };
   const { salt } = users.find(sha256, 'alice')!.credential;
@@ -209,7 +209,7 @@ test('a log-in costs the server far less than a guess costs an attacker', async 
   assert(best('server') * 3 < best('guess'), JSON.stringify([best('server'), best('guess')]));
 });
 
-test('a name that does not exist is answered like one that does', async () => {
+test('a name that does not exist gets the same challenge as one that does', async () => {
   const users = await usersWith('alice', 'right');
   const challenge = async (name: string): Promise<string> => {
     const step = await new ScramServer(sha512, users, digests).next(utf8(`n,,n=${name},r=abc`));

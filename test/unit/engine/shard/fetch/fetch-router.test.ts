@@ -32,11 +32,11 @@ function fetchFrom(offsets: ReadonlyMap<number, number>, options: FetchOptions =
 
 function fetched(client: FakeClient): PartitionData[] {
   const [response] = client.respondsTo();
-  assert.ok(response !== undefined, 'no answer');
+  assert.ok(response !== undefined, 'no response');
   return decodeFetchResponse(new Reader(response, 5), versions.fetch).responses[0]!.partitions;
 }
 
-test('records that come while another partition is still being looked at end the wait', async () => {
+test('records that arrive while another partition is still being probed end the wait', async () => {
   const pairs = [0, 1, 2].flatMap((moving) => [1, 2].map((step) => [moving, (moving + step) % 3] as const));
   for (const [moving, slow] of pairs) {
     const { disk, kinds, held } = holdingDisk([]);
@@ -76,7 +76,7 @@ test('more to read than 32 bits can count is no less than was asked for', async 
   assert.ok(fetched(client).some(({ records }) => records!.length > 0));
 });
 
-test('of a partition whose shard died nothing is told but that', async () => {
+test('a partition whose shard died reports only that error', async () => {
   const group = new ShardGroup(2, [topicOf(2)]);
   const client = group.connect(0);
   client.send(produceTo([0, 1]));
@@ -96,7 +96,7 @@ test('of a partition whose shard died nothing is told but that', async () => {
   }
 });
 
-test('fetches that wait for a disk leave credits to those who produce', async () => {
+test('fetches that wait for a disk leave credits for produce requests', async () => {
   const { disk, kinds, held } = holdingDisk([]);
   const group = new ShardGroup(2, [topicOf(2)], disk);
   const producer = group.connect(0);
@@ -112,7 +112,7 @@ test('fetches that wait for a disk leave credits to those who produce', async ()
   assert.ok(held.length > 0);
   producer.send(produceTo([0, 1]));
   await group.settle();
-  assert.equal(producer.respondsTo().length, 1, 'the produce is answered');
+  assert.equal(producer.respondsTo().length, 1, 'the produce completes');
 
   kinds.clear();
   let left = consumers.length;
@@ -124,7 +124,7 @@ test('fetches that wait for a disk leave credits to those who produce', async ()
   }
 });
 
-/** Three shards; partition 0 has small batches, 1 middling and 2 large ones, two of each. Answers how large they are. */
+/** Three shards; partition 0 has small batches, 1 middling and 2 large ones, two of each. Returns their sizes. */
 async function batchesOfThreeSizes(group: ShardGroup, client: FakeClient): Promise<readonly number[]> {
   const batches = [50, 450, 950].map((valueBytes) => testBatch({ valueBytes }));
   for (const _round of [1, 2]) {
@@ -135,7 +135,7 @@ async function batchesOfThreeSizes(group: ShardGroup, client: FakeClient): Promi
   return batches.map(({ length }) => length);
 }
 
-test('what a first batch has beyond its limit is taken off others, and what does not fit takes nothing', async () => {
+test('the excess of a first batch reduces the other budgets, and a batch that does not fit uses none', async () => {
   const group = new ShardGroup(3, [topicOf(3)]);
   const client = group.connect(0);
   const [small, middling, large] = (await batchesOfThreeSizes(group, client)) as [number, number, number];
@@ -172,7 +172,7 @@ test('a first batch that is larger than its partition may have counts in full to
   }
 });
 
-test('a shard that dies, or a client that goes, while sizes of batches are looked at holds up nobody', async () => {
+test('a shard that dies, or a client that disconnects, during the lookup of batch sizes delays no other fetch', async () => {
   for (const event of ['the shard dies', 'the client goes'] as const) {
     const { disk, kinds, held } = holdingDisk([]);
     const group = new ShardGroup(3, [topicOf(3)], disk);
@@ -182,7 +182,7 @@ test('a shard that dies, or a client that goes, while sizes of batches are looke
     const offsets = new Map([0, 1, 2].map((partition) => [partition, 0]));
     client.send(fetchFrom(offsets, { partitionMaxBytes: small!, maxBytes: 2 * small! }));
     await group.settle();
-    assert.equal(held.length, 3, 'each shard looks at its partition');
+    assert.equal(held.length, 3, 'each shard probes its partition');
     if (event === 'the shard dies') {
       group.memory.renew(1);
       group.shards[0]!.renewLink(group.memory.link(0, 1));

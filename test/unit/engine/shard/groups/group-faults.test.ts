@@ -124,7 +124,7 @@ test('groups whose stored text is not UTF-8 are left out of the list, and all ot
   assert.equal(fetched.groups[0]!.topics[0]!.partitions.length, 1);
 });
 
-test('an answer repeats the offsets of one group up to a limit, and other groups keep their share', async () => {
+test('a response repeats the offsets of one group up to a limit, and other groups keep their share', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const often = 1000;

@@ -45,7 +45,7 @@ test('the partition of a group is the one that every broker reckons', () => {
     ['grüße', 23],
     ['consumer-group-\u{1f600}', 4],
     ['payments-service', 43],
-    // Java's hashes of these are negative, and the least that there is.
+    // Java's hashes of these are negative, and the minimum integer.
     ['orders', 31],
     ['my-group', 12],
     ['polygenelubricants', 0],
@@ -53,7 +53,7 @@ test('the partition of a group is the one that every broker reckons', () => {
   for (const [id, partition] of known) assert.equal(partitionOfGroup(id, 50), partition, id);
 });
 
-test('members on every shard are in one group; who waits holds nobody up', async () => {
+test('members on every shard are in one group; a waiting member blocks no other', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const clients = [0, 1, 2].map((shard) => group.connect(shard));
   for (const client of clients) client.send(await frame(apiKey.JoinGroup, 3, joining('g')));
@@ -66,7 +66,7 @@ test('members on every shard are in one group; who waits holds nobody up', async
       [['g', 'PreparingRebalance']],
     );
   }
-  // The initial delay, and once more for those who came meanwhile.
+  // The initial delay, and once more for members that joined meanwhile.
   group.clock.advance(3000);
   group.clock.advance(3000);
   await group.settle();
@@ -156,7 +156,7 @@ test('commits of one connection are under way together, are written in their ord
   assert.equal(groups[0]!.topics[0]!.partitions[0]!.metadata, 'commit 4');
 });
 
-test('a partition that is led again is read in slices; who asks meanwhile is told so, and who waited that it is gone', async () => {
+test('a partition that is led again is loaded in slices; new calls learn that it is loading, and waiting ones that it moved', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const shard = group.shards[owner]!;
@@ -299,7 +299,7 @@ test('a directory that goes offline takes its groups along', async () => {
   assert.equal(refused?.errorCode, errorCode.NOT_COORDINATOR);
 });
 
-test('a directory that goes offline while a partition is read ends the reading, and nobody is told to wait for it (KAFKA-16030)', async () => {
+test('a directory that goes offline while a partition is loading ends the load, and no client is told to wait (KAFKA-16030)', async () => {
   const disk = new SimulatedDisk();
   const group = new ShardGroup(shards, [offsets, topic], disk);
   const owner = ownerOf(group, 'g');
@@ -401,7 +401,7 @@ test('a topic that is deleted while partitions of groups wait to be read takes i
   );
 });
 
-test('members whose heartbeats were not read, for the process did not run, are not put out; who is silent is', async () => {
+test('members are not evicted for heartbeats that a stalled process did not read, but silent members are', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const client = group.connect(0);
   client.send(await frame(apiKey.JoinGroup, 3, joining('g')));
@@ -422,7 +422,7 @@ test('members whose heartbeats were not read, for the process did not run, are n
   assert.equal(await beat(), errorCode.UNKNOWN_MEMBER_ID);
 });
 
-test('while there is no offsets topic nobody coordinates', async () => {
+test('there is no coordinator while there is no offsets topic', async () => {
   const group = new ShardGroup(shards, [topic]);
   const client = group.connect(0);
   const beat = { groupId: 'g', generationId: 1, memberId: 'm' };

@@ -91,7 +91,7 @@ class Replicated {
     }
   }
 
-  /** What the other group committed last, as it is told; or why it is not. */
+  /** The offset that the other group committed last, as fetched; or the error. */
   async told(): Promise<string | number | null> {
     const request = { groups: [{ groupId: other, topics: null }] };
     const client = this.group.connect(0);
@@ -100,7 +100,7 @@ class Replicated {
   }
 }
 
-test('while too few replicas are in sync members are served, and told what is committed; the rest counts when it is', async () => {
+test('under min ISR members are served and get the committed offsets; the rest takes effect once it is committed', async () => {
   const replicated = new Replicated();
   const { group } = replicated;
   const send = async (key: number, version: number, message: object) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CheckpointRequests } from '#engine/shard/partitions/checkpoint-requests.ts';
 
-test('one write is under way at a time, and who comes meanwhile is answered by the next', () => {
+test('one write is in flight at a time, and requests that arrive meanwhile are served by the next', () => {
   let asked = 0;
   const responses: string[] = [];
   const requests = new CheckpointRequests(() => {

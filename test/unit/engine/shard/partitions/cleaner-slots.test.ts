@@ -9,7 +9,7 @@ test('all shards together hold as many slots as there are threads, and those of 
   assert.deepEqual([...taken].sort(), [0, 1, 2]);
   assert.equal(second.take(3), -1);
   second.giveBack(taken[0]!);
-  assert.equal(second.take(3), -1, 'nobody gives back what another holds');
+  assert.equal(second.take(3), -1, 'a shard cannot release the slot of another');
   second.giveBack(taken[1]!);
   assert.equal(second.take(3), taken[1]);
   CleanerSlots.forget(buffer, 0);

@@ -23,7 +23,7 @@ function thread(responder: Responder, fits = true) {
   return { requests: new ShardRequests(mesh as unknown as Mesh, responder), sent, links };
 }
 
-test('a question that is given up is told so, and its answer goes nowhere', () => {
+test('a canceled request is canceled at the responder, and its response is dropped', () => {
   const { requests, sent } = thread(() => undefined);
   const responses: unknown[] = [];
   const asked = requests.ask(1, { kind: 'barrier' }, (response) => responses.push(response));
@@ -40,7 +40,7 @@ test('a question that is given up is told so, and its answer goes nowhere', () =
   assert.deepEqual(responses, []);
 });
 
-test('whoever answers lets go of what is given up, and of all that a thread had asked that died', () => {
+test('the responder drops canceled requests, and all requests of a thread that died', () => {
   const cancelled: string[] = [];
   const open = new Map<string, (response: unknown) => void>();
   const { requests, sent } = thread((request, respond) => {
@@ -67,7 +67,7 @@ test('whoever answers lets go of what is given up, and of all that a thread had 
   );
 });
 
-test('an answer to a thread that died meanwhile is not sent to its successor', () => {
+test('a response to a thread that died meanwhile is not sent to its successor', () => {
   let respond: (response: unknown) => void = () => {};
   const { requests, sent, links } = thread((_request, given) => {
     respond = given;
@@ -79,7 +79,7 @@ test('an answer to a thread that died meanwhile is not sent to its successor', (
   assert.deepEqual(sent, []);
 });
 
-test('a question to this thread is answered here, once, and not after it was given up', () => {
+test('a request to this thread is served locally, once, and not after it was canceled', () => {
   let respond: (response: unknown) => void = () => {};
   let cancels = 0;
   const { requests } = thread((_request, given) => {
@@ -98,7 +98,7 @@ test('a question to this thread is answered here, once, and not after it was giv
   assert.deepEqual([responses, cancels], [[1], 1]);
 });
 
-test('a question that is too large is answered with nothing', () => {
+test('a request that is too large gets no result', () => {
   const { requests } = thread(() => undefined, false);
   const responses: unknown[] = [];
   requests.ask(1, { kind: 'barrier' }, (response) => responses.push(response)).cancel();

@@ -47,7 +47,7 @@ test('produce requests that wait for a disk leave credits for fetches', async ()
   consumer.send(fetchFrame());
   await group.settle();
   const [response] = consumer.respondsTo();
-  assert.ok(response !== undefined, 'the fetch is answered');
+  assert.ok(response !== undefined, 'the fetch completes');
   const { partitions } = decodeFetchResponse(new Reader(response, 5), versions.fetch).responses[0]!;
   assert.deepEqual(
     partitions.map(({ errorCode, records }) => [errorCode, records!.length > 0]),

@@ -19,7 +19,7 @@ function change(offset: number, leaderEpoch = 0) {
   };
 }
 
-/** A client whose requests the test answers. */
+/** A client whose requests the test responds to. */
 function world(coordinator: number | null) {
   const clock = new SteppedClock();
   const sent: { node: number; steps: readonly StateStep[]; done(results: readonly StateResult[]): void }[] = [];
@@ -44,7 +44,7 @@ function world(coordinator: number | null) {
     client,
     ended,
     note: (name: string) => (result: StateResult) => ended.push(`${name} ${result.errorCode}`),
-    /** Answers the oldest request, and returns it. */
+    /** Responds to the oldest request, and returns it. */
     respond(code = 0) {
       clock.advance(1000);
       const request = sent.shift()!;

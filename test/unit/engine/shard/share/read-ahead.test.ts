@@ -14,7 +14,7 @@ function pageOf(from: number, upTo: number, bases: readonly number[]): Page {
   return { from, upTo, bytes, aborted: [], hidesControl: false };
 }
 
-test('pages of a compacted log are joined, and an answer gets only the batches that have its records', () => {
+test('pages of a compacted log are joined, and a response gets only the batches that have its records', () => {
   const ahead = new ReadAhead(new ReadAheads());
   ahead.add(pageOf(0, 12, [2, 4, 10]), 0);
   ahead.add(pageOf(12, 32, [20, 30]), 5);

@@ -26,7 +26,7 @@ function byPartition({ responses }: ShareFetchResponse): Record<number, string> 
   return Object.fromEntries(all.filter(([, ranges]) => ranges !== ''));
 }
 
-test('an answer has the batches of its records and no others, and an acknowledgement is stored before its answer', async () => {
+test('a response has the batches of its records and no others, and an acknowledgement is stored before its response', async () => {
   const world = await ShareWorld.start();
   for (let batch = 0; batch < 4; batch++) await world.produce(3);
   const member = world.member('a');
@@ -78,7 +78,7 @@ test('the limits of a fetch hold for all shards together, and a waiting fetch is
   );
 });
 
-test('records that a second shard locks for an answered fetch come back without a delivery', async () => {
+test('records that a second shard locks for a completed fetch come back without a delivery', async () => {
   const world = await ShareWorld.start({ shards: 2, partitions: 2 });
   const [first, second] = [world.member('a'), world.member('b')];
   await first.fetch();
@@ -106,7 +106,7 @@ test('a fetch waits for min bytes, and takes what there is when its time is up',
   assert.equal(await filled, '1-101x1');
 });
 
-test('max bytes ends an answer, except for its first batch, and long logs are read in parts', async () => {
+test('max bytes ends a response, except for its first batch, and long logs are read in parts', async () => {
   const world = await ShareWorld.start();
   const timestampMs = world.group.clock.wallMs();
   for (let batch = 0; batch < 12; batch++) await world.produce(testBatch({ valueBytes: 300_000, timestampMs }));
@@ -322,7 +322,7 @@ test('a delayed record is handed out when it is due, and its first offset wakes 
   assert.equal((await world.stored()).startOffset, 2);
 });
 
-test('a member beyond its quota gets a smaller answer, and is told to wait', async () => {
+test('a member beyond its quota gets a smaller response, and is told to wait', async () => {
   const world = await ShareWorld.start();
   const entity = entityOf([{ entityType: 'client-id', entityName: null }]);
   await world.apply({ quotas: { all: true, set: [{ entity, key: 'consumer_byte_rate', value: 1000 }], removed: [] } });

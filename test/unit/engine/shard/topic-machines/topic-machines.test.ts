@@ -64,7 +64,7 @@ test('a segment that is cleaned while a partition is read does not end the readi
   assert.deepEqual(await fetched(), ['kept']);
 });
 
-test('a partition that could not be read is read later, even if nobody asks', async () => {
+test('a partition that could not be read is read later, even if no call arrives', async () => {
   const { group, fetched } = await readWithFailure(new Error('for the test'));
   const loads = (): number => group.logger.lines.filter(({ message }) => message === 'groups are loaded').length;
   assert.equal(loads(), 0);

@@ -35,7 +35,7 @@ async function recordCommit(disk: SimulatedDisk): Promise<void> {
   await completed((done) => log.close(done));
 }
 
-test('markers that a silent broker has not answered go to the new leader at once', async () => {
+test('markers that an unresponsive broker has not acknowledged go to the new leader at once', async () => {
   const disk = new SimulatedDisk();
   await recordCommit(disk);
   const asked: string[] = [];
@@ -75,7 +75,7 @@ test('markers that a silent broker has not answered go to the new leader at once
 
 /**
  * A marker was sent to broker 2, and then to broker 3, which leads the partition by now. Returns the brokers whose
- * answers the transaction needs before it is over.
+ * responses the transaction needs before it is over.
  */
 function responsesAwaited(transactionVersion: number): number[] {
   const { metadata } = new ShardGroup(1, [orders]);

@@ -49,7 +49,7 @@ test('a silent leader, one that refuses and a partition without one leave only t
   ]);
 });
 
-test('watchers that come meanwhile or soon after share one search', () => {
+test('scrapes that arrive during a search or soon after share its result', () => {
   const { clock, asked, reports, find } = finderOf([1], 10, () => 1);
   find();
   find();

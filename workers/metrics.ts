@@ -4,7 +4,7 @@ import { limits } from '../engine/base/limits.ts';
 import { sharedMs, systemClock } from '../engine/io/clock.ts';
 import { collectWhenIdle } from '../engine/io/collect-when-idle.ts';
 import { DirectoryState } from '../engine/io/disk/directory-state.ts';
-import { SpaceWatch } from '../engine/io/disk/space-watch.ts';
+import { SpaceMonitor } from '../engine/io/disk/space-watch.ts';
 import { type HttpResponse, type HttpServer, serveHttp } from '../engine/io/net/http-server.ts';
 import { processNumbers } from '../engine/io/process-facts.ts';
 import { SharedMetadata } from '../engine/metadata/columns/shared-metadata.ts';
@@ -40,7 +40,7 @@ class MetricsThread {
   private readonly port: NonNullable<typeof parentPort>;
   private readonly source: MetricsSource;
   private readonly timer: NodeJS.Timeout;
-  private readonly spaces: readonly SpaceWatch[];
+  private readonly spaces: readonly SpaceMonitor[];
   private readonly channels: readonly MetricsChannel[];
   private readonly lag = new LagReports(systemClock, (shard) =>
     this.channels[shard]!.postMessage({ kind: 'lagWanted' }),
@@ -53,7 +53,7 @@ class MetricsThread {
   constructor(task: MetricsTask, port: NonNullable<typeof parentPort>, clients: ClientMetrics | undefined) {
     this.task = task;
     this.port = port;
-    this.spaces = task.directories.map(({ path }) => new SpaceWatch(path));
+    this.spaces = task.directories.map(({ path }) => new SpaceMonitor(path));
     this.source = {
       ...sourceOf(task, this.spaces),
       clients,
@@ -71,7 +71,7 @@ class MetricsThread {
     );
     const note = (): void => {
       this.source.recent.note(sharedMs(), sumThreads(this.source.threads));
-      for (const space of this.spaces) space.look();
+      for (const space of this.spaces) space.refresh();
     };
     note();
     this.timer = setInterval(note, noteIntervalMs);
@@ -176,7 +176,7 @@ async function clientMetricsOf({ maxClientSeries }: MetricsTask): Promise<Client
   return new ClientMetrics(maxClientSeries, (await import('./otlp/read-points.ts')).readPoints);
 }
 
-function sourceOf(task: MetricsTask, spaces: readonly SpaceWatch[]): Omit<MetricsSource, 'lag' | 'clients'> {
+function sourceOf(task: MetricsTask, spaces: readonly SpaceMonitor[]): Omit<MetricsSource, 'lag' | 'clients'> {
   const metadata = new SharedMetadata(task.metadata);
   const { nodeId, clusterId, version, shards, listeners, maxPartitions, lagNames } = task;
   return {

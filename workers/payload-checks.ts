@@ -167,5 +167,5 @@ function reasonFor(misfit: string, find: FindMisfit, content: Buffer, indexes: B
     if (!(error instanceof RangeError)) throw error;
     reason = 'it has too many levels';
   }
-  return reason === null ? null : `${misfit}: ${reason.slice(0, payloadLimits.reasonLetters).toWellFormed()}`;
+  return reason === null ? null : `${misfit}: ${reason.slice(0, payloadLimits.reasonCharacters).toWellFormed()}`;
 }

@@ -73,7 +73,7 @@ export const transactionLimits = {
   idsPerExpiry: 10_000,
   expiryPauseMs: 5,
   /** How often a leader checks for hanging transactions, which no coordinator knows. */
-  hangingLookMs: 30_000,
+  hangingCheckIntervalMs: 30_000,
   /** Such a transaction is left alone for this much longer than `transaction.max.timeout.ms`. */
   hangingMarginMs: 60_000,
   /** How many transactions are checked with the coordinators at a time. */

@@ -34,7 +34,7 @@ export interface Disk {
    * instead, because they are not in memory, the file is not open, too many files are pinned, or the directory is too
    * slow. Absent if the disk does not support sendfile.
    */
-  lend?(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): LentRange | null;
+  pin?(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): FileRegion | null;
   /** fdatasync. A failure takes the directory offline: it is never retried. */
   sync(file: DiskFile, done: Done<void>): void;
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void;
@@ -89,18 +89,18 @@ export interface DiskFile {
  * A pinned region of a file, for sendfile. Its descriptor stays open until the region is released, whatever happens to
  * the file.
  */
-export interface LentRange extends FileRange {
+export interface FileRegion extends FileRange {
   /** May be reduced before the range is sent. */
   lengthBytes: number;
   /**
    * Calls `run` before the file is truncated below the region's end, or at once if it already was. Other bytes may be
    * written there later, and must not be sent.
    */
-  whenCut(run: () => void): void;
+  whenTruncated(run: () => void): void;
   /** Makes `fd` a descriptor that stays open if this thread dies, so that other threads may use it. False: there is none. */
   share?(): boolean;
   /** To be called once. */
-  giveBack(): void;
+  release(): void;
 }
 
 export interface VolumeSpace {

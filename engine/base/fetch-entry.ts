@@ -38,8 +38,8 @@ export const fetchEntry = {
   abortedCount: 26,
   /** Size of the first batch; 0 if it was not looked up. */
   firstBatch: 27,
-  /** For records that stay in a file of another thread: see `FileLoans`. */
-  loan: 28,
+  /** For records that stay in a file of another thread: see `SharedFileRegions`. */
+  regionId: 28,
   loanDescriptor: 29,
   loanPosition: 30,
 } as const;

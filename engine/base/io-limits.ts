@@ -28,7 +28,7 @@ export const diskLimits = {
    * The fraction of a thread's descriptors that pinned files may hold; beyond it, records are read instead of sent with
    * sendfile.
    */
-  lentDescriptors: 1 / 4,
+  pinnedDescriptors: 1 / 4,
   /** How many old bytes that are still in memory a thread reads without a pause: some milliseconds. */
   readInOneGoBytes: 8 * mib,
   /**

@@ -79,17 +79,17 @@ export const sleepLimits = {
   joinsAtOnce: 8192,
   joinsPerRequest: 1024,
   /**
-   * If a shard has more open replicas, its leaders sleep after `crowdedRestMs`, because each fetch checks all that are
+   * If a shard has more open replicas, its leaders sleep after `crowdedSleepMs`, because each fetch checks all that are
    * awake.
    */
   crowdedReplicas: 500,
-  crowdedRestMs: 1000,
+  crowdedSleepMs: 1000,
   /** How long rows are gathered before their turns begin. */
   gatherMs: 2,
   /** Wake list entries of one shard in one response. */
-  callsPerPage: 1024,
+  wakeUpsPerPage: 1024,
   /** A shard's wake list is compacted when it is this much longer than twice its live entries. */
-  outdatedCalls: 4096,
+  outdatedWakeUps: 4096,
   /** How long a request waits for calls, whatever `replica.fetch.wait.max.ms` says. */
   minListenMs: 100,
   maxListenMs: 30_000,

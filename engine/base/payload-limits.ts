@@ -19,7 +19,7 @@ export const payloadLimits = {
   /** Record errors in one rejection. */
   errors: 100,
   /** Characters of a reason, which may quote names of the schema and the value. */
-  reasonLetters: 300,
+  reasonCharacters: 300,
   /** The thread's memory: more than the limits above allow, because Node may abort when a thread reaches its limit. */
   heapMb: 2048,
 } as const;

@@ -3,7 +3,7 @@ import type { Clock } from './clock.ts';
 /** How long one slice may hold its thread. */
 const sliceMs = 2;
 /** How many steps are made between two readings of the clock, if they are short. */
-const maxPerLook = 16;
+const maxStepsPerClockRead = 16;
 
 export interface SlicesOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -74,7 +74,7 @@ export class Slices {
       if (--untilLook > 0) return true;
       const nowMs = clock.monotonicMs();
       // Long steps are looked at one by one.
-      perLook = nowMs - lookedAtMs < sliceMs / 8 ? Math.min(perLook * 2, maxPerLook) : 1;
+      perLook = nowMs - lookedAtMs < sliceMs / 8 ? Math.min(perLook * 2, maxStepsPerClockRead) : 1;
       untilLook = perLook;
       lookedAtMs = nowMs;
       return nowMs < endMs;

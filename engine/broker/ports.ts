@@ -1,5 +1,5 @@
 import { added, nothingAdded } from '../base/added.ts';
-import type { LentRange } from '../base/disk.ts';
+import type { FileRegion } from '../base/disk.ts';
 import type { FetchReader } from '../base/fetch-reader.ts';
 import {
   newProduceEntry,
@@ -113,7 +113,7 @@ export interface FetchedRecords {
   readonly lengthBytes: number;
   readonly where: Sendable;
   /** The records as a file region, for sendfile. */
-  readonly lent?: LentRange;
+  readonly lent?: FileRegion;
   readonly release: () => void;
 }
 

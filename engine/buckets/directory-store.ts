@@ -15,7 +15,7 @@ import {
 } from '../base/object-store.ts';
 import { FileCalls, hasCode, unless } from './file-calls.ts';
 import { checkKey, checkPrefix, keyProblem } from './object-keys.ts';
-import { boundsOf, cut, sizeOf } from './pieces.ts';
+import { boundsOf, split, sizeOf } from './pieces.ts';
 import { untilStopped } from './stopping.ts';
 
 const pieceBytes = 1 << 20;
@@ -57,7 +57,7 @@ export class DirectoryStore implements ObjectStore {
     const file = await this.writes.run(what, signal, () => this.create(partial), discard);
     let sizeBytes = 0;
     try {
-      for await (const pieces of cut(body, () => pieceBytes)) {
+      for await (const pieces of split(body, () => pieceBytes)) {
         await call(() => writeAll(file, pieces));
         sizeBytes += sizeOf(pieces);
         if (sizeBytes % unflushedBytes === 0) await call(() => file.datasync());

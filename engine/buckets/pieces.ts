@@ -17,7 +17,7 @@ export function joined(pieces: readonly Uint8Array[]): Uint8Array {
  * Splits a body into groups of pieces without copying. Group `i` has `sizeAt(i)` bytes (above 0), the last may have
  * fewer.
  */
-export async function* cut(body: Body, sizeAt: (index: number) => number): AsyncGenerator<Uint8Array[], void> {
+export async function* split(body: Body, sizeAt: (index: number) => number): AsyncGenerator<Uint8Array[], void> {
   let group: Uint8Array[] = [];
   let index = 0;
   let wantedBytes = 0;

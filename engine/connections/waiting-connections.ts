@@ -62,7 +62,7 @@ export class WaitingConnections<Waiting extends Connection> {
   private look(): void {
     this.willLook = false;
     for (const connection of this.waiting) {
-      if (!this.options.counts.letIn()) break;
+      if (!this.options.counts.admit()) break;
       this.waiting.delete(connection);
       this.options.letIn(connection);
     }

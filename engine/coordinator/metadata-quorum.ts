@@ -146,7 +146,7 @@ export async function openQuorum(
       endpoints,
     },
     requestTimeoutMs,
-    asker: raft,
+    requester: raft,
   });
   return { raft, book, network };
 }

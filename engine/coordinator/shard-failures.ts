@@ -16,7 +16,7 @@ import { allocateReplicationRates } from '../shard/partitions/replication-quotas
 import { HeapBudget } from '../shard/shard-ingress.ts';
 import { ClientLog } from '../threads/client-log.ts';
 import { MemoryShortage } from '../threads/memory-shortage.ts';
-import { Pulse, PulseWatch } from '../threads/pulse.ts';
+import { Pulse, PulseMonitor } from '../threads/pulse.ts';
 import type { ReplicationRates } from '../threads/shared-rate.ts';
 
 const deathWindowMs = 60_000;
@@ -49,7 +49,7 @@ export class ShardFailures {
   readonly moveShares: SharedArrayBuffer;
   readonly pulses: SharedArrayBuffer;
   readonly metrics: readonly SharedArrayBuffer[];
-  readonly watch: PulseWatch;
+  readonly watch: PulseMonitor;
   private readonly options: ShardFailuresOptions;
   private readonly timer: NodeJS.Timeout;
   private deaths: number[] = [];
@@ -67,7 +67,7 @@ export class ShardFailures {
     const topics = config.number('millrace.metrics.topics.max');
     this.metrics = Array.from({ length: shards }, () => Metrics.allocate(topics));
     this.deathCounts = new Array<number>(shards).fill(0);
-    this.watch = new PulseWatch(this.pulses, shards, stuckAfterMs, clock, logger);
+    this.watch = new PulseMonitor(this.pulses, shards, stuckAfterMs, clock, logger);
     this.clientLog = new ClientLog(this.clientLines, logger, sharedMs);
     this.timer = setInterval(() => {
       this.watch.check();

@@ -7,7 +7,7 @@ export interface ProviderResponse {
 }
 
 /** Sends a request to an OAuth provider. Throws an Error that names the cause. */
-export async function askProvider(url: string, options: RequestInit): Promise<ProviderResponse> {
+export async function requestFromProvider(url: string, options: RequestInit): Promise<ProviderResponse> {
   const response = await fetch(url, options).catch((error: Error & { cause?: NodeJS.ErrnoException }) => {
     // The error itself only says that the request failed.
     const { cause } = error;

@@ -1,11 +1,11 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-const lookMs = 500;
+const checkIntervalMs = 500;
 /** The thread is idle if it worked for less than this fraction of the time between two checks. */
 const idleShare = 0.05;
 /** After this many checks there has been so much other work that the rest of the start no longer matters. */
-const maxLooks = 60;
+const maxChecks = 60;
 
 type Collect = (options: { type: 'major' | 'minor'; execution: 'sync'; flavor?: 'last-resort' }) => void;
 
@@ -23,8 +23,8 @@ export function collectWhenIdle(): void {
     last = now;
     looks += 1;
     if (utilization <= idleShare) collector()({ type: 'major', execution: 'sync', flavor: 'last-resort' });
-    if (utilization <= idleShare || looks === maxLooks) clearInterval(timer);
-  }, lookMs);
+    if (utilization <= idleShare || looks === maxChecks) clearInterval(timer);
+  }, checkIntervalMs);
   timer.unref();
 }
 

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { type OauthValues, urlError } from '../security/sasl/oauth-settings.ts';
-import { askProvider } from './ask-provider.ts';
+import { requestFromProvider } from './ask-provider.ts';
 
 const urlKey = 'sasl.oauthbearer.token.endpoint.url';
 const fetchMs = 10_000;
@@ -87,7 +87,7 @@ function renew(key: string, request: TokenRequest): Promise<string> {
 
 async function requestToken({ url, id, secret, scope }: TokenRequest): Promise<IssuedToken> {
   const form = new URLSearchParams({ grant_type: 'client_credentials', ...(scope === undefined ? {} : { scope }) });
-  const { status, text } = await askProvider(url, {
+  const { status, text } = await requestFromProvider(url, {
     method: 'POST',
     body: form,
     headers: { authorization: `Basic ${Buffer.from(`${id}:${secret}`).toString('base64')}` },

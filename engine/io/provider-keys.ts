@@ -3,11 +3,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { createRemoteJWKSet, customFetch, type JWKSCacheInput, type JWTVerifyGetKey, jwksCache } from 'jose';
 import type { Logger } from '../base/logger.ts';
 import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
-import { askProvider } from './ask-provider.ts';
+import { requestFromProvider } from './ask-provider.ts';
 
 const fetchMs = 10_000;
 /** How long an authentication waits for new keys while the old ones can be used. */
-const patienceMs = 1000;
+const refreshWaitMs = 1000;
 
 /**
  * The keys that sign a provider's tokens. They are fetched for the first token, and again when they are due or a token
@@ -42,13 +42,13 @@ export function providerKeys(settings: OauthSettings, logger: Logger): JWTVerify
   return async (header, token) => {
     const isDue = fetched.uat !== undefined && Date.now() >= Math.max(fetched.uat + refreshMs, notBeforeMs);
     if (isDue) renewal ??= renew();
-    if (renewal !== undefined) await Promise.race([renewal, pause(patienceMs, undefined, { ref: false })]);
+    if (renewal !== undefined) await Promise.race([renewal, pause(refreshWaitMs, undefined, { ref: false })]);
     return keys(header, token);
   };
 }
 
 async function fetchKeys(url: string, options: RequestInit): Promise<Response> {
   if (url.startsWith('file:')) return new Response(await readFile(new URL(url)));
-  const { status, text } = await askProvider(url, options);
+  const { status, text } = await requestFromProvider(url, options);
   return new Response(text, { status });
 }

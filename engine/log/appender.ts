@@ -48,13 +48,13 @@ export class Appender {
   readonly #state: LogState;
   readonly #flusher: Flusher;
   #gathering = new WriteGroup();
-  #flying = new WriteGroup();
-  #isFlying = false;
+  #inFlight = new WriteGroup();
+  #isWriteInFlight = false;
   /** Index, in the group that is being written, of the current segment. */
   #run = 0;
   #runEndOffset = 0;
   readonly #header = new StoredHeader();
-  readonly #begin = () => this.#beginFlight();
+  readonly #begin = () => this.#startWrite();
   readonly #onWritten = (error: DiskError | null) => this.#completed(error);
 
   constructor(state: LogState, flusher: Flusher) {
@@ -64,7 +64,7 @@ export class Appender {
 
   /** Whether nothing is staged or in flight. */
   get isIdle(): boolean {
-    return !this.#isFlying && this.#gathering.views.length === 0;
+    return !this.#isWriteInFlight && this.#gathering.views.length === 0;
   }
 
   stage(bytes: Uint8Array, at: number, length: number): void {
@@ -107,11 +107,11 @@ export class Appender {
       // Callbacks that were queued during the write in flight must be called here, because no later write will.
       const waiting = [...this.#gathering.waiting, done];
       this.#gathering.clear();
-      tell(waiting, state.failure);
+      notifyAll(waiting, state.failure);
     } else if (this.#gathering.views.length > 0) {
       this.#gathering.waiting.push(done);
-      if (!this.#isFlying) this.#takeOff();
-    } else if (this.#isFlying) this.#flying.waiting.push(done);
+      if (!this.#isWriteInFlight) this.#startPendingWrite();
+    } else if (this.#isWriteInFlight) this.#inFlight.waiting.push(done);
     else if (this.#isFlushDue()) this.#flusher.flush(done);
     else done(null);
   }
@@ -144,17 +144,17 @@ export class Appender {
     return segment;
   }
 
-  #takeOff(): void {
+  #startPendingWrite(): void {
     const group = this.#gathering;
-    this.#gathering = this.#flying;
-    this.#flying = group;
-    this.#isFlying = true;
+    this.#gathering = this.#inFlight;
+    this.#inFlight = group;
+    this.#isWriteInFlight = true;
     this.#run = 0;
-    if (this.#state.writes.tryAcquire()) this.#beginFlight();
+    if (this.#state.writes.tryAcquire()) this.#startWrite();
     else this.#state.writes.run(this.#begin);
   }
 
-  #beginFlight(): void {
+  #startWrite(): void {
     const state = this.#state;
     if (state.failure !== null) this.#fail(state.failure);
     else if (state.isClosed) this.#fail(closedError(state.directory));
@@ -169,7 +169,7 @@ export class Appender {
 
   #writeRun(): void {
     const state = this.#state;
-    const segment = this.#flying.segments[this.#run];
+    const segment = this.#inFlight.segments[this.#run];
     if (segment.sizeBytes > 0 || segment !== state.segments[1]) {
       this.#write(segment);
       return;
@@ -177,13 +177,13 @@ export class Appender {
     // If a power failure lost the first segment's directory entry but not this one's, the log would seem to begin here.
     state.disk.syncDirectory(state.directory, (error) => {
       if (error === null) this.#write(segment);
-      else this.#cutAndFail(segment, error);
+      else this.#truncateAndFail(segment, error);
     });
   }
 
   /** One gathered write of everything for one segment. */
   #write(segment: Segment): void {
-    const group = this.#flying;
+    const group = this.#inFlight;
     const from = group.starts[this.#run];
     const isLast = this.#run === group.runs - 1;
     const end = isLast ? group.views.length : group.starts[this.#run + 1];
@@ -194,10 +194,10 @@ export class Appender {
 
   #completed(error: DiskError | null): void {
     const state = this.#state;
-    const group = this.#flying;
+    const group = this.#inFlight;
     const segment = group.segments[this.#run];
     if (error !== null) {
-      this.#cutAndFail(segment, error);
+      this.#truncateAndFail(segment, error);
       return;
     }
     const from = group.starts[this.#run];
@@ -212,50 +212,50 @@ export class Appender {
     state.logEndOffset = this.#runEndOffset;
     state.positions.remember(state.logEndOffset, segment, segment.sizeBytes);
     this.#run++;
-    if (isLast) this.#land();
+    if (isLast) this.#commitWritten();
     else this.#writeRun();
   }
 
-  #land(): void {
+  #commitWritten(): void {
     const state = this.#state;
-    const waiting = this.#flying.waiting;
+    const waiting = this.#inFlight.waiting;
     const hasRolled = state.segments.length > 1 && !state.segments[state.segments.length - 2].isFlushed;
     const isAll = this.#gathering.views.length === 0;
     assert(!isAll || state.logEndOffset === state.stagedEndOffset, 'what is written must be what was staged');
-    this.#flying.clear();
-    this.#isFlying = false;
+    this.#inFlight.clear();
+    this.#isWriteInFlight = false;
     state.writes.release();
-    if (this.#isFlushDue()) this.#flusher.flush((error) => tell(waiting, error));
+    if (this.#isFlushDue()) this.#flusher.flush((error) => notifyAll(waiting, error));
     else {
       if (hasRolled) this.#flusher.flushSealed();
-      if (state.outrunsRetention) state.retention!.whenEnded.push(() => tell(waiting, null));
-      else tell(waiting, null);
+      if (state.outrunsRetention) state.retention!.whenEnded.push(() => notifyAll(waiting, null));
+      else notifyAll(waiting, null);
     }
-    if (this.#gathering.waiting.length > 0 && !this.#isFlying) this.#takeOff();
+    if (this.#gathering.waiting.length > 0 && !this.#isWriteInFlight) this.#startPendingWrite();
   }
 
   /** The file may contain part of the failed write, so it is truncated, and the directory goes offline. */
-  #cutAndFail(segment: Segment, error: DiskError): void {
+  #truncateAndFail(segment: Segment, error: DiskError): void {
     const state = this.#state;
     state.failure = error;
-    state.disk.truncate(segment.file, segment.sizeBytes, (cutError) => {
-      const cut = cutError === null ? 'truncated to the log end' : `not truncated (${cutError.code})`;
-      state.disk.fail(`append to ${segment.file.path} failed: ${error.reason}, ${cut}`);
+    state.disk.truncate(segment.file, segment.sizeBytes, (truncateError) => {
+      const truncation = truncateError === null ? 'truncated to the log end' : `not truncated (${truncateError.code})`;
+      state.disk.fail(`append to ${segment.file.path} failed: ${error.reason}, ${truncation}`);
       this.#fail(error);
     });
   }
 
   #fail(error: LogFailure): void {
     this.#state.failure ??= error;
-    const waiting = [...this.#flying.waiting, ...this.#gathering.waiting];
-    this.#flying.clear();
+    const waiting = [...this.#inFlight.waiting, ...this.#gathering.waiting];
+    this.#inFlight.clear();
     this.#gathering.clear();
-    this.#isFlying = false;
+    this.#isWriteInFlight = false;
     this.#state.writes.release();
-    tell(waiting, error);
+    notifyAll(waiting, error);
   }
 }
 
-function tell(waiting: readonly Finished[], error: LogFailure | null): void {
+function notifyAll(waiting: readonly Finished[], error: LogFailure | null): void {
   for (let i = 0; i < waiting.length; i++) waiting[i](error);
 }

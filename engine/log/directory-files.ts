@@ -33,7 +33,7 @@ export function sortFiles(entries: readonly DirectoryEntry[]): DirectoryFiles {
   }
   for (const name of names) {
     const parsed = parseOffsetFileName(name);
-    if (isRemains(name)) files.leftovers.push(name);
+    if (isLeftover(name)) files.leftovers.push(name);
     else if (parsed === null) continue;
     else if (parsed.suffix === fileSuffix.log) files.segments.push(parsed.offset);
     else if (parsed.suffix === fileSuffix.snapshot) files.snapshots.push(parsed.offset);
@@ -64,7 +64,7 @@ function sortSwappedIndex(files: DirectoryFiles, parsed: ParsedFileName, name: s
   else files.leftovers.push(name);
 }
 
-function isRemains(name: string): boolean {
+function isLeftover(name: string): boolean {
   return name.endsWith(fileSuffix.deleted) || name.endsWith(fileSuffix.cleaned) || name.endsWith(fileSuffix.temporary);
 }
 

@@ -65,7 +65,7 @@ export class EntryTable {
     this.hasFile = hasFile;
   }
 
-  cutTo(count: number): void {
+  truncateTo(count: number): void {
     if (count >= this.#count) return;
     this.#count = count;
     if (this.persistedCount > count) this.persistedCount = count;

@@ -106,7 +106,7 @@ function rebuild(state: LogState, segment: Segment, loaded: SegmentIndexes, done
 function areSane(state: LogState, segment: Segment, loaded: SegmentIndexes): boolean {
   const mayLackTimes = segment === state.activeSegment || segment.sizeBytes === 0 || segment.isTimeless;
   const { offsets, times } = loaded;
-  const hasTimes = times.table.count > 0 && (!times.isBlank || segment.maxTimestampMs === 0);
+  const hasTimes = times.table.count > 0 && (!times.isZeroed || segment.maxTimestampMs === 0);
   const isEmpty = times.table.count === 0;
   return (hasTimes || (isEmpty && mayLackTimes)) && offsets.isSane(segment.sizeBytes) && times.isSane();
 }
@@ -180,7 +180,7 @@ function readMaxTimestamp(state: LogState, segment: Segment, done: Finished) {
         if (readError !== null || closeError !== null) return done(readError ?? closeError);
         const times = new TimeIndex(segment.baseOffset);
         times.table.adopt(last);
-        if (read < timeIndexEntryBytes || !times.isSane() || times.isBlank) {
+        if (read < timeIndexEntryBytes || !times.isSane() || times.isZeroed) {
           return loadIndexes(state, segment, done);
         }
         segment.maxTimestampMs = times.timestampAt(0);

@@ -1,4 +1,4 @@
-import type { LentRange } from '../base/disk.ts';
+import type { FileRegion } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 import { batchBaseOffset, batchSizeBytes } from '../protocol/records/batch-view.ts';
@@ -8,7 +8,7 @@ import type { OffsetIndex } from './offset-index.ts';
 import { isRecent, type ReadLocation } from './reader.ts';
 
 /** The end of a file region: its position in the segment, and the offset of the first record after it. */
-interface Cut {
+interface RegionEnd {
   readonly endBytes: number;
   readonly nextOffset: number;
 }
@@ -19,24 +19,24 @@ interface Cut {
  * bound. Only the header of the last batch is read. `nextOffset` is the offset after the region. Returns null if
  * reading is better: there are few bytes, the disk cannot pin them, or the index is too coarse.
  */
-export function lendRecords(
+export function pinRecords(
   state: LogState,
   location: ReadLocation,
   minOneBatch: boolean,
-  done: (range: LentRange | null, nextOffset: number) => void,
+  done: (range: FileRegion | null, nextOffset: number) => void,
 ) {
   const { segment, positionBytes, lengthBytes, endOffset } = location;
   const isThere = segment !== null && !segment.isGone && !state.isClosed;
   if (!isThere || lengthBytes < logLimits.sentFromFileBytes) return done(null, -1);
   const recent = isRecent(state, segment, positionBytes);
-  const range = state.disk.lend?.(segment.file, positionBytes, lengthBytes, recent) ?? null;
+  const range = state.disk.pin?.(segment.file, positionBytes, lengthBytes, recent) ?? null;
   if (range === null) return done(null, -1);
   if (endOffset >= 0) {
     state.positions.remember(endOffset, segment, positionBytes + lengthBytes);
     return done(range, endOffset);
   }
   const refuse = () => {
-    range.giveBack();
+    range.release();
     done(null, -1);
   };
   // The next lookup of an offset loads the indexes; this read does without them.
@@ -45,11 +45,11 @@ export function lendRecords(
   const header = new Uint8Array(batchHeaderBytes);
   return state.disk.read(segment.file, at, header, true, (error, read) => {
     if (error !== null || read < batchHeaderBytes || segment.isGone) return refuse();
-    const cut = cutAt(header, at, location, minOneBatch, segment.sizeBytes);
-    if (cut === null) return refuse();
-    range.lengthBytes = cut.endBytes - positionBytes;
-    state.positions.remember(cut.nextOffset, segment, cut.endBytes);
-    return done(range, cut.nextOffset);
+    const regionEnd = regionEndAt(header, at, location, minOneBatch, segment.sizeBytes);
+    if (regionEnd === null) return refuse();
+    range.lengthBytes = regionEnd.endBytes - positionBytes;
+    state.positions.remember(regionEnd.nextOffset, segment, regionEnd.endBytes);
+    return done(range, regionEnd.nextOffset);
   });
 }
 
@@ -63,21 +63,21 @@ function lastBatchStart(offsets: OffsetIndex, { positionBytes, lengthBytes, upTo
  * The end of the range, computed from the header of the batch at `at`; null if sendfile is not worth it, or the header
  * is not plausible.
  */
-function cutAt(
+function regionEndAt(
   header: Uint8Array,
   at: number,
   { positionBytes, lengthBytes, fetchOffset, upToOffset }: ReadLocation,
   minOneBatch: boolean,
   segmentBytes: number,
-): Cut | null {
+): RegionEnd | null {
   const size = batchSizeBytes(header, 0);
   const lastOffset = storedLastOffset(header, 0);
   const isSane = size >= batchHeaderBytes && at + size <= segmentBytes && lastOffset >= fetchOffset;
   if (!isSane || lastOffset >= upToOffset) return null;
   const isWhole = at + size <= positionBytes + lengthBytes || (at === positionBytes && minOneBatch);
-  const cut = isWhole
+  const regionEnd = isWhole
     ? { endBytes: at + size, nextOffset: lastOffset + 1 }
     : { endBytes: at, nextOffset: batchBaseOffset(header, 0) };
-  const bytes = cut.endBytes - positionBytes;
-  return bytes < logLimits.sentFromFileBytes || bytes < lengthBytes / 2 ? null : cut;
+  const bytes = regionEnd.endBytes - positionBytes;
+  return bytes < logLimits.sentFromFileBytes || bytes < lengthBytes / 2 ? null : regionEnd;
 }

@@ -91,7 +91,7 @@ export class LogState {
   /** The cleaning that is in progress. */
   cleaning: ActiveCleaning | null = null;
   /** How many operations currently forbid cleanings. */
-  cleaningBars = 0;
+  cleaningPauseCount = 0;
   /** Wall clock of the last flush. */
   lastFlushMs: number;
   /** Bytes that this process has appended. */
@@ -159,7 +159,7 @@ export class LogState {
 
   /** Whether segments may be replaced by cleaned ones now. */
   get mayBeCleaned(): boolean {
-    return this.config.cleanupCompact && this.cleaningBars === 0 && !this.isClosed && this.failure === null;
+    return this.config.cleanupCompact && this.cleaningPauseCount === 0 && !this.isClosed && this.failure === null;
   }
 
   /**

@@ -50,7 +50,7 @@ export class OffsetIndex {
 
   /** Removes the entries at and after `offset`. */
   truncateTo(offset: number): void {
-    this.table.cutTo(this.indexFor(offset - 1) + 1);
+    this.table.truncateTo(this.indexFor(offset - 1) + 1);
   }
 
   /** Whether entries read from a file are in order and inside a segment of `sizeBytes`. */

@@ -31,7 +31,7 @@ import { PartitionLog } from './partition-log.ts';
 import { parsePartitionMetadata, partitionMetadataMaxBytes, writePartitionMetadata } from './partition-metadata.ts';
 import { PreloadedDisk } from './preloaded-disk.ts';
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
-import { findEnd, type LogWriter, rebuildEpochs, recoverSegments, removeForGood } from './recovery.ts';
+import { findEnd, type LogWriter, rebuildEpochs, recoverSegments, removeDurably } from './recovery.ts';
 import { newSegment } from './roll.ts';
 import { segmentIndexFor } from './segment.ts';
 
@@ -304,7 +304,7 @@ class Opening {
     this.#recoveredFrom = -1;
     state.epochs.clear();
     beginAt(state, state.logStartOffset);
-    return removeForGood(state, all, done);
+    return removeDurably(state, all, done);
   }
 
   #trim(done: Finished): void {

@@ -1,4 +1,4 @@
-import type { LentRange } from '../base/disk.ts';
+import type { FileRegion } from '../base/disk.ts';
 import type { LogConfig } from '../base/log-config.ts';
 import { collectAborted, mayHaveAborts } from './aborted-transactions.ts';
 import { Appender } from './appender.ts';
@@ -10,7 +10,7 @@ import { runCleaning } from './compaction/run-cleaning.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
 import { delayFileName } from './file-names.ts';
 import { Flusher } from './flusher.ts';
-import { lendRecords } from './lend.ts';
+import { pinRecords } from './lend.ts';
 import { closedError, type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { LogStatus } from './log-status.ts';
@@ -26,7 +26,7 @@ import { keepUp, renameDirectory, takeOver } from './take-over.ts';
 import { timeAtOffset } from './time-at-offset.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 import { truncateLog, truncateWholeLog } from './truncation.ts';
-import { whileGone } from './while-gone.ts';
+import { retryIfSegmentGone } from './while-gone.ts';
 
 /**
  * One partition's log (Kafka's UnifiedLog), created by `openLog`. All calls are on the thread that owns it. Calls that
@@ -62,7 +62,7 @@ export class PartitionLog extends LogStatus {
   }
 
   get isExportable(): boolean {
-    return this.isIdle && this.state.retention === null && this.state.cleaningBars === 0;
+    return this.isIdle && this.state.retention === null && this.state.cleaningPauseCount === 0;
   }
 
   /** See `exportLog`; `resumeLog` continues with the result. */
@@ -158,12 +158,12 @@ export class PartitionLog extends LogStatus {
   }
 
   /** Pins the located records so that sendfile can send them; null if they must be read. */
-  lend(
+  pin(
     location: ReadLocation,
     minOneBatch: boolean,
-    done: (range: LentRange | null, nextOffset: number) => void,
+    done: (range: FileRegion | null, nextOffset: number) => void,
   ): void {
-    lendRecords(this.state, location, minOneBatch, done);
+    pinRecords(this.state, location, minOneBatch, done);
   }
 
   bytesBetween(offset: number, upToOffset: number): number {
@@ -198,11 +198,11 @@ export class PartitionLog extends LogStatus {
 
   /** ListOffsets: the first record at or after a time, or at one of the special positions (`lookupTimestamp`). */
   lookUpOffset(timestampMs: number, done: LogDone<OffsetAndTimestamp>): void {
-    whileGone(this.state, (respond) => lookUpOffset(this.state, timestampMs, respond), done);
+    retryIfSegmentGone(this.state, (respond) => lookUpOffset(this.state, timestampMs, respond), done);
   }
 
   timeAtOffset(offset: number, bound: number, done: LogDone<number>): void {
-    whileGone(this.state, (respond) => timeAtOffset(this.state, offset, bound, respond), done);
+    retryIfSegmentGone(this.state, (respond) => timeAtOffset(this.state, offset, bound, respond), done);
   }
 
   /** False if `abortedTransactions` will certainly find none. */
@@ -212,7 +212,7 @@ export class PartitionLog extends LogStatus {
 
   /** Aborted transactions that overlap [fetchOffset, upperBound), for read_committed readers. */
   abortedTransactions(fetchOffset: number, upperBound: number, done: LogDone<AbortedTransaction[]>): void {
-    whileGone(this.state, (respond) => collectAborted(this.state, fetchOffset, upperBound, respond), done);
+    retryIfSegmentGone(this.state, (respond) => collectAborted(this.state, fetchOffset, upperBound, respond), done);
   }
 
   /**
@@ -297,7 +297,7 @@ export class PartitionLog extends LogStatus {
   }
 
   readBeginning(done: LogDone<LogBeginning>): void {
-    whileGone(this.state, (respond) => readBeginning(this.state, respond), done);
+    retryIfSegmentGone(this.state, (respond) => readBeginning(this.state, respond), done);
   }
 
   /**
@@ -332,14 +332,14 @@ export class PartitionLog extends LogStatus {
     }, done);
   }
 
-  /** Forbids cleanings until `allowCleaning`; a cleaning in progress ends soon. */
-  barCleaning(): void {
-    this.state.cleaningBars++;
+  /** Forbids cleanings until `resumeCleaning`; a cleaning in progress ends soon. */
+  pauseCleaning(): void {
+    this.state.cleaningPauseCount++;
     this.state.cleaning?.stop();
   }
 
-  allowCleaning(): void {
-    this.state.cleaningBars--;
+  resumeCleaning(): void {
+    this.state.cleaningPauseCount--;
   }
 
   /**
@@ -374,11 +374,11 @@ export class PartitionLog extends LogStatus {
       writes.run(() =>
         flushes.runUntilDone(task, (error) => {
           writes.release();
-          state.cleaningBars--;
+          state.cleaningPauseCount--;
           done(error);
         }),
       );
-    state.cleaningBars++;
+    state.cleaningPauseCount++;
     if (state.cleaning === null) run();
     else {
       state.cleaning.whenEnded.push(run);

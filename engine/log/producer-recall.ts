@@ -19,7 +19,7 @@ import { type ProducerKey, readProducerKey } from './producer-key.ts';
  * broker may retry its last five, which would be rejected as out of order if they were unknown. Only the last batches
  * of the log are searched, because producers do not retry older ones.
  */
-export function recallBatches(state: LogState, done: Finished) {
+export function recoverRecentBatches(state: LogState, done: Finished) {
   const segment = state.activeSegment;
   const offsets = segment?.indexes?.offsets;
   const endOffset = state.producers.mapEndOffset;

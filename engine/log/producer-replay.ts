@@ -8,7 +8,7 @@ import { persistIndexes } from './index-files.ts';
 import { loadIndexes } from './index-loader.ts';
 import type { Finished } from './log-error.ts';
 import type { LogState } from './log-state.ts';
-import { recallBatches } from './producer-recall.ts';
+import { recoverRecentBatches } from './producer-recall.ts';
 import { decodeProducerSnapshot } from './producer-snapshot.ts';
 import { endsOfRestores, forgetRestored } from './restored-producers.ts';
 import { takeSnapshot } from './roll.ts';
@@ -24,7 +24,7 @@ export function restoreProducers(state: LogState, trustedOffset: number, done: F
     if (error !== null) return done(error);
     const config = state.config;
     state.producers.removeExpired(state.environment.clock.wallMs(), config.producerIdExpirationMs);
-    return recallBatches(state, (recallError) => (recallError === null ? replay(state, done) : done(recallError)));
+    return recoverRecentBatches(state, (recallError) => (recallError === null ? replay(state, done) : done(recallError)));
   });
 }
 
@@ -66,7 +66,7 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
     takeSnapshot(state, segment.baseOffset);
   }
   // A segment that was not recovered already has its aborted transactions in its index file.
-  const isTold = segment.mayHaveAborts && segment.indexes === null;
+  const isIndexed = segment.mayHaveAborts && segment.indexes === null;
   const found = new TransactionIndex();
   const restoreEnds = endsOfRestores(state);
   const request = scanRequest(segment, segment.indexes?.offsets.positionFor(from) ?? 0, logLimits.scanChunkBytes);
@@ -78,7 +78,7 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
       if (restoreEnds.includes(batchBaseOffset(bytes, at))) forgetRestored(state);
       const aborted = state.producers.apply(bytes, at);
       state.producers.highWatermarkMoved(state.highWatermark);
-      if (aborted !== null && !isTold) found.append(aborted);
+      if (aborted !== null && !isIndexed) found.append(aborted);
       return true;
     },
     warnIfBroken(state.environment.logger, segment, 'producers', (error) =>

@@ -35,14 +35,14 @@ export function recoverSegments(state: LogState, first: number, writer: LogWrite
     const segment = state.segments[at++];
     return recoverSegment(state, segment, (error, isWhole) => {
       if (error !== null) return done(error);
-      if (!isWhole || !goesOn(state, at, writer)) return removeFrom(state, at, done);
-      return putAway(state, segment, (putError) => (putError === null ? again() : done(putError)));
+      if (!isWhole || !continuesWith(state, at, writer)) return removeFrom(state, at, done);
+      return persistSealedIndexes(state, segment, (putError) => (putError === null ? again() : done(putError)));
     });
   });
 }
 
 /** Whether the log continues with its segment `next`. */
-function goesOn(state: LogState, next: number, writer: LogWriter): boolean {
+function continuesWith(state: LogState, next: number, writer: LogWriter): boolean {
   const later = state.segments[next];
   // If the next segment begins earlier, it had been removed, and a crash undid the removal: the log had continued in
   // the previous segment.
@@ -52,7 +52,7 @@ function goesOn(state: LogState, next: number, writer: LogWriter): boolean {
 /**
  * Writes the indexes of a sealed segment to their files before the next segment is verified: there may be thousands.
  */
-function putAway(state: LogState, segment: Segment, done: Finished): void {
+function persistSealedIndexes(state: LogState, segment: Segment, done: Finished): void {
   persistIndexes(state, segment, false, (error) => {
     if (error === null) state.loadedIndexes.note(segment);
     done(error);
@@ -60,7 +60,7 @@ function putAway(state: LogState, segment: Segment, done: Finished): void {
 }
 
 function removeFrom(state: LogState, at: number, done: Finished) {
-  removeForGood(state, state.segments.splice(at), done);
+  removeDurably(state, state.segments.splice(at), done);
 }
 
 /**
@@ -83,7 +83,7 @@ function isFollowedByLoss(state: LogState, next: number, writer: LogWriter): boo
 }
 
 /** Removes segments so that a crash does not bring them back among segments that are written later. */
-export function removeForGood(state: LogState, segments: readonly Segment[], done: Finished) {
+export function removeDurably(state: LogState, segments: readonly Segment[], done: Finished) {
   if (segments.length === 0) return done(null);
   for (const segment of segments) state.loadedIndexes.forget(segment);
   return inOrder(
@@ -128,8 +128,8 @@ function recoverSegment(state: LogState, segment: Segment, done: LogDone<boolean
       state.logEndOffset = endOffset;
       if (segment !== state.activeSegment) segment.endTimes(indexes);
       inOrder(
-        [(next) => removeIndexFiles(state, segment, next), (next) => cut(state, segment, endBytes, outcome, next)],
-        (cutError) => done(cutError, outcome === 'end'),
+        [(next) => removeIndexFiles(state, segment, next), (next) => truncateSegment(state, segment, endBytes, outcome, next)],
+        (truncateError) => done(truncateError, outcome === 'end'),
       );
     };
     if (error !== null) return done(error, false);
@@ -156,12 +156,12 @@ function baseOffsetAt(state: LogState, segment: Segment, positionBytes: number, 
 /** Truncates the segment at `endBytes` and rebuilds its indexes from what is left. */
 function recoverUpTo(state: LogState, segment: Segment, endBytes: number, done: LogDone<boolean>): void {
   inOrder(
-    [(next) => cut(state, segment, endBytes, 'corrupt', next), (next) => recoverSegment(state, segment, next)],
+    [(next) => truncateSegment(state, segment, endBytes, 'corrupt', next), (next) => recoverSegment(state, segment, next)],
     (error) => done(error, false),
   );
 }
 
-function cut(state: LogState, segment: Segment, endBytes: number, outcome: ScanOutcome, done: Finished) {
+function truncateSegment(state: LogState, segment: Segment, endBytes: number, outcome: ScanOutcome, done: Finished) {
   if (outcome === 'end') return done(null);
   const lost = segment.sizeBytes - endBytes;
   state.environment.logger.warn(

@@ -28,14 +28,14 @@ export function advanceLogStart(state: LogState, offset: number): boolean {
 
 /** The limits for what is on disk; -1 where there is none. */
 function diskLimits({ config }: LogState): { retentionMs: number; retentionBytes: number } {
-  if (isCopied(config)) return { retentionMs: config.localRetentionMs, retentionBytes: config.localRetentionBytes };
+  if (isUploadEnabled(config)) return { retentionMs: config.localRetentionMs, retentionBytes: config.localRetentionBytes };
   return config.cleanupDelete ? config : { retentionMs: -1, retentionBytes: -1 };
 }
 
 /**
  * Whether segments are uploaded to tiered storage, so that deleting a local one does not advance the log start offset.
  */
-function isCopied({ isTiered, isCopyDisabled }: LogConfig): boolean {
+function isUploadEnabled({ isTiered, isCopyDisabled }: LogConfig): boolean {
   return isTiered && !isCopyDisabled;
 }
 
@@ -45,7 +45,7 @@ export function retain(state: LogState, nowMs: number, done: LogDone<number>, fl
   state.retention ??= retention;
   const finish: LogDone<number> = (error, count) => {
     // Segments are uploaded, and deleted from disk, only when they are durable.
-    const needsFlush = error === null && isCopied(state.config) && state.segments.at(-2)?.isFlushed === false;
+    const needsFlush = error === null && isUploadEnabled(state.config) && state.segments.at(-2)?.isFlushed === false;
     state.flushes.release();
     if (needsFlush) flushSealed();
     if (state.retention === retention) {
@@ -72,7 +72,7 @@ function deleteOldSegments(state: LogState, nowMs: number, done: LogDone<number>
     const isAll = state.segments.slice(count).every(({ stagedBytes }) => stagedBytes === 0);
     const needsRoll = (count > 0 && isAll) || isActiveOverdue(state, nowMs);
     if (!needsRoll) return deleteFirst(state, nowMs, done);
-    return beginAnew(state, nowMs, (beginError) => {
+    return rollBeforeDeletingAll(state, nowMs, (beginError) => {
       if (beginError !== null) done(beginError, 0);
       else deleteFirst(state, nowMs, done);
     });
@@ -82,7 +82,7 @@ function deleteOldSegments(state: LogState, nowMs: number, done: LogDone<number>
 /** Only sealed segments are uploaded, so the active one is sealed when local retention would delete it. */
 function isActiveOverdue(state: LogState, nowMs: number): boolean {
   const { segments, config, activeSegment: active } = state;
-  if (!isCopied(config) || active === null || isInUse(state, active)) return false;
+  if (!isUploadEnabled(config) || active === null || isInUse(state, active)) return false;
   if (state.highWatermark < state.logEndOffset || countDeletable(state, nowMs) < segments.length - 1) return false;
   const { localRetentionMs, localRetentionBytes } = config;
   return localRetentionBytes === 0 || (localRetentionMs >= 0 && nowMs - largestTimestampMs(active) > localRetentionMs);
@@ -93,12 +93,12 @@ function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
   if (count <= 0) return done(null, 0);
   assert(state.segments[count].baseOffset <= state.highWatermark, 'retention must delete only committed records');
   const isSafe = state.segments[count].baseOffset <= Math.max(state.highestTieredOffset + 1, state.logStartOffset);
-  assert(isSafe || !isCopied(state.config), 'local retention must not pass the highest tiered offset');
-  const doomed = state.segments.splice(0, count);
+  assert(isSafe || !isUploadEnabled(state.config), 'local retention must not pass the highest tiered offset');
+  const deletable = state.segments.splice(0, count);
   // All are marked first, so that no lookup uses a position in a segment that is about to be renamed.
-  for (const segment of doomed) segment.isGone = true;
-  if (!isCopied(state.config)) advanceLogStart(state, state.segments[0].baseOffset);
-  return deleteSegments(state, doomed, (error) => done(error, count));
+  for (const segment of deletable) segment.isGone = true;
+  if (!isUploadEnabled(state.config)) advanceLogStart(state, state.segments[0].baseOffset);
+  return deleteSegments(state, deletable, (error) => done(error, count));
 }
 
 /**
@@ -107,7 +107,7 @@ function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
  * earlier may still have no file, if creating it failed. While a write is in flight, the last segment is kept until the
  * next run, because waiting for writes with `flushes` held could deadlock.
  */
-function beginAnew(state: LogState, nowMs: number, done: Finished) {
+function rollBeforeDeletingAll(state: LogState, nowMs: number, done: Finished) {
   if (!state.writes.tryAcquire()) return done(null);
   const active = state.activeSegment!;
   const { file } = active.stagedBytes === 0 ? active : rollSegment(state, state.logEndOffset, nowMs);
@@ -173,7 +173,7 @@ export function retentionDueMs(state: LogState): number {
 
 function countDeletable(state: LogState, nowMs: number): number {
   const { retentionMs, retentionBytes } = diskLimits(state);
-  const waitsForTier = isCopied(state.config);
+  const waitsForTier = isUploadEnabled(state.config);
   let surplusBytes = Number.NEGATIVE_INFINITY;
   if (retentionBytes >= 0) {
     surplusBytes = -retentionBytes;
@@ -210,7 +210,7 @@ function isInUse(state: LogState, segment: Segment): boolean {
  * parallel, because producers may fill segments faster than their files could be removed one by one. A failure is
  * reported at the end, since nothing else would remove the remaining files.
  */
-function deleteSegments(state: LogState, doomed: readonly Segment[], done: Finished) {
+function deleteSegments(state: LogState, deletable: readonly Segment[], done: Finished) {
   let failure: LogFailure | null = null;
   const notingFailure = (next: Finished): Finished => {
     return (error) => {
@@ -218,7 +218,7 @@ function deleteSegments(state: LogState, doomed: readonly Segment[], done: Finis
       next(null);
     };
   };
-  for (const segment of doomed) {
+  for (const segment of deletable) {
     state.loadedIndexes.forget(segment);
     forgetSnapshot(state, segment);
   }
@@ -234,9 +234,9 @@ function deleteSegments(state: LogState, doomed: readonly Segment[], done: Finis
       state.disk.close(segment.file, notingFailure(next));
     });
   };
-  eachInOrder(doomed, renameRecords, () =>
-    eachAtOnce(doomed, logLimits.segmentsAtOnce, removeRest, () => {
-      const names = doomed.map(({ baseOffset }) => offsetFileName(baseOffset, fileSuffix.log + fileSuffix.deleted));
+  eachInOrder(deletable, renameRecords, () =>
+    eachAtOnce(deletable, logLimits.segmentsAtOnce, removeRest, () => {
+      const names = deletable.map(({ baseOffset }) => offsetFileName(baseOffset, fileSuffix.log + fileSuffix.deleted));
       state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, names));
       done(failure);
     }),

@@ -107,7 +107,7 @@ export class Segment {
    * Returns a new object for what is left of the segment after truncation. Operations that still use the old object
    * find it gone, and cannot mistake new records for the truncated ones.
    */
-  cutTo(sizeBytes: number): Segment {
+  truncateTo(sizeBytes: number): Segment {
     this.isGone = true;
     const left = new Segment(this.directory, this.file, this.baseOffset, this.createdMs);
     left.indexes = this.indexes;

@@ -48,14 +48,14 @@ export class TimeIndex {
   truncateTo(offset: number): void {
     let count = this.table.count;
     while (count > 0 && this.offsetAt(count - 1) >= offset) count--;
-    this.table.cutTo(count);
+    this.table.truncateTo(count);
   }
 
   /**
    * A single entry of zeros is also what remains if a crash lost the file's contents. It is correct only if the
    * greatest timestamp of the segment is 0, and its first batch has it.
    */
-  get isBlank(): boolean {
+  get isZeroed(): boolean {
     return this.table.count === 1 && this.timestampAt(0) === 0 && this.offsetAt(0) === this.#baseOffset;
   }
 

@@ -54,7 +54,7 @@ export class TransactionIndex {
   truncateTo(offset: number): void {
     let count = this.table.count;
     while (count > 0 && this.at(count - 1).lastOffset >= offset) count--;
-    this.table.cutTo(count);
+    this.table.truncateTo(count);
   }
 
   /**

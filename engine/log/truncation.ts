@@ -42,12 +42,12 @@ export function truncateLog(state: LogState, offset: number, done: Finished) {
     [
       (next) => writeSnapshots(state, next),
       (next) => syncNames(state, next),
-      (next) => eachInOrder(removed.reverse(), (segment, each) => dropForGood(state, segment, each), next),
+      (next) => eachInOrder(removed.reverse(), (segment, each) => dropDurably(state, segment, each), next),
       (next) => {
         state.loadedIndexes.forget(last);
         loadIndexes(state, last, next);
       },
-      (next) => cutSegment(state, last, offset, next),
+      (next) => truncateSegment(state, last, offset, next),
       (next) => refreshTimestamps(state, state.activeSegment!, next),
       (next) => {
         endAt(state, state.logEndOffset);
@@ -131,24 +131,24 @@ function dropSegment(state: LogState, segment: Segment, done: Finished) {
  * Removes the last segment first, and each durably before the next: after a crash, records that were durable are not
  * verified, so a hole among them would not be found.
  */
-function dropForGood(state: LogState, segment: Segment, done: Finished) {
+function dropDurably(state: LogState, segment: Segment, done: Finished) {
   inOrder([(next) => dropSegment(state, segment, next), (next) => syncRemovals(state, next)], done);
 }
 
 /** Where the first batch that is removed begins. */
-interface Cut {
+interface TruncationPoint {
   readonly positionBytes: number;
   readonly baseOffset: number;
 }
 
-function cutSegment(state: LogState, segment: Segment, offset: number, done: Finished) {
-  findCut(state, segment, offset, (error, cut) => {
+function truncateSegment(state: LogState, segment: Segment, offset: number, done: Finished) {
+  findTruncationPoint(state, segment, offset, (error, point) => {
     if (error !== null) return done(error);
-    const left = segment.cutTo(cut?.positionBytes ?? segment.sizeBytes);
+    const left = segment.truncateTo(point?.positionBytes ?? segment.sizeBytes);
     state.segments[state.segments.length - 1] = left;
     // A batch that contains the offset is removed as a whole.
-    state.logEndOffset = cut === null ? offset : Math.max(state.logStartOffset, Math.min(offset, cut.baseOffset));
-    return cut === null ? done(null) : segment.whenFree(() => cutFiles(state, left, offset, done));
+    state.logEndOffset = point === null ? offset : Math.max(state.logStartOffset, Math.min(offset, point.baseOffset));
+    return point === null ? done(null) : segment.whenFree(() => truncateFiles(state, left, offset, done));
   });
 }
 
@@ -158,27 +158,27 @@ function cutSegment(state: LogState, segment: Segment, offset: number, done: Fin
  * checksum, and a wrong one would truncate records that must be kept, so the previous or the next batch has to confirm
  * it.
  */
-function findCut(state: LogState, segment: Segment, offset: number, respond: LogDone<Cut | null>) {
+function findTruncationPoint(state: LogState, segment: Segment, offset: number, respond: LogDone<TruncationPoint | null>) {
   const done = segment.held(respond);
   const fromBytes = segment.indexes!.offsets.positionFor(offset - 1);
   let keptEndOffset = fromBytes === 0 ? segment.baseOffset : -1;
-  let cut: Cut | null = null;
+  let point: TruncationPoint | null = null;
   scanOrFail(
     state.disk,
     scanRequest(segment, fromBytes, logLimits.lookupChunkBytes),
     (bytes, at, _sizeBytes, positionBytes) => {
       // The scanner has confirmed that this batch begins after the previous one.
-      if (cut !== null) return false;
+      if (point !== null) return false;
       const endOffset = batchLastOffset(bytes, at) + 1;
       if (endOffset <= offset) keptEndOffset = endOffset;
-      else cut = { positionBytes, baseOffset: batchBaseOffset(bytes, at) };
-      return cut === null || keptEndOffset !== offset;
+      else point = { positionBytes, baseOffset: batchBaseOffset(bytes, at) };
+      return point === null || keptEndOffset !== offset;
     },
-    (error) => done(error, cut),
+    (error) => done(error, point),
   );
 }
 
-function cutFiles(state: LogState, segment: Segment, offset: number, done: Finished) {
+function truncateFiles(state: LogState, segment: Segment, offset: number, done: Finished) {
   const { offsets, times, transactions } = segment.indexes!;
   const tables: readonly (readonly [string, EntryTable, () => void])[] = [
     [fileSuffix.offsetIndex, offsets.table, () => offsets.truncateTo(offset)],
@@ -190,13 +190,13 @@ function cutFiles(state: LogState, segment: Segment, offset: number, done: Finis
       (next) => state.disk.truncate(segment.file, segment.sizeBytes, next),
       // Retention may begin a new segment before anything is written to this one.
       (next) => state.disk.sync(segment.file, next),
-      (next) => eachInOrder(tables, (named, each) => cutTable(state, segment, named, each), next),
+      (next) => eachInOrder(tables, (named, each) => truncateTable(state, segment, named, each), next),
     ],
     done,
   );
 }
 
-function cutTable(
+function truncateTable(
   state: LogState,
   segment: Segment,
   [suffix, table, truncate]: readonly [string, EntryTable, () => void],

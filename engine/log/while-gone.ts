@@ -5,7 +5,7 @@ import type { LogState } from './log-state.ts';
 const maxTries = 4;
 
 /** Retries a lookup if segments were replaced or deleted while it ran. */
-export function whileGone<T>(
+export function retryIfSegmentGone<T>(
   state: LogState,
   ask: (respond: LogDone<T>) => void,
   done: LogDone<T>,
@@ -13,7 +13,7 @@ export function whileGone<T>(
 ): void {
   ask((error, value) => {
     const isGone = error instanceof LogError && error.reason === 'gone' && !state.isClosed;
-    if (isGone && tries > 1) whileGone(state, ask, done, tries - 1);
+    if (isGone && tries > 1) retryIfSegmentGone(state, ask, done, tries - 1);
     else done(error, value);
   });
 }

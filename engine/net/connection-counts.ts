@@ -11,7 +11,7 @@ const places = 1 << 15;
 const waitingAt = places + 1;
 const wordsEach = places + 2;
 /** How many slots are tried for an address. If all are taken it shares one, and both addresses are limited together. */
-const looks = 64;
+const maxProbes = 64;
 
 export interface ConnectionLimits {
   readonly maxConnections: number;
@@ -106,7 +106,7 @@ export class ConnectionCounts {
   }
 
   /** Counts a waiting connection as served, if there is room. */
-  letIn(): boolean {
+  admit(): boolean {
     if (!this.addBelow(0, this.maxOfClients)) return false;
     this.add(waitingAt, -1);
     return true;
@@ -172,7 +172,7 @@ function placeOf(words: Int32Array, address: string): number {
   const hash = textHash(address) | 0;
   const owner = hash === 0 ? 1 : hash;
   const owners = words.length - places;
-  for (let look = 0; look < looks; look++) {
+  for (let look = 0; look < maxProbes; look++) {
     const place = (hash + look) & (places - 1);
     const found = Atomics.compareExchange(words, owners + place, 0, owner);
     if (found === 0 || found === owner) return 1 + place;

@@ -56,7 +56,7 @@ export class Connection implements TransportEvents {
   private readonly handler: RequestHandler;
   private readonly buffer: IngressBuffer;
   private readingPaused = false;
-  private cutting = false;
+  private isParsing = false;
   private waitsForMemory = false;
   private isHeld = false;
   private isMuted = false;
@@ -153,7 +153,7 @@ export class Connection implements TransportEvents {
   drain(): void {
     this.isDraining = true;
     this.proceed();
-    this.tellIfQuiet();
+    this.notifyIfQuiet();
   }
 
   stopDraining(): void {
@@ -183,20 +183,20 @@ export class Connection implements TransportEvents {
     if (this.isClosed) return;
     this.lastActiveMs = this.handler.nowMs();
     this.buffer.received(length);
-    this.cutFrames();
+    this.parseFrames();
     if (this.isClosed) return;
     const hasRoom = this.buffer.planLanding(length, this.frameWaits());
     this.setReading(hasRoom && !this.isHeld && this.transport.unsentBytes() <= limits.unsentBytesPerConnection);
     if (!hasRoom && !this.frameWaits()) this.resumeWhenFreed();
     if (!this.isPausedForMove) return;
     this.setReading(false);
-    this.tellIfQuiet();
+    this.notifyIfQuiet();
   }
 
   /** Starts as many of the received frames as possible. */
   proceed(): void {
     if (this.isClosed) return;
-    this.cutFrames();
+    this.parseFrames();
     this.buffer.rest();
     if (this.isPausedForMove) this.setReading(false);
     else this.resumeReading();
@@ -241,7 +241,7 @@ export class Connection implements TransportEvents {
     this.countUnread();
     this.lastActiveMs = this.handler.nowMs();
     this.proceed();
-    this.tellIfQuiet();
+    this.notifyIfQuiet();
   }
 
   /** Complete requests are still started: a producer with acks=0 sends its last batches and closes. */
@@ -258,10 +258,10 @@ export class Connection implements TransportEvents {
   drained(): void {
     this.countUnread();
     this.proceed();
-    this.tellIfQuiet();
+    this.notifyIfQuiet();
   }
 
-  private tellIfQuiet(): void {
+  private notifyIfQuiet(): void {
     if (this.isQuiet) this.handler.quiet?.(this);
   }
 
@@ -318,17 +318,17 @@ export class Connection implements TransportEvents {
     else this.transport.writeFile!(part, done);
   }
 
-  private cutFrames(): void {
-    if (this.cutting) return;
-    this.cutting = true;
+  private parseFrames(): void {
+    if (this.isParsing) return;
+    this.isParsing = true;
     try {
-      while (!this.isClosed && this.cutFrame());
+      while (!this.isClosed && this.parseFrame());
     } finally {
-      this.cutting = false;
+      this.isParsing = false;
     }
   }
 
-  private cutFrame(): boolean {
+  private parseFrame(): boolean {
     const { buffer } = this;
     if (this.isMuted || buffer.available < 4 || this.isPausedForMove) return false;
     const size = buffer.frameSize();

@@ -64,7 +64,7 @@ class PartitionRaftLog implements RaftLog {
   /** Why a write failed; the next flush reports it. */
   #failure: Error | null = null;
   #projectedEnd: OffsetAndEpoch | null = null;
-  #isCutting = false;
+  #isTruncating = false;
   #waiting: (() => void)[] = [];
 
   constructor(log: PartitionLog, clock: Clock) {
@@ -96,7 +96,7 @@ class PartitionRaftLog implements RaftLog {
   append(bytes: Uint8Array): void {
     // A failed write has moved the log's end back: this batch would not continue the log.
     if (this.#failure !== null) throw this.#failure;
-    if (this.#isCutting) {
+    if (this.#isTruncating) {
       this.#projectedEnd = { offset: batchNextOffset(bytes, 0), epoch: batchPartitionLeaderEpoch(bytes, 0) };
     }
     this.#inTurn(() => {
@@ -124,7 +124,7 @@ class PartitionRaftLog implements RaftLog {
       this.#log.submit((error) => {
         const failure = error ?? this.#failure;
         if (failure !== null) done(failure, noBytes);
-        else this.#locate(from, upTo, maxBytes, this.#againWhileGone(from, upTo, maxBytes, done));
+        else this.#locate(from, upTo, maxBytes, this.#retryIfSegmentGone(from, upTo, maxBytes, done));
       }),
     );
   }
@@ -133,7 +133,7 @@ class PartitionRaftLog implements RaftLog {
    * A segment may be deleted while it is read, because a snapshot has its records. Then the log is asked again for what
    * it still has.
    */
-  #againWhileGone(from: Offset, upTo: Offset, maxBytes: number, done: BytesDone): BytesDone {
+  #retryIfSegmentGone(from: Offset, upTo: Offset, maxBytes: number, done: BytesDone): BytesDone {
     const again: BytesDone = (error, bytes) => {
       if (error instanceof LogError && error.reason === 'gone') this.#locate(from, upTo, maxBytes, again);
       else done(error, bytes);
@@ -176,7 +176,7 @@ class PartitionRaftLog implements RaftLog {
 
   truncate(offset: Offset, done: RaftLogDone): void {
     const epoch = Math.max(0, Math.min(this.end().epoch, this.#log.epochForOffset(offset - 1)));
-    this.#cut({ offset, epoch }, (finish) => this.#log.truncateTo(offset, finish), done);
+    this.#runTruncation({ offset, epoch }, (finish) => this.#log.truncateTo(offset, finish), done);
   }
 
   resetTo(end: OffsetAndEpoch, done: RaftLogDone): void {
@@ -185,30 +185,30 @@ class PartitionRaftLog implements RaftLog {
         if (error === null) this.#log.assignEpoch(end.epoch);
         finish(error);
       });
-    this.#cut(end, reset, done);
+    this.#runTruncation(end, reset, done);
   }
 
-  #cut(end: OffsetAndEpoch, cut: (finish: RaftLogDone) => void, done: RaftLogDone): void {
+  #runTruncation(end: OffsetAndEpoch, runTruncation: (finish: RaftLogDone) => void, done: RaftLogDone): void {
     this.#inTurn(() => {
-      this.#isCutting = true;
+      this.#isTruncating = true;
       const finish: RaftLogDone = (error) => {
-        this.#isCutting = false;
+        this.#isTruncating = false;
         this.#failure ??= error;
         done(error);
         this.#runWaiting();
       };
-      this.#log.submit((error) => (error === null ? cut(finish) : finish(error)));
+      this.#log.submit((error) => (error === null ? runTruncation(finish) : finish(error)));
     });
-    if (this.#isCutting) this.#projectedEnd = end;
+    if (this.#isTruncating) this.#projectedEnd = end;
   }
 
   #inTurn(task: () => void): void {
-    if (this.#isCutting || this.#waiting.length > 0) this.#waiting.push(task);
+    if (this.#isTruncating || this.#waiting.length > 0) this.#waiting.push(task);
     else task();
   }
 
   #runWaiting(): void {
-    while (!this.#isCutting) {
+    while (!this.#isTruncating) {
       const task = this.#waiting.shift();
       if (task === undefined) {
         this.#projectedEnd = null;

@@ -57,7 +57,7 @@ export class RaftDelivery {
   #reading = false;
   #loading = false;
   /** Other events have their turn. Then `#pump` goes on. */
-  #resting = false;
+  #isYielding = false;
   /** The epoch of a leadership that this node has won, but of which the listeners are not told yet. */
   #won: LeaderEpoch | null = null;
   #leads: LeaderEpoch | null = null;
@@ -172,13 +172,13 @@ export class RaftDelivery {
   }
 
   #pump(): void {
-    if (this.#loading || this.#reading || this.#resting) return;
+    if (this.#loading || this.#reading || this.#isYielding) return;
     if (this.#target > this.replayed) {
       this.#read();
       return;
     }
     if (!this.#commit(this.#target)) {
-      this.#rest();
+      this.#yieldTurn();
       return;
     }
     const won = this.#won;
@@ -191,10 +191,10 @@ export class RaftDelivery {
     }
   }
 
-  #rest(): void {
-    this.#resting = true;
+  #yieldTurn(): void {
+    this.#isYielding = true;
     this.#options.later(() => {
-      this.#resting = false;
+      this.#isYielding = false;
       this.#pump();
     });
   }
@@ -217,10 +217,10 @@ export class RaftDelivery {
           new MetadataCorruptError(`the metadata log ends at ${from}, before what is committed`),
         );
       }
-      if (this.replayed - from > metadataLogLimits.recordsPerCommit) return this.#rest();
+      if (this.replayed - from > metadataLogLimits.recordsPerCommit) return this.#yieldTurn();
       const isCommitted = this.#commit(Math.min(this.#target, this.replayed));
       if (isCommitted && this.replayed >= this.#target) this.#pump();
-      else this.#rest();
+      else this.#yieldTurn();
     });
   }
 

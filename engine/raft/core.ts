@@ -115,7 +115,7 @@ export class RaftCore {
    * only one that has the record, and then no node without the record would get its vote. Its own vote does not count
    * (Ongaro's thesis, 4.2.2).
    */
-  mayStand(): boolean {
+  mayBecomeCandidate(): boolean {
     if (this.isVoter()) return true;
     return this.options.canBeVoter && this.voters.committedBefore?.has(this.local) === true;
   }
@@ -166,7 +166,7 @@ export class RaftCore {
   }
 
   becomeProspective(): void {
-    assert(this.mayStand(), 'only voters become candidates');
+    assert(this.mayBecomeCandidate(), 'only voters become candidates');
     assert(this.role.name !== 'leader', 'a leader must resign before it becomes a candidate');
     const ballot = new Ballot(this.epoch, this.voters.latest);
     ballot.record(this.local.id, true);
@@ -179,7 +179,7 @@ export class RaftCore {
   }
 
   becomeCandidate(): void {
-    assert(this.mayStand(), 'only voters become candidates');
+    assert(this.mayBecomeCandidate(), 'only voters become candidates');
     const ballot = new Ballot(this.epoch + 1, this.voters.latest);
     ballot.record(this.local.id, true);
     this.voted = this.local;

@@ -2,7 +2,7 @@ import type { NodeId } from '../base/brands.ts';
 import type { RaftCore, Role } from './core.ts';
 import { respondToParked } from './requests.ts';
 import type { Voter } from './types.ts';
-import { expireVoterChanges, tellOwnVoter } from './voter-changes.ts';
+import { expireVoterChanges, sendOwnVoterUpdate } from './voter-changes.ts';
 
 /** How long a leader may hold back a fetch that finds nothing new. */
 const fetchMaxWaitMs = 500;
@@ -23,7 +23,7 @@ export function poll(core: RaftCore) {
 function pollRole(core: RaftCore, role: Role) {
   switch (role.name) {
     case 'unattached':
-      if (core.mayStand() && core.due(role.deadlineMs)) core.becomeProspective();
+      if (core.mayBecomeCandidate() && core.due(role.deadlineMs)) core.becomeProspective();
       else fetchFromAnyone(core);
       return;
     case 'prospective':
@@ -44,7 +44,7 @@ function others(core: RaftCore): Voter[] {
 }
 
 function pollProspective(core: RaftCore, role: RoleOf<'prospective'>) {
-  if (!core.mayStand()) return core.becomeUnattached(core.epoch, core.leaderId);
+  if (!core.mayBecomeCandidate()) return core.becomeUnattached(core.epoch, core.leaderId);
   if (core.due(role.deadlineMs)) {
     if (core.leaderId >= 0 && core.leaderId !== core.local.id) core.becomeFollower(core.epoch, core.leaderId);
     else core.becomeUnattached(core.epoch, core.leaderId);
@@ -54,7 +54,7 @@ function pollProspective(core: RaftCore, role: RoleOf<'prospective'>) {
 }
 
 function pollCandidate(core: RaftCore, role: RoleOf<'candidate'>) {
-  if (!core.mayStand()) return core.becomeUnattached(core.epoch, core.leaderId);
+  if (!core.mayBecomeCandidate()) return core.becomeUnattached(core.epoch, core.leaderId);
   if (role.backoffUntilMs >= 0) {
     if (core.due(role.backoffUntilMs)) core.becomeProspective();
   } else if (core.due(role.deadlineMs)) core.becomeProspective();
@@ -101,7 +101,7 @@ function pollLeader(core: RaftCore, role: RoleOf<'leader'>) {
 
 function pollFollower(core: RaftCore, role: RoleOf<'follower'>) {
   const late = core.due(role.fetchDeadlineMs);
-  if (late && core.mayStand()) return core.becomeProspective();
+  if (late && core.mayBecomeCandidate()) return core.becomeProspective();
   // An observer has lost touch with its leader. The leader may count on it for a majority, without this node knowing,
   // and then needs its vote.
   if (late) role.hasFetched = false;
@@ -115,7 +115,7 @@ function pollFollower(core: RaftCore, role: RoleOf<'follower'>) {
     });
   } else if (late) fetchFromAnyone(core);
   // Before it asks others for an election, it checks whether a leader that was silent lately is still there.
-  else if (!tellOwnVoter(core, role)) fetchFrom(core, role.leaderId, role.hasFetched ? fetchMaxWaitMs : 0);
+  else if (!sendOwnVoterUpdate(core, role)) fetchFrom(core, role.leaderId, role.hasFetched ? fetchMaxWaitMs : 0);
 }
 
 /** A fetch acknowledges everything below its offset, so it waits until that is flushed. */
@@ -152,7 +152,7 @@ function fetchFromAnyone(core: RaftCore) {
 
 function pollResigned(core: RaftCore, role: RoleOf<'resigned'>) {
   if (core.due(role.deadlineMs)) {
-    if (core.mayStand()) core.becomeProspective();
+    if (core.mayBecomeCandidate()) core.becomeProspective();
     else core.becomeUnattached(core.epoch, core.leaderId);
     return;
   }

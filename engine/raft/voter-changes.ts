@@ -145,7 +145,7 @@ function ownVoterChange(
 /**
  * Sends what `ownVoterChange` returns, once in a while. @returns whether a request is in flight in place of a fetch.
  */
-export function tellOwnVoter(core: RaftCore, role: Extract<Role, { name: 'follower' }>): boolean {
+export function sendOwnVoterUpdate(core: RaftCore, role: Extract<Role, { name: 'follower' }>): boolean {
   if (!role.hasFetched || !core.due(role.nextVoterChangeMs)) return false;
   const request = ownVoterChange(core, role.hasToldLeader);
   // Usually a fetch is in flight: this is sent after its response.

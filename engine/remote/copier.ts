@@ -33,7 +33,7 @@ const confirmEveryMs = 5000;
  * - `copyFinished` is published only after every object was found in the store, and this broker has confirmed that it
  *   still leads.
  */
-export class Copier {
+export class SegmentUploader {
   private readonly parts: TierParts;
   private readonly remover: Remover;
   private readonly slots: Semaphore;
@@ -50,14 +50,14 @@ export class Copier {
   }
 
   /** Uploads the oldest segment that is due. False if there is none, or if it failed, which is reported here. */
-  copyNext(link: Link, view: services.LogView, attempt: Attempt): Promise<boolean> {
+  uploadNext(link: Link, view: services.LogView, attempt: Attempt): Promise<boolean> {
     const { health, counts } = this.parts;
     return this.slots.run(async () => {
       try {
         const sealed = await link.call(services.nextSealed, view.term);
         // The log may have grown since it was looked at; the next round knows the epochs of the new records.
         const isDue = sealed !== null && sealed.nextOffset <= view.logEndOffset;
-        if (isDue) await this.copy(link, view, sealed, attempt);
+        if (isDue) await this.upload(link, view, sealed, attempt);
         health.worked('copy', nameOf(view.term));
         return isDue;
       } catch (error) {
@@ -69,7 +69,7 @@ export class Copier {
     });
   }
 
-  private async copy(link: Link, view: services.LogView, sealed: SealedSegment, attempt: Attempt): Promise<void> {
+  private async upload(link: Link, view: services.LogView, sealed: SealedSegment, attempt: Attempt): Promise<void> {
     const { metadata, counts, clock, logger } = this.parts;
     const started = await this.announce(view, sealed, attempt);
     counts.add(started.topic, 'copyRequests');
@@ -187,7 +187,7 @@ export class Copier {
     return segment;
   }
 
-  private async *records(link: Link, term: services.Term, sealed: SealedSegment, watchdog: Watchdog): ByteStream {
+  private async *records(link: Link, term: services.PartitionInEpoch, sealed: SealedSegment, watchdog: Watchdog): ByteStream {
     const { readSegment, counts, clock } = this.parts;
     const { baseOffset, nextOffset, sizeBytes } = sealed;
     const ofSegment = { ...term, segment: { baseOffset, nextOffset, sizeBytes } };

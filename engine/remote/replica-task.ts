@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts';
 import type { Uuid } from '../base/brands.ts';
 import type { Semaphore } from '../base/semaphore.ts';
 import type { Backlog } from '../log/sealed-segments.ts';
-import type { Attempt, Copier } from './copier.ts';
+import type { Attempt, SegmentUploader } from './copier.ts';
 import type { Gauges } from './counts.ts';
 import { firstReadableOffset, retainedFrom, tieredThrough, unneededSegments } from './expiry.ts';
 import type { Link } from './link.ts';
@@ -16,7 +16,7 @@ import { graceMs, nameOf, type TierParts } from './tier-parts.ts';
 import type { Trimmer } from './trimmer.ts';
 
 export interface Workers {
-  readonly copier: Copier;
+  readonly uploader: SegmentUploader;
   readonly remover: Remover;
   readonly trimmer: Trimmer;
   /** Bounds how many logs are opened and looked at together. */
@@ -66,7 +66,7 @@ export class ReplicaTask {
 
   private async runRound(): Promise<boolean> {
     const { metadata, health } = this.parts;
-    const { copier, remover, trimmer, looks } = this.workers;
+    const { uploader, remover, trimmer, looks } = this.workers;
     const view = await looks.run(() => this.link.call(services.look, this.partition));
     this.hasLed = view?.isLeader ?? this.hasLed;
     if (view?.isLeader !== true) {
@@ -81,7 +81,7 @@ export class ReplicaTask {
     if (hasGap || view.term.leaderEpoch !== this.caughtUpEpoch) await metadata.catchUp(this.partition);
     this.caughtUpEpoch = view.term.leaderEpoch;
     const epochs = lostEpochs(metadata.partition(view.term), view);
-    if (epochs.length > 0) return this.link.call(services.recallEpochs, { ...view.term, epochs });
+    if (epochs.length > 0) return this.link.call(services.recoverEpochs, { ...view.term, epochs });
     const backlog = await this.tell(view);
     if (backlog === null) return false;
     const logStartOffset = this.logStartFor(view, backlog);
@@ -95,23 +95,23 @@ export class ReplicaTask {
       this.attempt.current = null;
       health.worked('copy', nameOf(this.partition));
     }
-    let doomed = this.doomed(view, missing);
+    let deletable = this.deletable(view, missing);
     // A broker whose catalog lags may not have read the `copyFinished` event yet.
-    if (doomed.some(({ state }) => state === segmentState.copyStarted)) {
+    if (deletable.some(({ state }) => state === segmentState.copyStarted)) {
       await metadata.catchUp(this.partition);
-      doomed = this.doomed(view, missing);
+      deletable = this.deletable(view, missing);
     }
-    this.measure(view, backlog, doomed, missing);
-    const hasMoreToDelete = await remover.remove(this.partition, doomed);
-    if (doomed.length > 0) this.measure(view, backlog, this.doomed(view, missing), missing);
+    this.measure(view, backlog, deletable, missing);
+    const hasMoreToDelete = await remover.remove(this.partition, deletable);
+    if (deletable.length > 0) this.measure(view, backlog, this.deletable(view, missing), missing);
     else await trimmer.repeatOldRecords(view);
-    return (isCopying && (await copier.copyNext(this.link, view, this.attempt))) || hasMoreToDelete;
+    return (isCopying && (await uploader.uploadNext(this.link, view, this.attempt))) || hasMoreToDelete;
   }
 
   private tell(view: services.LogView): Promise<Backlog | null> {
     const offset = tieredThrough(this.parts.metadata.partition(this.partition), view);
     const epoch = view.epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
-    return this.link.call(services.tellTiered, { ...view.term, offset, epoch });
+    return this.link.call(services.reportTiered, { ...view.term, offset, epoch });
   }
 
   private logStartFor(view: services.LogView, { localOnlyBytes }: Backlog): number {
@@ -133,7 +133,7 @@ export class ReplicaTask {
     return missing;
   }
 
-  private doomed(view: services.LogView, missing: readonly InclusiveRange[]): ListedSegment[] {
+  private deletable(view: services.LogView, missing: readonly InclusiveRange[]): ListedSegment[] {
     const catalog = this.parts.metadata.partition(this.partition);
     const nowMs = this.parts.clock.monotonicMs();
     const dangling = (catalog?.segments ?? []).filter(
@@ -152,7 +152,7 @@ export class ReplicaTask {
   private measure(
     view: services.LogView,
     backlog: Backlog,
-    doomed: readonly ListedSegment[],
+    deletable: readonly ListedSegment[],
     missing: readonly InclusiveRange[],
   ): void {
     const catalog = this.parts.metadata.partition(this.partition);
@@ -160,8 +160,8 @@ export class ReplicaTask {
     this.gauges = {
       copyLagBytes: isCopyDisabled ? 0 : backlog.sealedBytes,
       copyLagSegments: isCopyDisabled ? 0 : backlog.segmentCount,
-      deleteLagBytes: doomed.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-      deleteLagSegments: doomed.length,
+      deleteLagBytes: deletable.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+      deleteLagSegments: deletable.length,
       sizeBytes: catalog?.sizeBytes ?? 0,
       unlistedOffsets: missing.reduce((sum, { startOffset, endOffset }) => sum + endOffset + 1 - startOffset, 0),
       segmentCount: catalog?.segments.length ?? 0,

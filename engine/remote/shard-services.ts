@@ -25,12 +25,12 @@ export const survey: Service<null, Survey> = { name: 'survey' };
  * A replica in one leader epoch. It provides fencing: requests that name it return null or false when the epoch is
  * over.
  */
-export interface Term extends TieredPartition {
+export interface PartitionInEpoch extends TieredPartition {
   readonly leaderEpoch: number;
 }
 
 export interface LogView extends Lineage {
-  readonly term: Term;
+  readonly term: PartitionInEpoch;
   readonly clusterId: string;
   readonly isLeader: boolean;
   readonly logStartOffset: number;
@@ -42,20 +42,20 @@ export interface LogView extends Lineage {
 export const look: Service<TieredPartition, LogView | null> = { name: 'look' };
 
 /** Tells the shard the highest tiered offset and its leader epoch. Local retention may then delete up to there. */
-export const tellTiered: Service<Term & { readonly offset: number; readonly epoch: number }, Backlog | null> = {
+export const reportTiered: Service<PartitionInEpoch & { readonly offset: number; readonly epoch: number }, Backlog | null> = {
   name: 'reportTiered',
 };
 
-export const nextSealed: Service<Term, SealedSegment | null> = { name: 'nextSealed' };
+export const nextSealed: Service<PartitionInEpoch, SealedSegment | null> = { name: 'nextSealed' };
 
 /** Whether the replica still leads and, if one is named, still has the segment. */
-export const confirm: Service<Term & { readonly segment?: SegmentBounds }, boolean> = { name: 'confirm' };
+export const confirm: Service<PartitionInEpoch & { readonly segment?: SegmentBounds }, boolean> = { name: 'confirm' };
 
 /** Raises a leader's log start to at least `offset`. True when that is durable. */
-export const raiseLogStart: Service<Term & { readonly offset: number }, boolean> = { name: 'raiseLogStart' };
+export const raiseLogStart: Service<PartitionInEpoch & { readonly offset: number }, boolean> = { name: 'raiseLogStart' };
 
 /** Gives a leader's log the epochs before its first one, which it has lost. True if it has taken them. */
-export const recallEpochs: Service<Term & Pick<Lineage, 'epochs'>, boolean> = { name: 'recoverEpochs' };
+export const recoverEpochs: Service<PartitionInEpoch & Pick<Lineage, 'epochs'>, boolean> = { name: 'recoverEpochs' };
 
 /** `disabled`: this node leads the partition, and its topic is not tiered. */
 export type Fate = 'deleted' | 'disabled' | 'kept';

@@ -3,7 +3,7 @@ import { Semaphore } from '../base/semaphore.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import type { TierReport, TierStatus } from '../protocol/tier-report.ts';
-import { Copier } from './copier.ts';
+import { SegmentUploader } from './copier.ts';
 import { TierCounts } from './counts.ts';
 import { TierHealth } from './health.ts';
 import { type Link, LinkError } from './link.ts';
@@ -54,7 +54,7 @@ export class Tier {
     this.parts = { ...environment, nodeId: config.nodeId, metadata, health, counts: new TierCounts(), settings };
     const remover = new Remover(this.parts);
     const looks = new Semaphore(() => this.values.number('remote.log.manager.follower.thread.pool.size'));
-    this.workers = { remover, looks, copier: new Copier(this.parts, remover), trimmer: new Trimmer(this.parts) };
+    this.workers = { remover, looks, uploader: new SegmentUploader(this.parts, remover), trimmer: new Trimmer(this.parts) };
     this.sweeper = new Sweeper(this.parts, remover);
     const reads = new TierReads(this.parts);
     for (const link of links) {

@@ -3,7 +3,7 @@ import type { IsrChange, ReplicaHost } from './host.ts';
 import type { AlterPartitionResult, Leadership } from './leadership.ts';
 
 /** The part of a partition that ISR changes need. */
-export interface IsrHolder {
+export interface IsrPartition {
   readonly name: string;
   readonly identity: Pick<IsrChange, 'topicId' | 'partition'>;
   readonly leadership: Leadership | null;
@@ -14,7 +14,7 @@ export interface IsrHolder {
  * Sends the proposed ISR shrink or expansion to the controller (AlterPartition). Calls `changed` when the ISR has
  * changed.
  */
-export function askForIsr(partition: IsrHolder, host: ReplicaHost, changed: () => void): void {
+export function submitAlterPartition(partition: IsrPartition, host: ReplicaHost, changed: () => void): void {
   const { leadership } = partition;
   if (leadership === null) return;
   const { topicId, partition: index } = partition.identity;

@@ -11,7 +11,7 @@ import { hasBatchHeader, isIntactStoredBatch, StoredHeader } from '../protocol/r
 const header = new StoredHeader();
 
 /** Whether the batch, which is complete in `bytes`, is intact and comes after everything in `log`. */
-export function isSoundBatch(log: PartitionLog, checksum: Checksum, bytes: Uint8Array, at: number): boolean {
+export function isValidBatch(log: PartitionLog, checksum: Checksum, bytes: Uint8Array, at: number): boolean {
   if (!isIntactStoredBatch(bytes, at, checksum)) return false;
   header.open(bytes, at, log.nextOffset);
   if (!batchOffsetsAreSafe(header.bytes, header.at)) return false;
@@ -37,7 +37,7 @@ export function beginsBefore(log: PartitionLog, records: Uint8Array): number {
  * The truncation offset of a replica whose source reports that its epochs up to `epoch` end at `endOffset`. If the
  * replica does not know that epoch, it truncates to the end of its own previous epoch.
  */
-export function agreedEnd(copy: PartitionLog, epoch: number, endOffset: number): number {
+export function truncationOffsetFor(copy: PartitionLog, epoch: number, endOffset: number): number {
   const own = copy.endOffsetFor(epoch);
   const isShared = own.epoch === epoch || own.endOffset < 0;
   if (!isShared) return own.endOffset;

@@ -67,7 +67,7 @@ export class DamagedLogs {
   }
 
   /** Whether another broker leads, and the controller can no longer elect this replica. */
-  mayRefill(row: PartitionRow): boolean {
+  mayReplicateAgain(row: PartitionRow): boolean {
     const { metadata, nodeId, host } = this.options;
     const { leader, isr, replicas } = metadata.partitions.termOf(row);
     if (leader < 0 || isr.includes(nodeId) || !replicas.includes(nodeId)) return false;
@@ -76,7 +76,7 @@ export class DamagedLogs {
   }
 
   /** Renames the closed log of a damaged replica, so that it opens empty. The caller holds the lock of its name. */
-  setAside(partition: Partition, disk: Disk, done: () => void): void {
+  markAsStray(partition: Partition, disk: Disk, done: () => void): void {
     assert(partition.isDamaged, 'damaged logs: only a damaged log is marked as stray');
     const { metadata, host, retirement } = this.options;
     const { row, topic, partition: index } = partition.identity;

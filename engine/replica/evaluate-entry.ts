@@ -43,7 +43,7 @@ export function evaluateEntry(
   }
   if (reader.rack !== 0) {
     // The choice depends on what the followers last reported about their logs.
-    partition.rest.rouse();
+    partition.sleepState.wake();
     const preferred = partition.leadership?.preferredReplica(reader.rack, fetchOffset) ?? -1;
     words[at + fetchEntry.preferredReplica] = preferred;
     if (preferred >= 0) return null;

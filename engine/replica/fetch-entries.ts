@@ -15,7 +15,7 @@ export function failEntry(words: Int32Array, at: number, code: number): void {
 }
 
 /** Whether there is something to report besides records. */
-export function mustTell(words: Int32Array, at: number): boolean {
+export function mustReport(words: Int32Array, at: number): boolean {
   const isElsewhere = words[at + fetchEntry.preferredReplica] !== -1;
   return words[at + fetchEntry.errorCode] !== 0 || words[at + fetchEntry.divergingEpoch] !== -1 || isElsewhere;
 }

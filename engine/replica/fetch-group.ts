@@ -1,19 +1,19 @@
-import type { LentRange } from '../base/disk.ts';
+import type { FileRegion } from '../base/disk.ts';
 import { fetchEntry, fetchEntryWords } from '../base/fetch-entry.ts';
 import type { FetchReader } from '../base/fetch-reader.ts';
 import { getWide } from '../base/words.ts';
 import { evaluateEntry, readBound } from './evaluate-entry.ts';
-import { failEntry, mustTell } from './fetch-entries.ts';
+import { failEntry, mustReport } from './fetch-entries.ts';
 import type { FetchMemory } from './fetch-memory.ts';
 import { firstBatchBytes } from './first-batch.ts';
 import type { Partition } from './partition.ts';
 import { type FileSender, PartitionReads } from './partition-read.ts';
-import type { Watch } from './watches.ts';
+import type { FetchWaiter } from './watches.ts';
 
 /** The limit of the sum over all partitions, which threads exchange in one word. No fetch waits for more. */
 const maxReadable = 0x7fff_ffff;
 
-const noWatches: readonly Watch[] = [];
+const noWaiters: readonly FetchWaiter[] = [];
 
 /** Finds the partitions of this thread. */
 export interface PartitionSource {
@@ -35,7 +35,7 @@ export class FetchGroup {
   private readonly source: PartitionSource;
   private readonly reads: PartitionReads;
   private partitions: (Partition | undefined)[] = [];
-  private watching: readonly Watch[] = noWatches;
+  private fetchWaiters: readonly FetchWaiter[] = noWaiters;
   private pendingReads = 0;
   private hasUrgentEntry = false;
   readable = 0;
@@ -68,8 +68,8 @@ export class FetchGroup {
   }
 
   /** The file region that the entry at `at` is sent from. The caller must release it. */
-  lentFor(at: number): LentRange {
-    return this.reads.lentFor(at);
+  fileRegionFor(at: number): FileRegion {
+    return this.reads.fileRegionFor(at);
   }
 
   /**
@@ -136,15 +136,15 @@ export class FetchGroup {
   }
 
   /** Calls `onMore` whenever there may be more to read, or something new to report, since the last probe. */
-  watch(onMore: () => void): void {
-    this.unwatch();
-    const watching: Watch[] = [];
+  addWaiters(onMore: () => void): void {
+    this.removeWaiters();
+    const fetchWaiters: FetchWaiter[] = [];
     for (const partition of this.partitions) {
       if (partition === undefined) continue;
-      const watches = this.isOfFollower ? partition.followerWatches : partition.watches;
-      watching.push(watches.begin(onMore));
+      const waiters = this.isOfFollower ? partition.followerWaiters : partition.waiters;
+      fetchWaiters.push(waiters.begin(onMore));
     }
-    this.watching = watching;
+    this.fetchWaiters = fetchWaiters;
   }
 
   evaluate(): void {
@@ -156,7 +156,7 @@ export class FetchGroup {
       const partition = this.partitions[index];
       const page = partition === undefined ? null : evaluateEntry(this.words, at, partition, this.reader);
       // A page does not grow, so a fetch with min_bytes has nothing to wait for.
-      if (page !== null || mustTell(this.words, at)) this.hasUrgentEntry = true;
+      if (page !== null || mustReport(this.words, at)) this.hasUrgentEntry = true;
       this.readable = Math.min(this.readable + this.words[at + fetchEntry.readable]!, maxReadable);
     }
   }
@@ -166,7 +166,7 @@ export class FetchGroup {
    * chunks. This removes the waiters.
    */
   read(done: () => void): void {
-    this.unwatch();
+    this.removeWaiters();
     this.reads.begin();
     this.pendingReads = 1;
     const finished = (): void => {
@@ -184,7 +184,7 @@ export class FetchGroup {
   }
 
   /** Looks up the sizes of the batches that would be read first. */
-  lookAtSizes(done: () => void): void {
+  lookUpSizes(done: () => void): void {
     const { words } = this;
     let pending = 1;
     const looked = (): void => {
@@ -213,12 +213,12 @@ export class FetchGroup {
 
   cancel(): void {
     this.reads.isCancelled = true;
-    this.unwatch();
+    this.removeWaiters();
   }
 
-  private unwatch(): void {
-    for (const watch of this.watching) watch.end();
-    this.watching = noWatches;
+  private removeWaiters(): void {
+    for (const watch of this.fetchWaiters) watch.end();
+    this.fetchWaiters = noWaiters;
   }
 
   private at(index: number): number {

@@ -12,10 +12,10 @@ import { nullWhereBroken } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import { emptyBytes } from '../protocol/types.ts';
 import { FetcherSession, fetchVersion } from './fetcher-session.ts';
-import type { CopyOutcome, FollowedLog } from './follower.ts';
+import type { ReplicationOutcome, FollowedLog } from './follower.ts';
 import type { ReplicationQuota } from './host.ts';
-import { askForOffsets, type LeaderOffset } from './leader-offsets.ts';
-import { askWhereToBegin, type ToldStart, toldOfTier } from './tier-start.ts';
+import { leaderOffsetsRequest, type LeaderOffset } from './leader-offsets.ts';
+import { requestTierStart, type ReportedStart, onTierOffset } from './tier-start.ts';
 
 /** The connection to the leader's broker. */
 export interface LeaderConnection extends RequestSender {
@@ -78,7 +78,7 @@ export class FollowedEntry {
   delayedUntilMs = Number.NEGATIVE_INFINITY;
   /** Whether no committed record was missing when the leader last responded; false before the first response. */
   isInSync = false;
-  tierStart: ToldStart | undefined;
+  tierStart: ReportedStart | undefined;
 
   constructor(followed: Followed) {
     this.followed = followed;
@@ -263,45 +263,45 @@ export class Fetcher {
       return;
     }
     this.session.onResponse(response.sessionId);
-    const copies = this.beginCopies();
+    const appends = this.beginAppends();
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
         const entry = this.session.entryOf(topicId, data.partitionIndex);
         if (entry === undefined || this.entries.get(entry.followed.row) !== entry) continue;
-        copies.left += 1;
-        this.take(entry, data, copies.ended);
+        appends.left += 1;
+        this.take(entry, data, appends.ended);
       }
     }
-    copies.ended();
+    appends.ended();
   }
 
   /** The partitions of a response are appended concurrently. The next request is sent when all have `ended`. */
-  private beginCopies(): { left: number; readonly ended: () => void } {
+  private beginAppends(): { left: number; readonly ended: () => void } {
     this.inFlight = 'copying';
-    const copies = {
+    const appends = {
       // The caller counts as one.
       left: 1,
       ended: (): void => {
-        copies.left -= 1;
-        if (copies.left > 0) return;
+        appends.left -= 1;
+        if (appends.left > 0) return;
         this.inFlight = 'nothing';
         this.pump();
       },
     };
-    return copies;
+    return appends;
   }
 
   private take(entry: FollowedEntry, data: PartitionData, done: () => void): void {
     const { log, leaderEpoch } = entry.followed;
-    const copied = (outcome: CopyOutcome): void => {
-      this.copied(entry, outcome);
+    const replicated = (outcome: ReplicationOutcome): void => {
+      this.replicated(entry, outcome);
       done();
     };
     // The response belongs to the requested offset, but an earlier response may have truncated the log since then.
     if (!this.session.isAsAsked(entry)) {
       done();
     } else if (data.errorCode === errorCode.OFFSET_MOVED_TO_TIERED_STORAGE) {
-      askWhereToBegin(entry, Number(data.logStartOffset));
+      requestTierStart(entry, Number(data.logStartOffset));
       done();
     } else if (data.errorCode !== 0) {
       this.partitionFailed(entry, data.errorCode);
@@ -318,7 +318,7 @@ export class Fetcher {
         },
         'a log diverges from its leader and is truncated',
       );
-      log.truncateTo(epoch, Number(endOffset), copied);
+      log.truncateTo(epoch, Number(endOffset), replicated);
     } else {
       const records = data.records === null || data.records.length === 0 ? null : data.records;
       const highWatermark = Number(data.highWatermark);
@@ -326,12 +326,12 @@ export class Fetcher {
       if (records !== null && log.isThrottled) this.options.quota.record(records.length);
       log.append(records, highWatermark, Number(data.logStartOffset), (outcome) => {
         if (outcome === 'ok') entry.isInSync = log.position().endOffset >= highWatermark;
-        copied(outcome);
+        replicated(outcome);
       });
     }
   }
 
-  private copied(entry: FollowedEntry, outcome: CopyOutcome): void {
+  private replicated(entry: FollowedEntry, outcome: ReplicationOutcome): void {
     if (outcome === 'ok') return;
     if (outcome === 'corrupt' || outcome === 'later') this.delay(entry);
     else this.drop(entry);
@@ -358,7 +358,7 @@ export class Fetcher {
   }
 
   private sendOffsets(entries: readonly FollowedEntry[], state: Exclude<FollowedState, 'fetching'>): void {
-    const asked = askForOffsets(this.options.nodeId, entries, state);
+    const asked = leaderOffsetsRequest(this.options.nodeId, entries, state);
     const { timeoutMs } = this.options.settings();
     this.send('offsets', asked.key, asked.version, asked.body, timeoutMs, (response) => {
       const offsets = response === null ? null : asked.read(response);
@@ -368,7 +368,7 @@ export class Fetcher {
         this.failed();
         return;
       }
-      const copies = this.beginCopies();
+      const appends = this.beginAppends();
       for (const entry of entries) {
         const told = offsets.get(entry);
         if (this.entries.get(entry.followed.row) !== entry) continue;
@@ -377,53 +377,53 @@ export class Fetcher {
           continue;
         }
         if (state !== 'needsEnd' && state !== 'needsStart') {
-          this.toldOfTier(entry, told);
+          this.onTierOffset(entry, told);
           continue;
         }
-        copies.left += 1;
-        if (state === 'needsEnd') this.toldEnd(entry, told.offset, copies.ended);
-        else this.toldStart(entry, told.offset, copies.ended);
+        appends.left += 1;
+        if (state === 'needsEnd') this.onLeaderEndOffset(entry, told.offset, appends.ended);
+        else this.onLeaderStartOffset(entry, told.offset, appends.ended);
       }
-      copies.ended();
+      appends.ended();
     });
   }
 
-  private toldEnd(entry: FollowedEntry, endOffset: number, done: () => void): void {
+  private onLeaderEndOffset(entry: FollowedEntry, endOffset: number, done: () => void): void {
     if (endOffset >= entry.followed.log.position().endOffset) {
       entry.state = 'needsStart';
       done();
       return;
     }
-    entry.followed.log.cutTo(endOffset, (outcome) => {
+    entry.followed.log.truncateToOffset(endOffset, (outcome) => {
       entry.state = 'fetching';
-      this.copied(entry, outcome);
+      this.replicated(entry, outcome);
       done();
     });
   }
 
-  private toldStart(entry: FollowedEntry, startOffset: number, done: () => void): void {
+  private onLeaderStartOffset(entry: FollowedEntry, startOffset: number, done: () => void): void {
     entry.state = 'fetching';
     if (startOffset <= entry.followed.log.position().endOffset) {
       done();
       return;
     }
     entry.followed.log.beginAt(startOffset, (outcome) => {
-      if (entry.followed.log.skipsTieredRecords) askWhereToBegin(entry, startOffset);
-      this.copied(entry, outcome);
+      if (entry.followed.log.skipsTieredRecords) requestTierStart(entry, startOffset);
+      this.replicated(entry, outcome);
       done();
     });
   }
 
   /** Other partitions are fetched while the tier is read for this one. */
-  private toldOfTier(entry: FollowedEntry, told: LeaderOffset): void {
-    const epoch = toldOfTier(entry, told);
+  private onTierOffset(entry: FollowedEntry, told: LeaderOffset): void {
+    const epoch = onTierOffset(entry, told);
     if (epoch === null) return;
     const isWanted = (): boolean => this.entries.get(entry.followed.row) === entry;
     entry.state = 'fetching';
     entry.delayedUntilMs = Number.POSITIVE_INFINITY;
-    entry.followed.log.beginBehindTier({ ...entry.tierStart!, epoch }, isWanted, (outcome) => {
+    entry.followed.log.beginAfterTier({ ...entry.tierStart!, epoch }, isWanted, (outcome) => {
       entry.delayedUntilMs = Number.NEGATIVE_INFINITY;
-      this.copied(entry, outcome);
+      this.replicated(entry, outcome);
       this.changed();
     });
   }

@@ -5,14 +5,14 @@ import { batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
 import { hasDelayMark } from '../protocol/records/delay-marks.ts';
 import { isOldBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
-import { agreedEnd, beginsBefore, isSoundBatch } from './copied-batches.ts';
+import { truncationOffsetFor, beginsBefore, isValidBatch } from './copied-batches.ts';
 import type { Partition } from './partition.ts';
 
 /**
  * The outcome of a replication step. `gone`: this node is no longer a follower in this epoch. `later`: the step must be
  * retried.
  */
-export type CopyOutcome = 'ok' | 'corrupt' | 'later' | 'failed' | 'gone';
+export type ReplicationOutcome = 'ok' | 'corrupt' | 'later' | 'failed' | 'gone';
 
 /** The position of a follower's log, as it reports it to its leader. */
 export interface FollowerPosition {
@@ -46,21 +46,21 @@ export interface FollowedLog {
     records: Uint8Array | null,
     highWatermark: number,
     logStartOffset: number,
-    done: (outcome: CopyOutcome) => void,
+    done: (outcome: ReplicationOutcome) => void,
   ): void;
   /** This log diverges from the leader's, so it is truncated to the last offset on which they agree. */
-  truncateTo(leaderEpoch: number, endOffset: number, done: (outcome: CopyOutcome) => void): void;
+  truncateTo(leaderEpoch: number, endOffset: number, done: (outcome: ReplicationOutcome) => void): void;
   /** The leader has none of this log's records any more: the log starts again, empty. */
-  beginAt(offset: number, done: (outcome: CopyOutcome) => void): void;
+  beginAt(offset: number, done: (outcome: ReplicationOutcome) => void): void;
   /** The log is empty, and replicates only what the tier does not have yet (KIP-1023). */
   readonly skipsTieredRecords: boolean;
   /**
    * Restarts the log, empty, after a tiered segment, if the fetcher `isWanted` still when the segment's state has been
    * read.
    */
-  beginBehindTier(start: TierStart, isWanted: () => boolean, done: (outcome: CopyOutcome) => void): void;
+  beginAfterTier(start: TierStart, isWanted: () => boolean, done: (outcome: ReplicationOutcome) => void): void;
   /** Truncates a log that is longer than the leader's. */
-  cutTo(offset: number, done: (outcome: CopyOutcome) => void): void;
+  truncateToOffset(offset: number, done: (outcome: ReplicationOutcome) => void): void;
 }
 
 /** What a follower knows about its leader. */
@@ -98,13 +98,13 @@ export class FollowedPartition implements FollowedLog {
    * and no replication or truncation for an earlier leader is in flight.
    */
   begin(ready: () => void): void {
-    this.partition.whenCopied(() => {
+    this.partition.whenReplicationIdle(() => {
       if (!this.isCurrent) return;
       this.partition.log.submit(() => {
         if (!this.isCurrent) return;
         if (this.partition.log.latestEpoch >= 0) ready();
         // Without leader epochs the point of divergence cannot be found, so the log is truncated to the high watermark.
-        else this.cutTo(this.partition.log.highWatermark, (outcome) => (outcome === 'ok' ? ready() : undefined));
+        else this.truncateToOffset(this.partition.log.highWatermark, (outcome) => (outcome === 'ok' ? ready() : undefined));
       });
     });
   }
@@ -137,7 +137,7 @@ export class FollowedPartition implements FollowedLog {
     records: Uint8Array | null,
     highWatermark: number,
     logStartOffset: number,
-    done: (outcome: CopyOutcome) => void,
+    done: (outcome: ReplicationOutcome) => void,
   ): void {
     if (!this.isCurrent) {
       done('gone');
@@ -157,11 +157,11 @@ export class FollowedPartition implements FollowedLog {
     }
     const { partition } = this;
     const isSound = records === null || this.stage(records);
-    partition.copyBegan();
+    partition.replicationBegan();
     partition.log.submit((error) => {
       if (error === null) partition.replication.leaderResponded(this.leaderEpoch, highWatermark, logStartOffset);
       else partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
-      partition.copyEnded();
+      partition.replicationEnded();
       done(error !== null ? 'failed' : isSound ? 'ok' : 'corrupt');
     });
   }
@@ -172,22 +172,22 @@ export class FollowedPartition implements FollowedLog {
     const walk = walkStored(records);
     while (walk.next()) {
       const { at, sizeBytes } = walk;
-      if (!isSoundBatch(log, this.checksum, records, at)) return false;
+      if (!isValidBatch(log, this.checksum, records, at)) return false;
       // This follower does not know the batch's epoch yet. It fetches the batch again when it does.
       const isFromLaterEpoch = !isOldBatch(records, at) && batchPartitionLeaderEpoch(records, at) > this.leaderEpoch;
       if (isFromLaterEpoch) return true;
       if (hasDelayMark(records, at)) this.partition.expectDelays();
       log.stage(records, at, sizeBytes);
-      this.partition.countCopied(sizeBytes);
+      this.partition.countReplicated(sizeBytes);
     }
     return walk.stopped !== 'corrupt';
   }
 
-  truncateTo(leaderEpoch: number, endOffset: number, done: (outcome: CopyOutcome) => void): void {
-    this.cutTo(agreedEnd(this.partition.log, leaderEpoch, endOffset), done);
+  truncateTo(leaderEpoch: number, endOffset: number, done: (outcome: ReplicationOutcome) => void): void {
+    this.truncateToOffset(truncationOffsetFor(this.partition.log, leaderEpoch, endOffset), done);
   }
 
-  cutTo(offset: number, done: (outcome: CopyOutcome) => void): void {
+  truncateToOffset(offset: number, done: (outcome: ReplicationOutcome) => void): void {
     if (this.isCurrent && this.leader?.mustHaveCommitted === true && offset < this.partition.log.highWatermark) {
       this.refuseTruncation(offset);
       done('later');
@@ -205,7 +205,7 @@ export class FollowedPartition implements FollowedLog {
     );
   }
 
-  beginAt(offset: number, done: (outcome: CopyOutcome) => void): void {
+  beginAt(offset: number, done: (outcome: ReplicationOutcome) => void): void {
     this.change(offset, (finished) => this.partition.log.truncateFully(offset, finished), done);
   }
 
@@ -215,7 +215,7 @@ export class FollowedPartition implements FollowedLog {
     return isEmpty && logConfig.isTiered && !logConfig.cleanupCompact && host.tier?.skipsTieredRecords === true;
   }
 
-  beginBehindTier(start: TierStart, isWanted: () => boolean, done: (outcome: CopyOutcome) => void): void {
+  beginAfterTier(start: TierStart, isWanted: () => boolean, done: (outcome: ReplicationOutcome) => void): void {
     const { logStartOffset, offset, epoch } = start;
     const { partition } = this;
     const { tier, replication } = partition.host;
@@ -244,7 +244,7 @@ export class FollowedPartition implements FollowedLog {
   private change(
     offset: number,
     task: (finished: (error: Error | null) => void) => void,
-    done: (outcome: CopyOutcome) => void,
+    done: (outcome: ReplicationOutcome) => void,
   ): void {
     if (!this.isCurrent) {
       done('gone');
@@ -256,15 +256,15 @@ export class FollowedPartition implements FollowedLog {
     }
     const { partition } = this;
     const from = partition.log.logEndOffset;
-    const ended = (outcome: CopyOutcome): void => {
-      partition.copyEnded();
+    const ended = (outcome: ReplicationOutcome): void => {
+      partition.replicationEnded();
       done(outcome);
     };
-    partition.copyBegan();
+    partition.replicationBegan();
     task((error) => {
       partition.host.tier?.forget(partition);
       if (error !== null) {
-        partition.copyFailed(error);
+        partition.replicationFailed(error);
         ended('failed');
       } else if (offset === from) ended('ok');
       else afterTruncation(partition, from, () => ended('ok'));
@@ -279,7 +279,7 @@ function afterTruncation(partition: Partition, fromOffset: number, done: () => v
   host.logger.info(fields, 'a log was truncated to the point where it agrees with its leader');
   const isBelowCheckpoint = partition.published.isRecoveryPointStale;
   partition.logChanged('truncated');
-  partition.watches.tell();
+  partition.waiters.notify();
   if (isBelowCheckpoint) host.writeCheckpoints('all', done);
   else done();
 }

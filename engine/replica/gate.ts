@@ -9,14 +9,14 @@ export class Gate {
   private waiting: (() => void)[] | undefined = [];
   isHeld = false;
   /** How many writes and truncations of a follower are in flight. */
-  private copies = 0;
+  private replicationCount = 0;
 
   get isOpen(): boolean {
     return this.waiting === undefined;
   }
 
-  get isCopying(): boolean {
-    return this.copies > 0;
+  get isReplicating(): boolean {
+    return this.replicationCount > 0;
   }
 
   /** Runs `action` when the gate is open, which may be at once. */
@@ -28,7 +28,7 @@ export class Gate {
   /** Opens the gate, unless the log is held or replication is in flight; this is called again when that ends. */
   open(): void {
     const { waiting } = this;
-    if (waiting === undefined || this.isHeld || this.copies > 0) return;
+    if (waiting === undefined || this.isHeld || this.replicationCount > 0) return;
     this.waiting = undefined;
     for (const action of waiting) action();
   }
@@ -45,17 +45,17 @@ export class Gate {
   }
 
   /** Replication alone does not close the gate: followers serve consumers meanwhile. */
-  copyBegan(): void {
-    this.copies += 1;
+  replicationBegan(): void {
+    this.replicationCount += 1;
   }
 
-  copyEnded(): void {
-    assert(this.copies > 0, 'partition: replication must begin before it ends');
-    this.copies -= 1;
+  replicationEnded(): void {
+    assert(this.replicationCount > 0, 'partition: replication must begin before it ends');
+    this.replicationCount -= 1;
   }
 
   /** Closes the gate until the replication in flight, if any, has ended. */
-  closeForCopies(): void {
-    if (this.copies > 0) this.waiting ??= [];
+  closeForReplication(): void {
+    if (this.replicationCount > 0) this.waiting ??= [];
   }
 }

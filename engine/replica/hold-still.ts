@@ -5,16 +5,16 @@ import type { Partition } from './partition.ts';
  * Quiesces a partition: holds it until nothing changes its log any more, and keeps it held for the caller.
  * `done(false)` means that this took longer than `maxMs`, and the partition was released.
  */
-export function holdStill(partition: Partition, clock: Clock, maxMs: number, done: (isStill: boolean) => void): void {
+export function quiesce(partition: Partition, clock: Clock, maxMs: number, done: (isQuiescent: boolean) => void): void {
   const untilMs = clock.monotonicMs() + maxMs;
-  const look = (): void => {
-    if (partition.isStill) done(true);
-    else if (clock.monotonicMs() < untilMs) clock.schedule(1, look);
+  const check = (): void => {
+    if (partition.isQuiescent) done(true);
+    else if (clock.monotonicMs() < untilMs) clock.schedule(1, check);
     else {
       partition.release();
       done(false);
     }
   };
   partition.hold();
-  look();
+  check();
 }

@@ -71,7 +71,7 @@ export interface ReplicationHost {
    */
   alterPartition(current: () => IsrChange | null, done: (asked: IsrChange, result: AlterPartitionResult) => void): void;
   /** Counts bytes replicated from leaders. */
-  countCopied(bytes: number): void;
+  countReplicated(bytes: number): void;
   countIsrChange(what: 'shrinks' | 'expands' | 'failedUpdates'): void;
   /** Counts a log that has lost records, or a leader's demand to truncate committed records. */
   countLoss(what: 'damagedLogs' | 'refusedTruncations'): void;

@@ -26,7 +26,7 @@ export interface IsrChangesOptions {
   send(version: number, body: Uint8Array, onResponse: (response: Uint8Array | null) => void): void;
 }
 
-interface Wish {
+interface PendingIsrChange {
   readonly current: () => IsrChange | null;
   readonly done: (asked: IsrChange, result: AlterPartitionResult) => void;
 }
@@ -55,7 +55,7 @@ const finalCodes: ReadonlySet<number> = new Set([
 /** Collects the ISR changes that this thread's partitions want, and sends them all in one request at a time. */
 export class IsrChanges {
   private readonly options: IsrChangesOptions;
-  private wishes: Wish[] = [];
+  private pendingChanges: PendingIsrChange[] = [];
   private isBusy = false;
   private isPlanned = false;
 
@@ -64,7 +64,7 @@ export class IsrChanges {
   }
 
   ask(current: () => IsrChange | null, done: (asked: IsrChange, result: AlterPartitionResult) => void): void {
-    this.wishes.push({ current, done });
+    this.pendingChanges.push({ current, done });
     this.plan(0);
   }
 
@@ -79,14 +79,14 @@ export class IsrChanges {
   }
 
   private send(): void {
-    const asked: { readonly wish: Wish; readonly change: IsrChange }[] = [];
+    const asked: { readonly wish: PendingIsrChange; readonly change: IsrChange }[] = [];
     let next = 0;
-    for (; next < this.wishes.length && asked.length < maxConcurrent; next++) {
-      const wish = this.wishes[next]!;
-      const change = wish.current();
-      if (change !== null) asked.push({ wish, change });
+    for (; next < this.pendingChanges.length && asked.length < maxConcurrent; next++) {
+      const pendingChange = this.pendingChanges[next]!;
+      const change = pendingChange.current();
+      if (change !== null) asked.push({ wish: pendingChange, change });
     }
-    this.wishes = this.wishes.slice(next);
+    this.pendingChanges = this.pendingChanges.slice(next);
     if (asked.length === 0) return;
     this.isBusy = true;
     const writer = new Writer();
@@ -100,16 +100,16 @@ export class IsrChanges {
           : nullWhereBroken(() => decodeAlterPartitionResponse(new Reader(result), alterPartitionVersion));
       const results = response === null || response.errorCode !== 0 ? new Map() : resultsOf(response);
       let hasFailed = false;
-      for (const { wish, change } of asked) {
+      for (const { wish: pendingChange, change } of asked) {
         const result: AlterPartitionResult | undefined = results.get(partitionKey(change.topicId, change.partition));
         if (result !== undefined && finalCodes.has(result.errorCode)) {
-          wish.done(change, result);
+          pendingChange.done(change, result);
         } else {
           hasFailed = true;
-          this.wishes.push(wish);
+          this.pendingChanges.push(pendingChange);
         }
       }
-      if (this.wishes.length > 0) this.plan(hasFailed ? retryMs : 0);
+      if (this.pendingChanges.length > 0) this.plan(hasFailed ? retryMs : 0);
     });
   }
 

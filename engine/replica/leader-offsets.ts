@@ -30,7 +30,7 @@ export interface OffsetsRequest {
  * Builds the request for the leader's log end or start offsets (ListOffsets as a follower returns the log end offset,
  * not the high watermark), or for the end of the previous epoch when starting after the tiered segments.
  */
-export function askForOffsets(
+export function leaderOffsetsRequest(
   nodeId: NodeId,
   entries: readonly FollowedEntry[],
   what: keyof typeof place | 'needsEpoch',

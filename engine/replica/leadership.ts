@@ -181,7 +181,7 @@ export class Leadership {
    * The partition was asleep, so its in-sync followers did not have to fetch. Each was caught up when it was last heard
    * from, and its lag time counts from then.
    */
-  endRest(heardMs: (id: NodeId) => number): void {
+  endSleep(heardMs: (id: NodeId) => number): void {
     for (const follower of this.followers.values()) {
       if (!this.maximalIsr.includes(follower.id)) continue;
       follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, heardMs(follower.id));

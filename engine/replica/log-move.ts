@@ -7,7 +7,7 @@ import { LogError, type LogFailure } from '../log/log-error.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { ReadLocation } from '../log/reader.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
-import { agreedEnd, beginsBefore, isSoundBatch } from './copied-batches.ts';
+import { truncationOffsetFor, beginsBefore, isValidBatch } from './copied-batches.ts';
 import type { MovingLog } from './moving-log.ts';
 import type { Partition } from './partition.ts';
 
@@ -46,7 +46,7 @@ export class LogMove implements MovingLog {
   /** The future log may hold records that the current log does not have. */
   private isUnsure = true;
   /** How often the current log was truncated. Records that were read before a truncation are not copied after it. */
-  private cuts = 0;
+  private truncationCount = 0;
 
   constructor(
     partition: Partition,
@@ -73,10 +73,10 @@ export class LogMove implements MovingLog {
     return this.partition.log.logEndOffset - this.future.logEndOffset;
   }
 
-  cut(): void {
+  onTruncated(): void {
     this.isUnsure = true;
     this.isPromoting = false;
-    this.cuts += 1;
+    this.truncationCount += 1;
   }
 
   /** `buffer` belongs to the move until `done`. */
@@ -98,32 +98,32 @@ export class LogMove implements MovingLog {
     }
     future.setConfig(configWhileMoving(partition.logConfig));
     future.setHighWatermark(Math.min(partition.log.highWatermark, future.logEndOffset));
-    if (this.isUnsure) this.agree(done);
+    if (this.isUnsure) this.truncateToCurrent(done);
     else this.alignStarts(buffer, done);
   }
 
   /** Truncates what the current log does not have, as a follower does using its leader's epochs. */
-  private agree(done: StepDone): void {
-    const { future, cuts } = this;
+  private truncateToCurrent(done: StepDone): void {
+    const { future, truncationCount } = this;
     const { log } = this.partition;
     const { latestEpoch, logEndOffset } = future;
     const isEmpty = logEndOffset === future.logStartOffset && latestEpoch < 0;
     const theirs = log.endOffsetFor(latestEpoch);
     if (!isEmpty && theirs.endOffset < 0) {
       // The current log does not have this epoch, so no record is known to match.
-      this.beginAnew(done);
+      this.resetFutureLog(done);
       return;
     }
-    const target = isEmpty ? logEndOffset : agreedEnd(future, theirs.epoch, theirs.endOffset);
+    const target = isEmpty ? logEndOffset : truncationOffsetFor(future, theirs.epoch, theirs.endOffset);
     future.truncateTo(Math.min(target, logEndOffset), (error) => {
       const isAgreed =
         isEmpty || (theirs.epoch === latestEpoch && future.logEndOffset >= Math.min(target, logEndOffset));
       const isStuck = future.latestEpoch === latestEpoch && future.logEndOffset === logEndOffset;
       if (error !== null) done('target-lost', 0);
       else if (isAgreed || isStuck) {
-        if (cuts === this.cuts) this.isUnsure = false;
+        if (truncationCount === this.truncationCount) this.isUnsure = false;
         if (isAgreed) done('more', 0);
-        else this.beginAnew(done);
+        else this.resetFutureLog(done);
       } else done('more', 0);
     });
   }
@@ -133,7 +133,7 @@ export class LogMove implements MovingLog {
     const { future } = this;
     const { logStartOffset, localLogStartOffset } = this.partition.log;
     const beginsLater = future.logStartOffset > logStartOffset || future.localLogStartOffset > localLogStartOffset;
-    if (beginsLater || future.logEndOffset < localLogStartOffset) this.beginAnew(done);
+    if (beginsLater || future.logEndOffset < localLogStartOffset) this.resetFutureLog(done);
     else if (future.deleteRecordsBefore(logStartOffset)) {
       this.changed((finish) => future.applyRetention(this.wallMs(), (error) => finish(error)), done);
     } else if (this.lag > 0) this.copy(buffer, done);
@@ -141,7 +141,7 @@ export class LogMove implements MovingLog {
   }
 
   /** Empties the future log. If records lie in the tier, it takes over their epochs and producers. */
-  private beginAnew(done: StepDone): void {
+  private resetFutureLog(done: StepDone): void {
     const { future } = this;
     const { log } = this.partition;
     if (log.localLogStartOffset === log.logStartOffset) {
@@ -160,11 +160,11 @@ export class LogMove implements MovingLog {
   }
 
   private copy(buffer: Uint8Array, done: StepDone): void {
-    const { cuts } = this;
+    const { truncationCount } = this;
     const { log } = this.partition;
     log.locate(this.future.logEndOffset, buffer.length, log.logEndOffset, true, (error, location) => {
       if (error !== null) this.readFailed(error, done);
-      else if (location.status === 'found') this.read(location, buffer, cuts, done);
+      else if (location.status === 'found') this.read(location, buffer, truncationCount, done);
       else {
         // The log's start or end has moved since.
         this.isUnsure = true;
@@ -173,7 +173,7 @@ export class LogMove implements MovingLog {
     });
   }
 
-  private read(location: ReadLocation, buffer: Uint8Array, cuts: number, done: StepDone): void {
+  private read(location: ReadLocation, buffer: Uint8Array, truncationCount: number, done: StepDone): void {
     const { lengthBytes } = location;
     const isLarge = lengthBytes > buffer.length;
     if (isLarge && lengthBytes > limits.oversizeBytes) {
@@ -182,11 +182,11 @@ export class LogMove implements MovingLog {
     }
     const target = isLarge ? new Uint8Array(lengthBytes) : buffer.subarray(0, lengthBytes);
     this.partition.log.readInto(location, target, (error, result) => {
-      if (this.isEnded || cuts !== this.cuts) done('more', 0);
+      if (this.isEnded || truncationCount !== this.truncationCount) done('more', 0);
       else if (error !== null) this.readFailed(error, done);
       else if (result.lengthBytes > 0) this.append(target.subarray(0, result.lengthBytes), buffer.length, done);
       else if (result.requiredBytes > lengthBytes) {
-        this.read({ ...location, lengthBytes: result.requiredBytes, endOffset: -1 }, buffer, cuts, done);
+        this.read({ ...location, lengthBytes: result.requiredBytes, endOffset: -1 }, buffer, truncationCount, done);
       } else this.readFailed(new LogError('corrupt', 'no batch where there should be one'), done);
     });
   }
@@ -214,7 +214,7 @@ export class LogMove implements MovingLog {
     let copiedBytes = 0;
     while (walk.next()) {
       const { at, sizeBytes } = walk;
-      if (!isSoundBatch(future, this.checksum, records, at)) break;
+      if (!isValidBatch(future, this.checksum, records, at)) break;
       future.stage(records, at, sizeBytes);
       copiedBytes += sizeBytes;
     }
@@ -237,9 +237,9 @@ export class LogMove implements MovingLog {
       done('caught-up', copiedBytes);
       return;
     }
-    const { cuts } = this;
+    const { truncationCount } = this;
     this.future.flush((error) => {
-      if (error === null && cuts === this.cuts) this.isPromoting = true;
+      if (error === null && truncationCount === this.truncationCount) this.isPromoting = true;
       done(error === null ? 'caught-up' : 'target-lost', copiedBytes);
     });
   }

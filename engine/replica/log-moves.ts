@@ -8,7 +8,7 @@ import { type OpenLogOptions, openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { noFutureLog, type PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import { errorCode } from '../protocol/errors.ts';
-import { holdStill } from './hold-still.ts';
+import { quiesce } from './hold-still.ts';
 import type { ReplicaHost } from './host.ts';
 import type { LogDirectory } from './log-directory.ts';
 import { LogMove, type MoveStep } from './log-move.ts';
@@ -34,7 +34,7 @@ interface Tracked {
   /** A step is in flight, or the logs are being switched. */
   isBusy: boolean;
   /** There was nothing to do at the last check. */
-  isResting: boolean;
+  isIdle: boolean;
   /** Monotonic: the earliest time of the next step. */
   notBeforeMs: number;
 }
@@ -154,13 +154,13 @@ export class LogMoves {
   imageChanged(row: PartitionRow): void {
     const tracked = this.moves.get(row);
     if (tracked === undefined) return;
-    tracked.isResting = false;
+    tracked.isIdle = false;
     this.pump();
   }
 
   /** To be called about once a second. */
   tick(): void {
-    for (const tracked of this.moves.values()) tracked.isResting = false;
+    for (const tracked of this.moves.values()) tracked.isIdle = false;
     this.pump();
   }
 
@@ -177,9 +177,9 @@ export class LogMoves {
     const name = futureDirectoryName(topic, index, topicId);
     const { log, logConfig: config } = partition;
     const identity = { topic, partition: index, topicId, directory: name };
-    if (!isAgain) log.barCleaning();
+    if (!isAgain) log.pauseCleaning();
     const failed = (error: Error): void => {
-      log.allowCleaning();
+      log.resumeCleaning();
       this.options.host.clientLog.error({ err: error, partition: partition.name }, 'a log cannot be moved');
       opened(errorCode.KAFKA_STORAGE_ERROR);
     };
@@ -208,7 +208,7 @@ export class LogMoves {
     const { disk } = directories[directory]!;
     const { checksum, clock } = environment;
     const move = new LogMove(partition, directory, disk, future, checksum, () => clock.wallMs());
-    const tracked = { move, isBusy: false, isResting: false, notBeforeMs: Number.NEGATIVE_INFINITY };
+    const tracked = { move, isBusy: false, isIdle: false, notBeforeMs: Number.NEGATIVE_INFINITY };
     partition.setMove(move);
     this.moves.set(partition.identity.row, tracked);
     this.publish(move);
@@ -224,7 +224,7 @@ export class LogMoves {
     moves.setMoving(this.moves.size > 0);
     for (const tracked of this.moves.values()) {
       if (this.running >= this.options.host.moves.atOnce()) return;
-      if (tracked.isBusy || tracked.isResting || tracked.notBeforeMs > clock.monotonicMs()) continue;
+      if (tracked.isBusy || tracked.isIdle || tracked.notBeforeMs > clock.monotonicMs()) continue;
       const waitMs = tracked.move.lag > 0 ? Math.ceil(this.throttle.waitMs()) : 0;
       if (waitMs > 0) this.later(waitMs);
       else this.run(tracked);
@@ -246,7 +246,7 @@ export class LogMoves {
     move.step(buffer, (step, copiedBytes) => {
       this.throttle.record(copiedBytes);
       if (move.isEnded) this.giveBack(tracked, buffer);
-      else if (step === 'caught-up' && this.mayChangePlaces(move)) this.changePlaces(tracked, buffer);
+      else if (step === 'caught-up' && this.maySwap(move)) this.swap(tracked, buffer);
       else {
         this.giveBack(tracked, buffer);
         this.publish(move);
@@ -255,7 +255,7 @@ export class LogMoves {
     });
   }
 
-  private mayChangePlaces({ partition, directory }: LogMove): boolean {
+  private maySwap({ partition, directory }: LogMove): boolean {
     return this.options.isAssigned(partition.identity.row, directory);
   }
 
@@ -276,7 +276,7 @@ export class LogMoves {
 
   private stepped(tracked: Tracked, step: MoveStep): void {
     const { clock } = this.options.host;
-    if (step === 'caught-up') tracked.isResting = true;
+    if (step === 'caught-up') tracked.isIdle = true;
     else if (step === 'unreadable') tracked.notBeforeMs = clock.monotonicMs() + moveLimits.retryMs;
     else if (step !== 'more') this.lose(tracked, step);
   }
@@ -296,7 +296,7 @@ export class LogMoves {
     move.future.flushForClose(() => move.future.close(() => {}));
   }
 
-  private changePlaces(tracked: Tracked, buffer: Uint8Array): void {
+  private swap(tracked: Tracked, buffer: Uint8Array): void {
     const { move } = tracked;
     const { partition } = move;
     this.options.names.run(partition.name, (release) => {
@@ -309,8 +309,8 @@ export class LogMoves {
         leave('more');
         return;
       }
-      holdStill(partition, this.options.host.clock, moveLimits.holdMs, (isStill) => {
-        if (!isStill) {
+      quiesce(partition, this.options.host.clock, moveLimits.holdMs, (isQuiescent) => {
+        if (!isQuiescent) {
           leave('caught-up');
           return;
         }
@@ -359,7 +359,7 @@ export class LogMoves {
     move.isEnded = true;
     this.moves.delete(partition.identity.row);
     partition.setMove(null);
-    partition.log.allowCleaning();
+    partition.log.resumeCleaning();
   }
 
   private publish({ partition, directory, isPromoting, future }: LogMove, isGone = false): void {

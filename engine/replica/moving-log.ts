@@ -2,5 +2,5 @@
 export interface MovingLog {
   readonly logStartOffset: number;
   /** The current log was truncated. */
-  cut(): void;
+  onTruncated(): void;
 }

@@ -71,7 +71,7 @@ export class PartitionLogOpener {
         return;
       }
       // The topic was deleted and created again, and the process ended before the old directory was renamed.
-      this.setAside(directory.disk, partition, (renameError) => {
+      this.markAsStray(directory.disk, partition, (renameError) => {
         if (renameError === null) open(true, done);
         else done(renameError, log);
       });
@@ -121,7 +121,7 @@ export class PartitionLogOpener {
     });
   }
 
-  private setAside(disk: Disk, partition: Partition, done: (error: DiskError | null) => void): void {
+  private markAsStray(disk: Disk, partition: Partition, done: (error: DiskError | null) => void): void {
     const { host, retirement } = this.options;
     const { topic, partition: index } = partition.identity;
     const stray = strayDirectoryName(topic, index, retirement.randomHex());

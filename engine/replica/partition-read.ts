@@ -1,4 +1,4 @@
-import type { LentRange } from '../base/disk.ts';
+import type { FileRegion } from '../base/disk.ts';
 import { atLeastOneBatch, fetchEntry } from '../base/fetch-entry.ts';
 import { type FetchReader, readsToLogEnd } from '../base/fetch-reader.ts';
 import { getWide } from '../base/words.ts';
@@ -17,7 +17,7 @@ import { copyVisible, partOf, type TierPage } from './tier.ts';
 const maxAttempts = 4;
 
 /** Used instead of a chunk when the records are sent with sendfile. */
-export const lentChunk = -0x80000000;
+export const fileRegionChunk = -0x80000000;
 
 /** Which threads can send the records with sendfile. */
 export type FileSender = 'none' | 'thisThread' | 'otherThread';
@@ -36,7 +36,7 @@ export class PartitionReads {
   /** The memory that was taken since `begin`. */
   private takenBytes = 0;
   /** The file regions that are sent with sendfile, by entry; undefined if the connection does not support it. */
-  private readonly lent: Map<number, LentRange> | undefined;
+  private readonly pinnedRegions: Map<number, FileRegion> | undefined;
   private readonly sharesFiles: boolean;
 
   constructor(words: Int32Array, reader: FetchReader, memory: FetchMemory, sendsFiles: FileSender) {
@@ -44,7 +44,7 @@ export class PartitionReads {
     this.reader = reader;
     this.memory = memory;
     this.isOfFollower = reader.replicaId >= 0;
-    this.lent = sendsFiles === 'none' ? undefined : new Map();
+    this.pinnedRegions = sendsFiles === 'none' ? undefined : new Map();
     this.sharesFiles = sendsFiles === 'otherThread';
   }
 
@@ -79,8 +79,8 @@ export class PartitionReads {
     // sendfile.
     const committed = Math.min(bound, log.highWatermark);
     const isCommitted = committed === bound || log.bytesBetween(fetchOffset, committed) >= Math.max(wanted, 1);
-    const mayLend = this.lent !== undefined && isCommitted && partition.delays === null;
-    log.locate(fetchOffset, wanted, mayLend ? committed : bound, minOneBatch, (error, location) => {
+    const maySendFile = this.pinnedRegions !== undefined && isCommitted && partition.delays === null;
+    log.locate(fetchOffset, wanted, maySendFile ? committed : bound, minOneBatch, (error, location) => {
       if (error !== null && tries > 1 && partition.hasLeft(log, error)) {
         this.readOne(at, partition, finished, tries - 1);
       } else if (error !== null) {
@@ -94,15 +94,15 @@ export class PartitionReads {
         const again = tries > 1 ? () => this.readOne(at, partition, finished, tries - 1) : undefined;
         const read = () =>
           this.readLocated(at, partition, location, location.lengthBytes, minOneBatch, finished, again);
-        if (!mayLend) read();
+        if (!maySendFile) read();
         else
-          log.lend(location, minOneBatch, (range, nextOffset) => {
+          log.pin(location, minOneBatch, (range, nextOffset) => {
             const isUsable = range !== null && (!this.sharesFiles || range.share?.() === true);
             if (!isUsable) {
-              range?.giveBack();
+              range?.release();
               read();
             } else if (this.take(at, partition, range))
-              this.tellAborted(at, partition, location, nextOffset, finished, again);
+              this.addAbortedTransactions(at, partition, location, nextOffset, finished, again);
             else finished();
           });
       }
@@ -124,7 +124,7 @@ export class PartitionReads {
     words[at + fetchEntry.length] = isRaw
       ? length
       : copyVisible(page, part, offset, target, partition.host.checksum, this.reader.exposesControlRecords);
-    if (this.reader.readCommitted && !this.putAborted(at, part.aborted)) this.giveBack(at);
+    if (this.reader.readCommitted && !this.putAborted(at, part.aborted)) this.releaseEntry(at);
     else partition.host.tier?.served(partition, page, part.nextOffset);
   }
 
@@ -139,15 +139,15 @@ export class PartitionReads {
   }
 
   /** The records stay in their file. */
-  private take(at: number, partition: Partition, range: LentRange): boolean {
+  private take(at: number, partition: Partition, range: FileRegion): boolean {
     if (this.isCancelled) {
-      range.giveBack();
+      range.release();
       return false;
     }
     const { words } = this;
-    words[at + fetchEntry.chunk] = lentChunk;
+    words[at + fetchEntry.chunk] = fileRegionChunk;
     words[at + fetchEntry.length] = range.lengthBytes;
-    this.lent!.set(at, range);
+    this.pinnedRegions!.set(at, range);
     if (this.isOfFollower) partition.throttle.sent(range.lengthBytes);
     return true;
   }
@@ -156,7 +156,7 @@ export class PartitionReads {
    * A read_committed consumer skips the records of aborted transactions itself, but must be told about these
    * transactions.
    */
-  private tellAborted(
+  private addAbortedTransactions(
     at: number,
     partition: Partition,
     location: ReadLocation,
@@ -174,7 +174,7 @@ export class PartitionReads {
         finished();
         return;
       }
-      this.giveBack(at);
+      this.releaseEntry(at);
       if (error instanceof LogError && error.reason === 'gone' && again !== undefined && !this.isCancelled) again();
       else if (error !== null) this.failRead(at, partition, error, finished);
       else finished();
@@ -198,17 +198,17 @@ export class PartitionReads {
   }
 
   /** Releases what was read for the entry at `at`, because it will not be sent. */
-  private giveBack(at: number): void {
+  private releaseEntry(at: number): void {
     const chunk = this.words[at + fetchEntry.chunk]!;
-    if (chunk === lentChunk) this.lentFor(at).giveBack();
+    if (chunk === fileRegionChunk) this.fileRegionFor(at).release();
     else this.memory.release(chunk);
     this.words[at + fetchEntry.chunk] = -1;
     this.words[at + fetchEntry.length] = 0;
   }
 
   /** The file region pinned for the entry at `at`. The caller must release it. */
-  lentFor(at: number): LentRange {
-    return this.lent!.get(at)!;
+  fileRegionFor(at: number): FileRegion {
+    return this.pinnedRegions!.get(at)!;
   }
 
   private readLocated(
@@ -235,7 +235,7 @@ export class PartitionReads {
         words[at + fetchEntry.length] =
           delays?.hide(target, lengthBytes, location.fetchOffset, this.reader.exposesControlRecords) ?? lengthBytes;
         if (this.isOfFollower) partition.throttle.sent(result.lengthBytes);
-        this.tellAborted(at, partition, location, result.nextOffset, finished, again);
+        this.addAbortedTransactions(at, partition, location, result.nextOffset, finished, again);
         return;
       }
       memory.release(chunk);

@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts';
 import type { NodeId } from '../base/brands.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Append } from './append.ts';
-import { askForIsr } from './ask-for-isr.ts';
+import { submitAlterPartition } from './ask-for-isr.ts';
 import { type Assignment, Leadership } from './leadership.ts';
 import type { Partition } from './partition.ts';
 import { WaitingAppends } from './waiting-appends.ts';
@@ -72,7 +72,7 @@ export class PartitionReplication {
     return !this.unreplicated.isEmpty || !this.deletions.isEmpty;
   }
 
-  /** Returns whether the role or the epoch is new. `beginTerm` follows as soon as the log is open. */
+  /** Returns whether the role or the epoch is new. `beginLeaderEpoch` follows as soon as the log is open. */
   becomeLeader(assignment: Assignment): boolean {
     assert(assignment.leaderEpoch >= this.epoch, 'partition: the leader epoch must not decrease');
     const { host } = this.partition;
@@ -88,7 +88,7 @@ export class PartitionReplication {
     return isNew;
   }
 
-  beginTerm(): void {
+  beginLeaderEpoch(): void {
     const { log, host } = this.partition;
     assert(this.assignment !== null, 'partition: a leader has an assignment');
     log.assignEpoch(this.epoch);
@@ -122,11 +122,11 @@ export class PartitionReplication {
     const before = log.highWatermark;
     log.setHighWatermark(Math.min(highWatermark, log.logEndOffset));
     this.lagCount = Math.max(0, highWatermark - log.logEndOffset);
-    partition.rest.caughtUpIn(highWatermark === log.logEndOffset ? leaderEpoch : -1);
+    partition.sleepState.caughtUpIn(highWatermark === log.logEndOffset ? leaderEpoch : -1);
     const start = Math.min(logStartOffset, log.highWatermark);
     if (start > log.logStartOffset && log.deleteRecordsBefore(start)) partition.logChanged('start');
     partition.logChanged('end');
-    if (log.highWatermark > before) partition.watches.tell();
+    if (log.highWatermark > before) partition.waiters.notify();
   }
 
   /** A follower fetches from `offset` on. Returns 0, or the error code for its response. */
@@ -137,7 +137,7 @@ export class PartitionReplication {
     if (followers?.fetched(id, offset, logStartOffset, brokerEpoch, log.logEndOffset, nowMs) !== true) {
       return errorCode.NOT_LEADER_OR_FOLLOWER;
     }
-    if (followers.expansion(id, log.highWatermark) !== null) this.askForIsr();
+    if (followers.expansion(id, log.highWatermark) !== null) this.submitAlterPartition();
     this.advanceHighWatermark();
     this.deletions.check();
     return 0;
@@ -146,8 +146,8 @@ export class PartitionReplication {
   /** Removes replicas from the ISR that have lagged for too long. To be called periodically. */
   shrinkIsr(): void {
     const { followers, partition } = this;
-    if (followers === null || !partition.isOnline || this.currentRole !== 'leader' || partition.rest.isResting) return;
-    if (followers.shrinking(partition.log.logEndOffset, partition.host.clock.monotonicMs()) !== null) this.askForIsr();
+    if (followers === null || !partition.isOnline || this.currentRole !== 'leader' || partition.sleepState.isResting) return;
+    if (followers.shrinking(partition.log.logEndOffset, partition.host.clock.monotonicMs()) !== null) this.submitAlterPartition();
   }
 
   /** Calls `done` when no live replica has records below `offset`. */
@@ -177,7 +177,7 @@ export class PartitionReplication {
       else this.unreplicated.add(append);
     }
     this.advanceHighWatermark();
-    this.partition.followerWatches.tell();
+    this.partition.followerWaiters.notify();
   }
 
   /** Commits the records that all in-sync replicas have; without other replicas, all written records. */
@@ -196,7 +196,7 @@ export class PartitionReplication {
     }
     partition.logChanged('end');
     if (!this.unreplicated.isEmpty) this.unreplicated.reached(log.highWatermark, code);
-    if (log.highWatermark > before) partition.watches.tell();
+    if (log.highWatermark > before) partition.waiters.notify();
   }
 
   /** No live replica has records below it, and neither has a future log in another directory. */
@@ -206,7 +206,7 @@ export class PartitionReplication {
     return this.followers?.lowWatermark(own) ?? own;
   }
 
-  private askForIsr(): void {
-    askForIsr(this.partition, this.partition.host, () => this.advanceHighWatermark());
+  private submitAlterPartition(): void {
+    submitAlterPartition(this.partition, this.partition.host, () => this.advanceHighWatermark());
   }
 }

@@ -20,10 +20,10 @@ import { type InheritedState, PartitionReplication, type ReplicaRole } from './p
 import { PartitionUsage } from './partition-usage.ts';
 import { PublishedLog } from './published-log.ts';
 import { ReadFailures } from './read-failures.ts';
-import { Rest } from './sleep/rest.ts';
+import { SleepState } from './sleep/rest.ts';
 import { ReplicationThrottle } from './throttle.ts';
 import type { DeletionDone } from './waiting-deletions.ts';
-import { Watches } from './watches.ts';
+import { FetchWaiters } from './watches.ts';
 
 /**
  * What has changed in a log:
@@ -47,9 +47,9 @@ export class Partition implements AppendTarget {
   readonly host: ReplicaHost;
   readonly replication: PartitionReplication;
   /** Fetches that wait for records: consumers for those below the high watermark, followers for any. */
-  readonly watches = new Watches();
-  readonly followerWatches = new Watches();
-  readonly rest: Rest = new Rest(this);
+  readonly waiters = new FetchWaiters();
+  readonly followerWaiters = new FetchWaiters();
+  readonly sleepState: SleepState = new SleepState(this);
   readonly usage = new PartitionUsage();
   readonly throttle: ReplicationThrottle;
   private readonly publisher: PublishedLog;
@@ -160,9 +160,9 @@ export class Partition implements AppendTarget {
 
   /** Nothing is waiting or in flight, so its log could be closed and reopened unnoticed. */
   get isIdle(): boolean {
-    if (!this.gate.isOpen || !this.watches.isEmpty || this.replication.hasWaitingRequests) return false;
+    if (!this.gate.isOpen || !this.waiters.isEmpty || this.replication.hasWaitingRequests) return false;
     if (this.move !== null || this.delays?.isIdle === false) return false;
-    if (!this.queue.isIdle || (this.hasOtherReplicas && !this.rest.allowsClosing)) return false;
+    if (!this.queue.isIdle || (this.hasOtherReplicas && !this.sleepState.allowsClosing)) return false;
     return this.openLog === undefined || (this.openLog.isIdle && !this.openLog.hasOpenTransaction);
   }
 
@@ -183,7 +183,7 @@ export class Partition implements AppendTarget {
   deleteRecordsBefore(offset: number, timeoutMs: number, done: DeletionDone): void {
     if (this.log.deleteRecordsBefore(offset)) this.logChanged('start');
     // Even if nothing was deleted here, the response needs the log start offsets of the followers.
-    this.rest.rouse();
+    this.sleepState.wake();
     this.host.writeCheckpoints('log-starts', () => {
       if (this.refused() !== 0) done(this.errorCode, -1);
       else this.replication.awaitDeletion(offset, timeoutMs, done);
@@ -213,11 +213,11 @@ export class Partition implements AppendTarget {
     if (log !== undefined) {
       this.publisher.begin(log);
       const change = this.configureLog(log);
-      if (this.role === 'leader') this.replication.beginTerm();
+      if (this.role === 'leader') this.replication.beginLeaderEpoch();
       else this.logChanged('end');
       // Only now, because a leader that wakes must know its followers.
       this.logChanged(change);
-      this.rest.look();
+      this.sleepState.check();
     }
     this.gate.open();
   }
@@ -232,8 +232,8 @@ export class Partition implements AppendTarget {
   }
 
   /** Whether nothing that changes the log is in flight. */
-  get isStill(): boolean {
-    return this.queue.isIdle && !this.gate.isCopying && this.log.isIdle;
+  get isQuiescent(): boolean {
+    return this.queue.isIdle && !this.gate.isReplicating && this.log.isIdle;
   }
 
   release(): void {
@@ -261,10 +261,10 @@ export class Partition implements AppendTarget {
   logChanged(reason: LogChange): void {
     this.publisher.changed(reason);
     if (reason === 'truncated') {
-      this.futureLog?.cut();
-      this.delayedRecords?.logCut();
+      this.futureLog?.onTruncated();
+      this.delayedRecords?.logTruncated();
     } else this.delayedRecords?.logChanged();
-    if (this.leadership !== null && this.rest.isResting) this.rest.look();
+    if (this.leadership !== null && this.sleepState.isResting) this.sleepState.check();
   }
 
   /** This log may have delayed records. Without a `state`, it has had none so far. */
@@ -287,8 +287,8 @@ export class Partition implements AppendTarget {
    * The same, but first waits for replication and truncation in flight, perhaps for an earlier leader. Nothing else
    * starts until then.
    */
-  whenCopied(action: () => void): void {
-    this.gate.closeForCopies();
+  whenReplicationIdle(action: () => void): void {
+    this.gate.closeForReplication();
     this.gate.pass(action);
   }
 
@@ -338,8 +338,8 @@ export class Partition implements AppendTarget {
   }
 
   /** A follower has staged a batch of its leader's. */
-  countCopied(bytes: number): void {
-    this.host.replication.countCopied(bytes);
+  countReplicated(bytes: number): void {
+    this.host.replication.countReplicated(bytes);
   }
 
   written(appends: readonly Append[], code: number): void {
@@ -367,15 +367,15 @@ export class Partition implements AppendTarget {
   /** The metadata says that this node leads, or still leads. */
   lead(assignment: Assignment): void {
     if (assignment.leaderEpoch < this.leaderEpoch) return;
-    if (this.gate.isCopying) {
+    if (this.gate.isReplicating) {
       this.nextAssignment = assignment;
-      this.gate.closeForCopies();
+      this.gate.closeForReplication();
       return;
     }
     const isNew = this.replication.becomeLeader(assignment);
     if (this.openLog === undefined) return;
-    this.replication.beginTerm();
-    if (isNew) this.wakeWatches();
+    this.replication.beginLeaderEpoch();
+    if (isNew) this.wakeWaiters();
   }
 
   /** Another node leads. Waiting requests fail, and staged batches are written, to be kept or truncated later. */
@@ -385,25 +385,25 @@ export class Partition implements AppendTarget {
     if (!this.replication.becomeFollower(leaderEpoch)) return;
     this.queue.submit();
     this.replication.failWaiting(errorCode.NOT_LEADER_OR_FOLLOWER);
-    this.wakeWatches();
+    this.wakeWaiters();
   }
 
-  /** A follower writes or truncates: until `copyEnded` nothing else changes the log. */
-  copyBegan(): void {
+  /** A follower writes or truncates: until `replicationEnded` nothing else changes the log. */
+  replicationBegan(): void {
     assert(this.role === 'follower', 'partition: only a follower replicates');
-    this.gate.copyBegan();
+    this.gate.replicationBegan();
   }
 
-  copyEnded(): void {
-    this.gate.copyEnded();
-    if (this.gate.isCopying) return;
+  replicationEnded(): void {
+    this.gate.replicationEnded();
+    if (this.gate.isReplicating) return;
     const next = this.nextAssignment;
     this.nextAssignment = null;
     if (next !== null) this.lead(next);
     this.gate.open();
   }
 
-  copyFailed(error: Error): void {
+  replicationFailed(error: Error): void {
     this.host.logger.error({ err: error, partition: this.name }, 'a log could not be truncated');
     this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
     if (error instanceof DiskError && this.disk?.isOnline() === true) this.reportLost();
@@ -428,7 +428,7 @@ export class Partition implements AppendTarget {
     if (this.errorCode !== 0) return;
     this.errorCode = code;
     this.replication.failWaiting(code);
-    this.wakeWatches();
+    this.wakeWaiters();
   }
 
   /** The row must not be written any more: it belongs to another shard, or to the next topic that gets it. */
@@ -443,8 +443,8 @@ export class Partition implements AppendTarget {
     this.goOffline(code);
   }
 
-  private wakeWatches(): void {
-    this.watches.tell();
-    this.followerWatches.tell();
+  private wakeWaiters(): void {
+    this.waiters.notify();
+    this.followerWaiters.notify();
   }
 }

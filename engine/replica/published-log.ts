@@ -13,9 +13,9 @@ export class PublishedLog {
   /** The size of the log at the last retention check. */
   private retentionSeenBytes = -1;
   /** The recovery point as it was last published. */
-  private toldRecoveryPoint = -1;
+  private publishedRecoveryPoint = -1;
   /** The end of the cleaned section as it was last published. */
-  private toldCleanedOffset = -1;
+  private publishedCleanedOffset = -1;
 
   constructor(row: PartitionRow, runtime: PartitionRuntime) {
     this.row = row;
@@ -25,8 +25,8 @@ export class PublishedLog {
   /** The partition uses this log from now on. */
   begin(log: PartitionLog): void {
     this.current = log;
-    this.toldRecoveryPoint = -1;
-    this.toldCleanedOffset = -1;
+    this.publishedRecoveryPoint = -1;
+    this.publishedCleanedOffset = -1;
   }
 
   private get log(): PartitionLog {
@@ -53,8 +53,8 @@ export class PublishedLog {
     const { log } = this;
     if (this.isForgotten) return;
     this.runtime.setEnd(this.row, log.logEndOffset, log.highWatermark, log.sizeBytes);
-    if (log.cleanedOffset === this.toldCleanedOffset) return;
-    this.toldCleanedOffset = log.cleanedOffset;
+    if (log.cleanedOffset === this.publishedCleanedOffset) return;
+    this.publishedCleanedOffset = log.cleanedOffset;
     this.runtime.setCleanedOffset(this.row, log.cleanedOffset);
   }
 
@@ -67,8 +67,8 @@ export class PublishedLog {
 
   recoveryPoint(): void {
     const { recoveryPoint } = this.log;
-    if (recoveryPoint === this.toldRecoveryPoint || this.isForgotten) return;
-    this.toldRecoveryPoint = recoveryPoint;
+    if (recoveryPoint === this.publishedRecoveryPoint || this.isForgotten) return;
+    this.publishedRecoveryPoint = recoveryPoint;
     this.runtime.setRecoveryPoint(this.row, recoveryPoint);
   }
 

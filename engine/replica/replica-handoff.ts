@@ -20,7 +20,7 @@ interface OpenReplica {
   readonly log: LogData;
   readonly leadership: LeadershipData | null;
   readonly markersKnownSinceMs: number;
-  readonly isResting: boolean;
+  readonly isAsleep: boolean;
   readonly neededMs: number;
 }
 
@@ -28,7 +28,7 @@ interface OpenReplica {
 export interface ReleasedReplicas {
   readonly rows: readonly PartitionRow[];
   readonly open: readonly OpenReplica[];
-  /** See `Sleepers.lastMarkerMs`. */
+  /** See `SleepManager.lastMarkerMs`. */
   readonly lastMarkerMs: number;
 }
 
@@ -59,13 +59,13 @@ export class ReplicaHandoff {
     // Coordinators keep their state with the logs of internal topics.
     if (topics.isInternal(partitions.topicRow(row)) || !replicas.hasStarted(row)) return 'pinned';
     if (replicas.needsRecovery(row) || runtime.futureDirectory(row) >= 0 || runtime.isUnusable(row)) return 'pinned';
-    if (replicas.sleepers?.isJoining(row) === true) return 'busy';
+    if (replicas.sleepManager?.isJoining(row) === true) return 'busy';
     const partition = replicas.peek(row);
     if (partition === undefined) return 'ready';
     if (!partition.isOpen) return 'busy';
     if (this.isPinned(partition)) return 'pinned';
     const isInTerm = !partition.isToLead && partition.leaderEpoch === partitions.leaderEpoch(row);
-    const isIdle = !partition.replication.hasWaitingRequests && partition.isStill && partition.log.isExportable;
+    const isIdle = !partition.replication.hasWaitingRequests && partition.isQuiescent && partition.log.isExportable;
     return partition.usage.isRequested && isInTerm && isIdle && partition.leadership?.isChanging !== true
       ? 'ready'
       : 'busy';
@@ -73,10 +73,10 @@ export class ReplicaHandoff {
 
   /** Every row must be ready. `done` is called when this thread no longer uses their files. */
   release(rows: readonly PartitionRow[], done: (released: ReleasedReplicas) => void): void {
-    const { sleepers } = this.replicas;
+    const { sleepManager } = this.replicas;
     const open: OpenReplica[] = [];
-    const closed = countdown(1, () => done({ rows, open, lastMarkerMs: sleepers?.lastMarkerMs ?? 0 }));
-    sleepers?.released(rows);
+    const closed = countdown(1, () => done({ rows, open, lastMarkerMs: sleepManager?.lastMarkerMs ?? 0 }));
+    sleepManager?.released(rows);
     for (const row of rows) {
       assert(this.readinessOf(row) === 'ready', 'handoff: a replica is released before it is ready');
       this.tables.closedHere.delete(row);
@@ -91,8 +91,8 @@ export class ReplicaHandoff {
   /** This shard owns the rows now. */
   adopt({ rows, open, lastMarkerMs }: ReleasedReplicas): void {
     const { replicas } = this;
-    const { sleepers, metadata, directories } = replicas;
-    if (sleepers !== undefined) sleepers.lastMarkerMs = Math.max(sleepers.lastMarkerMs, lastMarkerMs);
+    const { sleepManager, metadata, directories } = replicas;
+    if (sleepManager !== undefined) sleepManager.lastMarkerMs = Math.max(sleepManager.lastMarkerMs, lastMarkerMs);
     for (const replica of open) this.adoptOpen(replica);
     for (const row of rows) {
       // A replica that needs recovery is not released.
@@ -116,7 +116,7 @@ export class ReplicaHandoff {
   }
 
   private releaseOpen(partition: Partition, closed: () => void): OpenReplica {
-    const { identity, leadership, markersKnownSinceMs, rest, published, disk } = partition;
+    const { identity, leadership, markersKnownSinceMs, sleepState, published, disk } = partition;
     const { row } = identity;
     this.tables.partitions.delete(row);
     this.options.followers?.remove(row);
@@ -127,18 +127,18 @@ export class ReplicaHandoff {
     });
     // Fetches that wait here go to the new owner when they get this code.
     partition.forget(errorCode.NOT_LEADER_OR_FOLLOWER);
-    const { isResting, neededMs } = rest;
+    const { isResting: isAsleep, neededMs } = sleepState;
     return {
       row,
       log,
       leadership: leadership?.export(this.sharedMinusOwnMs) ?? null,
       markersKnownSinceMs,
-      isResting,
+      isAsleep,
       neededMs,
     };
   }
 
-  private adoptOpen({ row, log, leadership, markersKnownSinceMs, isResting, neededMs }: OpenReplica): void {
+  private adoptOpen({ row, log, leadership, markersKnownSinceMs, isAsleep, neededMs }: OpenReplica): void {
     const { replicas } = this;
     const { metadata, host, environment, nodeId, directories } = this.options;
     assert(!replicas.isLive(row), 'handoff: a replica is open on two shards');
@@ -148,14 +148,14 @@ export class ReplicaHandoff {
     if (leadership !== null) inherited.leadership!.import(leadership, -this.sharedMinusOwnMs);
     const partition = new Partition(identity, host, metadata.runtime, inherited);
     this.tables.partitions.set(row, partition);
-    replicas.sleepers?.made(partition);
+    replicas.sleepManager?.made(partition);
     const term = metadata.partitions.termOf(row);
     if (term.leader === nodeId) partition.lead(term);
     else partition.follow(term.leaderEpoch);
     partition.usage.lastUsedMs = replicas.nowMs;
-    partition.rest.wasNeededAt(neededMs);
+    partition.sleepState.wasNeededAt(neededMs);
     const { disk } = directories[partition.logDirectory]!;
     partition.opened(resumeLog({ ...identity, disk, environment, config: partition.logConfig }, log), 0, disk);
-    if (!isResting) partition.rest.rouse();
+    if (!isAsleep) partition.sleepState.wake();
   }
 }

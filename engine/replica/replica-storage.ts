@@ -18,7 +18,7 @@ interface StorageTables {
   readonly retirement: LogRetirement;
   readonly damaged: DamagedLogs;
   isClosing(): boolean;
-  refillIfDamaged(row: PartitionRow): void;
+  replicateAgainIfDamaged(row: PartitionRow): void;
 }
 
 /** Places the logs of a shard's replicas in log directories, and removes them from there. */
@@ -120,6 +120,6 @@ export class ReplicaStorage {
       this.opener.failed(directory, partition, error);
     }
     partition.opened(undefined, errorCode.KAFKA_STORAGE_ERROR);
-    this.tables.refillIfDamaged(row);
+    this.tables.replicateAgainIfDamaged(row);
   }
 }

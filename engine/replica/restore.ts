@@ -13,7 +13,7 @@ import { walkStored } from '../protocol/records/split-batches.ts';
 import { restoreError } from '../protocol/restore-error.ts';
 import { emptyBytes } from '../protocol/types.ts';
 import { Append } from './append.ts';
-import { holdStill } from './hold-still.ts';
+import { quiesce } from './hold-still.ts';
 import type { Partition } from './partition.ts';
 
 type Done = (response: RestoreBatchesResponse) => void;
@@ -63,8 +63,8 @@ export function restoreStep(partition: Partition, step: RestoreBatchesRequest, d
   log.submit((error) => partition.written([wait], error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR));
 }
 
-function responseOf({ leadership, rest }: Partition, endOffset: number): RestoreBatchesResponse {
-  rest.rouse();
+function responseOf({ leadership, sleepState }: Partition, endOffset: number): RestoreBatchesResponse {
+  sleepState.wake();
   const isBehind = (id: number): boolean => (leadership?.followers.get(id)?.endOffset ?? endOffset) < endOffset;
   return { errorCode: 0, errorMessage: null, endOffset, isReplicated: leadership?.maximalIsr.some(isBehind) !== true };
 }
@@ -100,17 +100,17 @@ function beginningFault(
 /** Followers are told that the leader does not have their offset, and begin there too. */
 function begin(partition: Partition, step: RestoreBatchesRequest, done: Done): void {
   const { log, leaderEpoch } = partition;
-  holdStill(partition, partition.host.clock, holdMs, (isStill) => {
+  quiesce(partition, partition.host.clock, holdMs, (isQuiescent) => {
     const isSame = partition.leaderEpoch === leaderEpoch && partition.isOnline && partition.log === log;
-    if (!isStill || !isSame) {
-      if (isStill) partition.release();
+    if (!isQuiescent || !isSame) {
+      if (isQuiescent) partition.release();
       done(restoreError(errorCode.REQUEST_TIMED_OUT));
       return;
     }
     const localLogStartOffset = step.beginOffset;
     const bare = { logStartOffset: localLogStartOffset, epochs: [], producerSnapshot: null };
     log.beginWith({ ...(step.tiered ?? bare), localLogStartOffset }, (error) => {
-      if (error !== null) partition.copyFailed(error);
+      if (error !== null) partition.replicationFailed(error);
       else {
         if (partition.role === 'leader') log.assignEpoch(partition.leaderEpoch);
         partition.logChanged('truncated');

@@ -4,7 +4,7 @@ import type { SchemaCheck } from '../log/validation/validation-types.ts';
 import type { Append } from './append.ts';
 
 const longestWaitMs = 1000;
-const lookMs = 10;
+const checkIntervalMs = 10;
 
 /**
  * Makes a batch wait if its schema is not known here, because another node may have registered it a moment ago. If the
@@ -37,11 +37,11 @@ export class SchemaWait {
       this.missedAtChange = changes;
       return false;
     }
-    const look = (): void => {
+    const check = (): void => {
       if (ids.changes !== changes || clock.monotonicMs() >= this.endMs) again();
-      else clock.schedule(lookMs, look);
+      else clock.schedule(checkIntervalMs, check);
     };
-    clock.schedule(lookMs, look);
+    clock.schedule(checkIntervalMs, check);
     return true;
   }
 }

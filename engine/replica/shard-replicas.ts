@@ -22,7 +22,7 @@ import { usedByReplicasMs } from './partition-usage.ts';
 import { ReplicaHandoff } from './replica-handoff.ts';
 import { ReplicaStorage } from './replica-storage.ts';
 import type { SleepOptions } from './sleep/sleep-options.ts';
-import { Sleepers } from './sleep/sleepers.ts';
+import { SleepManager } from './sleep/sleepers.ts';
 
 export interface ShardReplicasOptions {
   readonly nodeId: NodeId;
@@ -56,7 +56,7 @@ export class ShardReplicas implements PartitionSource {
   nowMs = 0;
   /** A partition is idle after this time; set with `nowMs`. */
   idleMs = Number.POSITIVE_INFINITY;
-  readonly sleepers: Sleepers | undefined;
+  readonly sleepManager: SleepManager | undefined;
   private readonly options: ShardReplicasOptions;
   private readonly partitions = new Map<PartitionRow, Partition>();
   /** Partitions in unclean directories whose logs this process has closed itself: they open without recovery. */
@@ -91,7 +91,7 @@ export class ShardReplicas implements PartitionSource {
       retirement,
       damaged: this.damaged,
       isClosing: () => this.isClosing,
-      refillIfDamaged: (row) => this.refillIfDamaged(row),
+      replicateAgainIfDamaged: (row) => this.replicateAgainIfDamaged(row),
     });
     this.moves = new LogMoves({
       host,
@@ -104,7 +104,7 @@ export class ShardReplicas implements PartitionSource {
       isAssigned: (row, directory) => !host.moves.areDirectoriesAssigned() || this.choice.assigned(row) === directory,
     });
     this.handoff = new ReplicaHandoff(this, options, { partitions: this.partitions, closedHere: this.closedHere });
-    this.sleepers = options.sleep && new Sleepers(this, options, options.sleep);
+    this.sleepManager = options.sleep && new SleepManager(this, options, options.sleep);
   }
 
   get directories(): readonly LogDirectory[] {
@@ -146,7 +146,7 @@ export class ShardReplicas implements PartitionSource {
   /** The partition, if this shard leads it, or the error code of the response. */
   find(row: PartitionRow, topicGeneration: number, isForClient = true): Partition | number {
     const found = this.findReplica(row, topicGeneration, isForClient);
-    if (!isForClient && typeof found !== 'number') found.rest.fetched(this.nowMs);
+    if (!isForClient && typeof found !== 'number') found.sleepState.fetched(this.nowMs);
     if (typeof found === 'number' || found.role === 'leader' || found.isToLead) return found;
     return errorCode.NOT_LEADER_OR_FOLLOWER;
   }
@@ -234,28 +234,28 @@ export class ShardReplicas implements PartitionSource {
 
   /**
    * A published image changed the leader or the replicas, as in an election or a reassignment. A partition without an
-   * object sees that when the object is created. `isFirstLook`: the thread has just started.
+   * object sees that when the object is created. `isInitialCheck`: the thread has just started.
    */
-  update(row: PartitionRow, isFirstLook = false): void {
+  update(row: PartitionRow, isInitialCheck = false): void {
     this.moves.imageChanged(row);
-    this.sleepers?.imageChanged(row);
-    this.refillIfDamaged(row);
-    const isWanted = (): boolean => this.mayOpen(row) && (this.choice.isLost(row) || this.mustOpen(row, isFirstLook));
+    this.sleepManager?.imageChanged(row);
+    this.replicateAgainIfDamaged(row);
+    const isWanted = (): boolean => this.mayOpen(row) && (this.choice.isLost(row) || this.mustOpen(row, isInitialCheck));
     const partition = this.partitions.get(row) ?? (isWanted() ? this.openForReplicas(row) : undefined);
     // Read all at once, because the row may already be written for the next image.
     if (partition !== undefined) this.takeRole(partition, this.options.metadata.partitions.termOf(row));
   }
 
-  private refillIfDamaged(row: PartitionRow): void {
+  private replicateAgainIfDamaged(row: PartitionRow): void {
     const partition = this.partitions.get(row);
-    if (partition?.isDamaged !== true || this.isClosing || !this.damaged.mayRefill(row)) return;
+    if (partition?.isDamaged !== true || this.isClosing || !this.damaged.mayReplicateAgain(row)) return;
     const { disk } = this.options.directories[partition.logDirectory];
     this.partitions.delete(row);
     this.options.followers?.remove(row);
     this.closeLog(
       partition,
       () => {},
-      (release) => this.damaged.setAside(partition, disk, release),
+      (release) => this.damaged.markAsStray(partition, disk, release),
     );
     this.wake(row);
   }
@@ -273,9 +273,9 @@ export class ShardReplicas implements PartitionSource {
     return this.hasStarted(row) && !this.unrecovered.has(row) && metadata.partitions.hasReplica(row, nodeId);
   }
 
-  private mustOpen(row: PartitionRow, isFirstLook: boolean): boolean {
+  private mustOpen(row: PartitionRow, isInitialCheck: boolean): boolean {
     const hasOthers = this.options.metadata.partitions.replicaCount(row) > 1;
-    return hasOthers && this.sleepers?.followers.mustOpen(row, isFirstLook) !== false;
+    return hasOthers && this.sleepManager?.followers.mustOpen(row, isInitialCheck) !== false;
   }
 
   private openForReplicas(row: PartitionRow): Partition | undefined {
@@ -289,10 +289,10 @@ export class ShardReplicas implements PartitionSource {
     if (term.leader === nodeId) {
       followers?.remove(row);
       partition.lead(term);
-      this.sleepers?.leads(partition, term.replicas);
+      this.sleepManager?.leads(partition, term.replicas);
     } else if (term.replicas.includes(nodeId)) {
       partition.follow(term.leaderEpoch);
-      this.sleepers?.follows(partition);
+      this.sleepManager?.follows(partition);
       followers?.follow(partition, term.leader, term.isr.includes(nodeId));
     } else this.drop(row, errorCode.NOT_LEADER_OR_FOLLOWER, () => {});
   }
@@ -316,7 +316,7 @@ export class ShardReplicas implements PartitionSource {
     const { row } = partition.identity;
     if (this.partitions.get(row) !== partition || !partition.isIdle || this.isClosing) return false;
     this.partitions.delete(row);
-    this.sleepers?.closed(partition);
+    this.sleepManager?.closed(partition);
     // A fetch that still holds the object must not change the ISR through it.
     if (partition.hasOtherReplicas) partition.goOffline(errorCode.NOT_LEADER_OR_FOLLOWER);
     this.closeLog(partition, done);
@@ -366,7 +366,7 @@ export class ShardReplicas implements PartitionSource {
     const code = removed.topicDeleted ? errorCode.UNKNOWN_TOPIC_OR_PARTITION : errorCode.NOT_LEADER_OR_FOLLOWER;
     this.partitions.delete(removed.row);
     this.options.followers?.remove(removed.row);
-    this.sleepers?.forget(removed.row);
+    this.sleepManager?.forget(removed.row);
     this.closedHere.delete(removed.row);
     this.unrecovered.delete(removed.row);
     partition?.forget(code);
@@ -381,7 +381,7 @@ export class ShardReplicas implements PartitionSource {
    */
   *close(done: (failedDirectories: ReadonlySet<number>) => void): Generator<void> {
     this.isClosing = true;
-    this.sleepers?.followers.close();
+    this.sleepManager?.followers.close();
     const open = [...this.partitions.values()];
     const failedDirectories = new Set<number>();
     const closed = countdown(open.length + 1, () => done(new Set([...failedDirectories, ...this.failedClosings])));
@@ -413,11 +413,11 @@ export class ShardReplicas implements PartitionSource {
 
   private make(row: PartitionRow): Partition {
     const { metadata, host } = this.options;
-    const partition = new Partition(identityOf(metadata, row), host, metadata.runtime, this.sleepers?.inheritedBy(row));
+    const partition = new Partition(identityOf(metadata, row), host, metadata.runtime, this.sleepManager?.inheritedBy(row));
     this.partitions.set(row, partition);
     // Retention or a request may open the log before recovery comes to it.
     if (this.unrecovered.delete(row)) partition.whenOpen(() => this.recovered(partition));
-    this.sleepers?.made(partition);
+    this.sleepManager?.made(partition);
     const term = metadata.partitions.termOf(row);
     if (term.leader === this.options.nodeId) partition.lead(term);
     else partition.follow(term.leaderEpoch);

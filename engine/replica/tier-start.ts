@@ -6,7 +6,7 @@ import type { FollowedEntry } from './fetcher.ts';
 import type { LeaderOffset } from './leader-offsets.ts';
 
 /** What the leader has reported so far. */
-export interface ToldStart {
+export interface ReportedStart {
   logStartOffset: number;
   /** The first offset to replicate, and its epoch. */
   offset: number;
@@ -14,7 +14,7 @@ export interface ToldStart {
 }
 
 /** The leader has returned OFFSET_MOVED_TO_TIERED_STORAGE, or the follower may skip what the tier has. */
-export function askWhereToBegin(entry: FollowedEntry, logStartOffset: number): void {
+export function requestTierStart(entry: FollowedEntry, logStartOffset: number): void {
   entry.tierStart = { logStartOffset: Math.max(logStartOffset, 0), offset: -1, epoch: -1 };
   entry.state = entry.followed.log.skipsTieredRecords ? 'needsTierEnd' : 'needsLocalStart';
 }
@@ -23,7 +23,7 @@ export function askWhereToBegin(entry: FollowedEntry, logStartOffset: number): v
  * Handles a response from the leader. Returns the epoch of the record before the first one to replicate, once that is
  * known.
  */
-export function toldOfTier(entry: FollowedEntry, told: LeaderOffset): number | null {
+export function onTierOffset(entry: FollowedEntry, told: LeaderOffset): number | null {
   const start = entry.tierStart!;
   if (entry.state === 'needsEpoch') return told.offset >= start.offset ? told.leaderEpoch : start.epoch;
   if (entry.state === 'needsTierEnd' && told.offset < 0) entry.state = 'needsLocalStart';

@@ -1,12 +1,12 @@
 import { type Listed, Roster } from '../base/roster.ts';
 
 /** A delayed fetch that waits for a partition to have more records, or something else to report. */
-export class Watch implements Listed {
+export class FetchWaiter implements Listed {
   place = -1;
   readonly moved: () => void;
-  readonly #among: Roster<Watch>;
+  readonly #among: Roster<FetchWaiter>;
 
-  constructor(among: Roster<Watch>, moved: () => void) {
+  constructor(among: Roster<FetchWaiter>, moved: () => void) {
     this.#among = among;
     this.moved = moved;
   }
@@ -17,25 +17,25 @@ export class Watch implements Listed {
 }
 
 /** The fetch waiters of one partition (its part of Kafka's fetch purgatory). */
-export class Watches {
-  readonly #watches = new Roster<Watch>();
+export class FetchWaiters {
+  readonly #waiters = new Roster<FetchWaiter>();
 
   get isEmpty(): boolean {
-    return this.#watches.size === 0;
+    return this.#waiters.size === 0;
   }
 
   /** Calls `moved` for each change, until the waiter is ended. */
-  begin(moved: () => void): Watch {
-    const watch = new Watch(this.#watches, moved);
-    this.#watches.add(watch);
-    return watch;
+  begin(moved: () => void): FetchWaiter {
+    const waiter = new FetchWaiter(this.#waiters, moved);
+    this.#waiters.add(waiter);
+    return waiter;
   }
 
-  tell(): void {
-    this.#watches.each(tellOne);
+  notify(): void {
+    this.#waiters.each(notifyOne);
   }
 }
 
-function tellOne(watch: Watch): void {
-  watch.moved();
+function notifyOne(waiter: FetchWaiter): void {
+  waiter.moved();
 }

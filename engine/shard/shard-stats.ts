@@ -47,7 +47,7 @@ export interface CountedParts {
 }
 
 export function countStats({ mesh, fetch, connections, waiters, heapBudget, replicas }: CountedParts): ShardStats {
-  const { calls, guests } = fetch.counts();
+  const { calls, peerFetches } = fetch.counts();
   return {
     shard: mesh.self,
     arena: mesh.arena.stats(),
@@ -62,7 +62,7 @@ export function countStats({ mesh, fetch, connections, waiters, heapBudget, repl
     waitingConnections: connections.waitingCount,
     requestsUnderWay: connections.requestsUnderWay,
     fetchCalls: calls,
-    fetchGuests: guests,
+    fetchGuests: peerFetches,
     waiting: waiters.size,
     ...heapBudget.stats(),
     partitions: replicas.liveCount,

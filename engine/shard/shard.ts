@@ -294,7 +294,7 @@ export class Shard {
     this.waiters.retry();
     this.submit();
     this.connections.flush();
-    this.fetch.tellGuests();
+    this.fetch.notifyPeers();
     return this.dirty.length > 0 || this.connections.hasResponses;
   }
 

@@ -29,9 +29,9 @@ export const kind = {
   fetchMore: 23,
   fetchCancel: 24,
   /** The sender has sent a range of the receiver's file, or no longer needs it. */
-  loanReturned: 28,
+  fileRegionReleased: 28,
   /** The file of a region that is pinned for the receiver is being truncated. */
-  loanTruncated: 29,
+  fileRegionTruncated: 29,
   /** The receiver has copied the bytes out of the oversize region. */
   oversizeTaken: 26,
 } as const;

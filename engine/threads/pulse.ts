@@ -42,7 +42,7 @@ export class Pulse {
   }
 }
 
-interface Watched {
+interface MonitoredShard {
   beats: number;
   /** When the beats were last seen to have moved; undefined while there is no such thread. */
   movedAtMs: number | undefined;
@@ -50,9 +50,9 @@ interface Watched {
 }
 
 /** Monitors the pulses of all shards, for the coordinator. It compares beats, since the clocks of threads differ. */
-export class PulseWatch {
+export class PulseMonitor {
   private readonly words: Int32Array;
-  private readonly shards: Watched[];
+  private readonly shards: MonitoredShard[];
   private readonly clock: Clock;
   private readonly logger: Logger;
   private readonly stuckAfterMs: number;
@@ -125,7 +125,7 @@ export class PulseWatch {
     if (this.isStuck && !wasStuck) this.logger.error({}, 'a shard is stuck: no heartbeats until it continues');
   }
 
-  private late(watched: Watched, shard: ThreadIndex, now: number): void {
+  private late(watched: MonitoredShard, shard: ThreadIndex, now: number): void {
     const lateMs = Math.round(now - watched.movedAtMs!);
     if (watched.isLate || lateMs <= limits.lateShardMs) return;
     watched.isLate = true;

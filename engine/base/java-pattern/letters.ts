@@ -1,13 +1,13 @@
 /** The character classes that Java's regular expressions name, such as `\w` and `\p{Lu}`. */
-import { type Letters, PatternError } from './nodes.ts';
+import { type CharacterClass, PatternError } from './nodes.ts';
 
 /** A set in JavaScript's notation, without the brackets. */
-function lettersIn(set: string): Letters {
+function charactersIn(set: string): CharacterClass {
   const one = new RegExp(`^[${set}]$`, 'u');
   return (code) => one.test(String.fromCodePoint(code));
 }
 
-export function inverse(letters: Letters): Letters {
+export function inverse(letters: CharacterClass): CharacterClass {
   return (code) => !letters(code);
 }
 
@@ -15,12 +15,12 @@ const blank = '\\t\\p{Zs}';
 const vertical = '\\n\\v\\f\\r\\x85\\u2028\\u2029';
 
 /** Predefined character classes, such as `\d`. The upper-case form is the complement. */
-export const shorthands: Readonly<Record<string, Letters>> = {
-  d: lettersIn('0-9'),
-  h: lettersIn(`${blank}\\u180e`),
-  s: lettersIn('\\t\\n\\v\\f\\r '),
-  v: lettersIn(vertical),
-  w: lettersIn('A-Za-z0-9_'),
+export const shorthands: Readonly<Record<string, CharacterClass>> = {
+  d: charactersIn('0-9'),
+  h: charactersIn(`${blank}\\u180e`),
+  s: charactersIn('\\t\\n\\v\\f\\r '),
+  v: charactersIn(vertical),
+  w: charactersIn('A-Za-z0-9_'),
 };
 
 const ofAscii: Readonly<Record<string, string>> = {
@@ -79,11 +79,11 @@ const anyCase: readonly (readonly [names: RegExp, set: string])[] = [
 ];
 
 /** The set of `\p{NAME}`. Throws PatternError. */
-export function property(name: string, ignoresCase: boolean): Letters {
+export function property(name: string, ignoresCase: boolean): CharacterClass {
   const set = (ignoresCase ? anyCase.find(([names]) => names.test(name))?.[1] : undefined) ?? setOf(name);
   if (set === undefined) throw new PatternError(`the property ${name} is not known`);
   try {
-    return lettersIn(set);
+    return charactersIn(set);
   } catch {
     throw new PatternError(`the property ${name} is not known`);
   }

@@ -1,12 +1,12 @@
 /** Whether a code point belongs to a set. */
-export type Letters = (code: number) => boolean;
+export type CharacterClass = (code: number) => boolean;
 
 /** Whether an edge, such as `^`, is at a position in the text. The text is given as code points. */
 export type Edge = (text: readonly number[], at: number) => boolean;
 
 /** A parsed expression. */
 export type PatternNode =
-  | { readonly kind: 'letter'; readonly letters: Letters }
+  | { readonly kind: 'letter'; readonly letters: CharacterClass }
   | { readonly kind: 'edge'; readonly edge: Edge }
   | { readonly kind: 'sequence'; readonly parts: readonly PatternNode[] }
   | { readonly kind: 'either'; readonly ways: readonly PatternNode[] }

@@ -1,12 +1,12 @@
 import { inverse } from './letters.ts';
-import { type Letters, PatternError } from './nodes.ts';
+import { type CharacterClass, PatternError } from './nodes.ts';
 import type { Source } from './source.ts';
 
 /** Reads a set in brackets, after its `[`. Sets can hold other sets, and `&&` takes what two have in common. */
-export function parseSet(source: Source, depth = 0): Letters {
+export function parseSet(source: Source, depth = 0): CharacterClass {
   if (depth > 50) throw new PatternError('more than 50 sets are within each other');
   const isNegative = source.take('^');
-  const needed: Letters[][] = [[]];
+  const needed: CharacterClass[][] = [[]];
   for (;;) {
     const members = needed.at(-1)!;
     if (source.isAtEnd) throw new PatternError('a [ has no ]');
@@ -21,12 +21,12 @@ export function parseSet(source: Source, depth = 0): Letters {
   }
   source.next();
   if (needed.at(-1)!.length === 0) throw new PatternError('&& needs a set on both sides');
-  const letters: Letters = (code) => needed.every((members) => members.some((each) => each(code)));
+  const letters: CharacterClass = (code) => needed.every((members) => members.some((each) => each(code)));
   return isNegative ? inverse(letters) : letters;
 }
 
 /** A character, a range of characters, or a named class. */
-function member(source: Source): Letters {
+function member(source: Source): CharacterClass {
   const isNamed = source.sees('\\') && /[dhsvwp]/i.test(source.peek(1));
   if (isNamed) {
     source.next();

@@ -1,10 +1,10 @@
 /** Makes the steps that `run` takes of a parsed expression. */
-import { type Edge, type Letters, PatternError, type PatternNode } from './nodes.ts';
+import { type Edge, type CharacterClass, PatternError, type PatternNode } from './nodes.ts';
 import type { ParsedPattern } from './parse.ts';
 
 /** Slots are numbers that a step can keep. Going back to an earlier choice restores them. */
 export type PatternStep =
-  | { readonly op: 'letter'; readonly letters: Letters }
+  | { readonly op: 'letter'; readonly letters: CharacterClass }
   | { readonly op: 'edge'; readonly edge: Edge }
   | { readonly op: 'again'; readonly group: number; readonly isSame: (left: number, right: number) => boolean }
   | { readonly op: 'jump'; readonly to: number }

@@ -1,5 +1,5 @@
 import { inverse, property, shorthands } from './letters.ts';
-import { type Letters, PatternError } from './nodes.ts';
+import { type CharacterClass, PatternError } from './nodes.ts';
 
 export interface Flags {
   readonly ignoresCase: boolean;
@@ -71,13 +71,13 @@ export class Source {
   }
 
   /** One code point, and its other case if that does not matter. */
-  one(code: number): Letters {
+  one(code: number): CharacterClass {
     return this.range(code, code);
   }
 
-  range(first: number, last: number): Letters {
+  range(first: number, last: number): CharacterClass {
     const { ignoresCase, foldsUnicode } = this.flags;
-    const isIn: Letters = (code) => code >= first && code <= last;
+    const isIn: CharacterClass = (code) => code >= first && code <= last;
     if (!ignoresCase) return isIn;
     if (!foldsUnicode) return (code) => isIn(code) || (isAsciiLetter(code) && isIn(code ^ 32));
     return (code) => isIn(code) || isIn(upper(code)) || isIn(lower(upper(code)));
@@ -91,7 +91,7 @@ export class Source {
   }
 
   /** What follows a backslash: a set, or a single code point. */
-  escaped(): Letters {
+  escaped(): CharacterClass {
     const sign = this.peek();
     const known = Object.hasOwn(shorthands, sign.toLowerCase()) ? shorthands[sign.toLowerCase()]! : undefined;
     if (known !== undefined) {

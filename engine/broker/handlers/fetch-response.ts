@@ -64,7 +64,7 @@ export function sendResponse(
   for (const target of fetched) {
     const { lengthBytes, lent } = target.records!;
     if (lengthBytes < splicedFromBytes) services.metrics.add('copiedFetchBytes', lengthBytes);
-    lent?.whenCut(() => request.exchange.abort('the log was truncated while its records were being sent'));
+    lent?.whenTruncated(() => request.exchange.abort('the log was truncated while its records were being sent'));
   }
   const parts = responseWriter.parts();
   request.respondToBody(parts, releasesOf(parts, fetched));

@@ -3,7 +3,7 @@ import { type ByteStream, type ObjectStore, type StopSignal, StoreError } from '
 import type { IndexKind, SegmentContent, SegmentDescription } from '../../base/segment-store.ts';
 import { BucketSegments } from '../bucket-segments.ts';
 import { type CustomFields, encodeCustomMetadata } from '../custom-metadata.ts';
-import { cut, exactly, joined, sizeOf } from '../pieces.ts';
+import { split, exactly, joined, sizeOf } from '../pieces.ts';
 import { endings, mainKeyOf } from '../segment-keys.ts';
 import { pause } from '../stopping.ts';
 import { compress, type DataKey, encrypt, encryptionOverheadBytes, newDataKey } from './chunk-codec.ts';
@@ -46,7 +46,7 @@ export class AivenLayout extends BucketSegments {
     const dataKey = keys === null ? null : newDataKey();
     const log = new LogWriter(segment, this.options, dataKey);
     const pieces = log.pieces(exactly(content.log, segment.sizeBytes, `The log for ${mainKey}`));
-    let sizeBytes = await this.objects.put(stem + endings.aiven.log, this.paced(pieces, signal), signal);
+    let sizeBytes = await this.objects.put(stem + endings.aiven.log, this.throttled(pieces, signal), signal);
     const { bytes, indexes } = joinIndexes(content, dataKey);
     sizeBytes += await this.objects.put(stem + endings.aiven.indexes, bytes, signal);
     const encryption =
@@ -63,7 +63,7 @@ export class AivenLayout extends BucketSegments {
     return encodeCustomMetadata(fields);
   }
 
-  private async *paced(pieces: ByteStream, signal: StopSignal | undefined): ByteStream {
+  private async *throttled(pieces: ByteStream, signal: StopSignal | undefined): ByteStream {
     const rate = this.options.uploadBytesPerSecond ?? Number.POSITIVE_INFINITY;
     for await (const piece of pieces) {
       const nowMs = performance.now();
@@ -99,7 +99,7 @@ class LogWriter {
       yield* log;
       return;
     }
-    for await (let pieces of cut(log, () => this.chunkBytes)) {
+    for await (let pieces of split(log, () => this.chunkBytes)) {
       if (this.compression === 'heuristic') this.compression = startsUncompressed(joined(pieces));
       if (this.compression) pieces = [compress(joined(pieces))];
       if (this.dataKey !== null) pieces = encrypt(pieces, this.dataKey);

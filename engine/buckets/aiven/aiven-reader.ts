@@ -8,7 +8,7 @@ import {
   StoreError,
 } from '../../base/object-store.ts';
 import type { IndexKind } from '../../base/segment-store.ts';
-import { boundsOf, cut, exactly, joined } from '../pieces.ts';
+import { boundsOf, split, exactly, joined } from '../pieces.ts';
 import { endings } from '../segment-keys.ts';
 import { type DataKey, decompress, decrypt } from './chunk-codec.ts';
 import type { KeyRing } from './key-ring.ts';
@@ -52,7 +52,7 @@ export class AivenReader {
     const first = Math.floor(start / chunkBytes);
     const stored = this.read(key, storedAt(manifest, first), storedAt(manifest, Math.ceil(end / chunkBytes)), signal);
     let at = first * chunkBytes;
-    for await (const pieces of cut(stored, (index) => storedSize(manifest, first + index))) {
+    for await (const pieces of split(stored, (index) => storedSize(manifest, first + index))) {
       const sizeBytes = Math.min(chunkBytes, logBytes - at);
       const chunk = decoded(`The chunk at ${at} of ${this.objects.address}${key}`, () => {
         const plain = dataKey === null ? joined(pieces) : decrypt(joined(pieces), dataKey);

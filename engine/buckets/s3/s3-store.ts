@@ -12,7 +12,7 @@ import {
   type UnfinishedUpload,
 } from '../../base/object-store.ts';
 import { checkKey, checkPrefix } from '../object-keys.ts';
-import { boundsOf, cut, sizeOf } from '../pieces.ts';
+import { boundsOf, split, sizeOf } from '../pieces.ts';
 import { RetriableError, type StreamedResponse } from './http.ts';
 import { uploadParts } from './multipart.ts';
 import { type S3Client, type S3Response, Tries } from './s3-client.ts';
@@ -50,7 +50,7 @@ export class S3Store implements ObjectStore {
   async put(key: string, body: Body, signal?: StopSignal): Promise<number> {
     const target = this.target('Writing', key);
     const { client, writeHeaders } = this;
-    const parts = cut(body, () => client.options.partBytes);
+    const parts = split(body, () => client.options.partBytes);
     try {
       const first = (await parts.next()).value ?? [];
       const second = (await parts.next()).value;

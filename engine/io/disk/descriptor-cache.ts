@@ -12,7 +12,7 @@ export class DescriptorCache {
   readonly #clean = new RecencyList();
   readonly #dirty = new RecencyList();
   /** How many files have pinned regions, which last as long as slow readers take. */
-  #lentCount = 0;
+  #pinnedCount = 0;
 
   constructor(maxOpen: number) {
     assert(maxOpen >= 1, 'a descriptor budget of at least one');
@@ -32,16 +32,16 @@ export class DescriptorCache {
   /**
    * Notes that a region of the file will be pinned. Returns false if pinned files already hold too many descriptors.
    */
-  lend(file: RealFile): boolean {
-    if (file.lent.size > 0) return true;
-    if (this.#lentCount >= this.#maxOpen * diskLimits.lentDescriptors) return false;
-    this.#lentCount++;
+  pin(file: RealFile): boolean {
+    if (file.pinnedRegions.size > 0) return true;
+    if (this.#pinnedCount >= this.#maxOpen * diskLimits.pinnedDescriptors) return false;
+    this.#pinnedCount++;
     return true;
   }
 
   /** All pinned regions of the file were released. */
-  lentNoMore(): void {
-    this.#lentCount--;
+  unpinned(): void {
+    this.#pinnedCount--;
   }
 
   /** Adds a newly opened file, and closes others until the budget holds. */

@@ -8,7 +8,7 @@ import {
   DiskError,
   type DiskFile,
   type Done,
-  type LentRange,
+  type FileRegion,
 } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -19,7 +19,7 @@ import { durableOperations as durable, SyncFailure, syncRename, writeFiles } fro
 import { toDiskError } from './errors.ts';
 import { FileNames } from './file-names.ts';
 import { FileOpener } from './file-opener.ts';
-import { Loan } from './loan.ts';
+import { PinnedRegion } from './loan.ts';
 import * as names from './name-operations.ts';
 import { lane, type OperationLane, OperationQueue, type QueuedOperation } from './operation-queue.ts';
 import { PooledOperations } from './pooled-operations.ts';
@@ -187,17 +187,17 @@ export class RealDisk implements Disk, DescriptorOwner {
     );
   }
 
-  lend(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): LentRange | null {
+  pin(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): FileRegion | null {
     const real = this.#own(file);
-    const isAtHand = this.isDirect && this.#state.isOnline() && real.isAtHand(positionBytes, lengthBytes, recent);
-    if (!isAtHand || !this.#descriptors.lend(real)) return null;
+    const isReady = this.isDirect && this.#state.isOnline() && real.isReady(positionBytes, lengthBytes, recent);
+    if (!isReady || !this.#descriptors.pin(real)) return null;
     this.#descriptors.touch(real);
-    return new Loan(real, positionBytes, lengthBytes);
+    return new PinnedRegion(real, positionBytes, lengthBytes);
   }
 
   /** Called when the last pinned region of the file was released. */
-  lentNoMore(file: RealFile): void {
-    this.#descriptors.lentNoMore();
+  unpinned(file: RealFile): void {
+    this.#descriptors.unpinned();
     if (!file.outlivesClose) return;
     this.#descriptors.remove(file);
     this.giveUpDescriptor(file);
@@ -230,7 +230,7 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void {
     const real = this.#own(file);
-    real.lent.each((loan) => loan.cutTo(sizeBytes));
+    real.pinnedRegions.each((pinnedRegion) => pinnedRegion.truncateTo(sizeBytes));
     this.#operations.change(real, 'truncate', nothing, done, (finish) =>
       this.#operations.open(real, 'truncate', false, finish, () => {
         markWritten(real);
@@ -248,7 +248,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     real.closed = true;
     const release = () => {
       this.#files.remove(real);
-      if (real.fd < 0 || real.lent.size > 0) {
+      if (real.fd < 0 || real.pinnedRegions.size > 0) {
         real.outlivesClose = real.fd >= 0;
         done(null, nothing);
         return;

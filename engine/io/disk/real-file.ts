@@ -3,7 +3,7 @@ import { isCached } from '../../../native-bindings/descriptors.ts';
 import { DiskError, type DiskFile } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import { Roster } from '../../base/roster.ts';
-import type { Loan } from './loan.ts';
+import type { PinnedRegion } from './loan.ts';
 import type { Growth } from './preallocation.ts';
 
 /** The state of one named file of a RealDisk. Only the classes in this folder use its fields. */
@@ -23,7 +23,7 @@ export class RealFile implements DiskFile {
   /** Counts writes, so that a sync knows whether it covered the last one. */
   writes = 0;
   /** Pinned regions. They count as in flight but not as pending, because nothing waits for slow readers. */
-  readonly lent = new Roster<Loan>();
+  readonly pinnedRegions = new Roster<PinnedRegion>();
   /** A second descriptor while regions are pinned for other threads. Node closes the first when this thread ends. */
   sharedFd: number | null = null;
   closed = false;
@@ -48,7 +48,7 @@ export class RealFile implements DiskFile {
   }
 
   /** Whether a read would not wait for the disk. Bytes written long ago may still be in memory; the kernel tells. */
-  isAtHand(positionBytes: number, lengthBytes: number, recent: boolean): boolean {
+  isReady(positionBytes: number, lengthBytes: number, recent: boolean): boolean {
     return this.fd >= 0 && (recent || isCached(this.fd, positionBytes, lengthBytes));
   }
 
@@ -57,7 +57,7 @@ export class RealFile implements DiskFile {
    * through the pool.
    */
   mayReadNow(positionBytes: number, lengthBytes: number, recent: boolean): boolean {
-    return this.isAtHand(positionBytes, lengthBytes, recent) && (recent || isThereTimeFor(lengthBytes));
+    return this.isReady(positionBytes, lengthBytes, recent) && (recent || isThereTimeFor(lengthBytes));
   }
 }
 
@@ -65,7 +65,7 @@ export class RealFile implements DiskFile {
 export interface DescriptorOwner {
   giveUpDescriptor(file: RealFile): void;
   /** The last pinned region of a file was released. */
-  lentNoMore(file: RealFile): void;
+  unpinned(file: RealFile): void;
 }
 
 /** Old bytes that this thread has read without a pause. */

@@ -7,7 +7,7 @@ import type { Listener, Transport, TransportEvents } from '../../base/transport.
 import { subjectOf } from '../tls/distinguished-name.ts';
 import { BindError } from './bind-error.ts';
 import { descriptorOf, type HandOver, takeIn, takeOut } from './hand-over.ts';
-import { NativeGreeting } from './native-greeting.ts';
+import { NativeHandshake } from './native-greeting.ts';
 import { type SocketTable, threadSockets } from './native-sockets.ts';
 import { threadTls } from './native-tls.ts';
 import { NativeTransport } from './native-transport.ts';
@@ -242,7 +242,7 @@ function greet(
   sockets: SocketTable,
 ): void {
   const { way, ...native } = tls.native!;
-  const greeting = new NativeGreeting({
+  const greeting = new NativeHandshake({
     ...native,
     sockets,
     secure: (slot, certificate) => {

@@ -5,7 +5,7 @@ import { type Handshake, handshakes } from './handshakes.ts';
 import type { PolledSocket, SocketTable } from './native-sockets.ts';
 import type { Beginning } from './native-transport.ts';
 
-export interface GreetingOptions {
+export interface NativeHandshakeOptions {
   readonly sockets: SocketTable;
   readonly tls: NativeTls;
   /** Prepared for `tls`. */
@@ -25,14 +25,14 @@ const certificateRoom = new Uint8Array(64 * 1024);
 const eproto = 71;
 
 /** A native socket from its first byte until its TLS handshake is done. */
-export class NativeGreeting implements PolledSocket, Beginning, Handshake {
-  readonly #options: GreetingOptions;
+export class NativeHandshake implements PolledSocket, Beginning, Handshake {
+  readonly #options: NativeHandshakeOptions;
   #slot: number = notStarted;
   #isWanted = false;
   #hasBegun = false;
   #isOver = false;
 
-  constructor(options: GreetingOptions) {
+  constructor(options: NativeHandshakeOptions) {
     this.#options = options;
   }
 

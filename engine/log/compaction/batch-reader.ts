@@ -24,7 +24,7 @@ import {
   StoredHeader,
 } from '../../protocol/records/old-batches.ts';
 import { upgradeOldBatch } from '../../protocol/records/upgrade-old-batch.ts';
-import { CleaningFault } from './cleaning-fault.ts';
+import { CleaningError } from './cleaning-fault.ts';
 import type { SourceSegment } from './cleaning-request.ts';
 
 /** What a cleaning needs for reading. */
@@ -33,7 +33,7 @@ export interface ReadContext {
   readonly checksum: Checksum;
   readonly compression: Compression;
   /** Called with the bytes that were read or written. It waits as configured, and throws if the cleaning must stop. */
-  readonly pace: (bytes: number) => Promise<void> | undefined;
+  readonly applyThrottle: (bytes: number) => Promise<void> | undefined;
   /** First size of the buffer, which grows if a batch needs more. */
   readonly readBytes: number;
 }
@@ -76,14 +76,14 @@ export async function readBatches(
       const isIntact = isIntactStoredBatch(buffer, at, context.checksum) && isInOrder(header, nextOffset, endOffset);
       if (!isIntact) throw corrupt(file, position + at);
       const endBytes = position + at + size;
-      const goesOn = header.isOld
+      const continuesWith = header.isOld
         ? visit(upgraded(context, buffer, at, nextOffset), 0, endBytes, oldCodecOf(header))
         : visit(buffer, at, endBytes, compressionCodec.none);
       nextOffset = batchLastOffset(header.bytes, header.at) + 1;
-      if (!(goesOn === true || (goesOn !== false && (await goesOn)))) return;
+      if (!(continuesWith === true || (continuesWith !== false && (await continuesWith)))) return;
       at += size;
     }
-    const waiting = context.pace(at);
+    const waiting = context.applyThrottle(at);
     if (waiting !== undefined) await waiting;
     if (at === 0) buffer = larger(buffer, read, file, position);
     position += at;
@@ -95,7 +95,7 @@ function upgraded(context: ReadContext, bytes: Uint8Array, at: number, fromOffse
   try {
     return upgradeOldBatch(bytes, at, fromOffset, checksum, compression, batchLimits.inflatedBytes);
   } catch (error) {
-    if (error instanceof CompressionError) throw new CleaningFault(error.reason, error.message);
+    if (error instanceof CompressionError) throw new CleaningError(error.reason, error.message);
     throw error;
   }
 }
@@ -119,12 +119,12 @@ function larger(buffer: Uint8Array, read: number, file: DiskFile, position: numb
   const size = batchSizeBytes(buffer, 0);
   if (size <= buffer.length) throw corrupt(file, position);
   if (size > cleanerLimits.batchBytes)
-    throw new CleaningFault('too-large', `${file.path} at ${position}: ${size} bytes`);
+    throw new CleaningError('too-large', `${file.path} at ${position}: ${size} bytes`);
   return new Uint8Array(size);
 }
 
-function corrupt(file: DiskFile, position: number): CleaningFault {
-  return new CleaningFault('corrupt', `${file.path} at ${position}`);
+function corrupt(file: DiskFile, position: number): CleaningError {
+  return new CleaningError('corrupt', `${file.path} at ${position}`);
 }
 
 /** Turns a call with a callback into a promise, which rejects with the DiskError. */

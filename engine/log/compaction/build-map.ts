@@ -3,7 +3,7 @@ import { batchIsControl, batchLastOffset } from '../../protocol/records/batch-vi
 import { fileSuffix, offsetFileName } from '../file-names.ts';
 import { asPromise, type ReadContext, readBatches } from './batch-reader.ts';
 import { BatchRecords } from './batch-records.ts';
-import { CleaningFault } from './cleaning-fault.ts';
+import { CleaningError } from './cleaning-fault.ts';
 import type { CleaningRequest, SourceSegment } from './cleaning-request.ts';
 import { OffsetMap } from './offset-map.ts';
 import { TransactionTracker } from './transaction-tracker.ts';
@@ -80,7 +80,7 @@ class MapBuilder {
     while (cursor.next()) {
       const { offset } = cursor;
       if (offset < this.#fromOffset) continue;
-      if (offset <= map.latestOffset) throw new CleaningFault('corrupt', `offset ${offset} after ${map.latestOffset}`);
+      if (offset <= map.latestOffset) throw new CleaningError('corrupt', `offset ${offset} after ${map.latestOffset}`);
       if (cursor.keyLength >= 0 && !map.put(cursor.bytes, cursor.keyAt, cursor.keyLength, offset)) return false;
       map.latestOffset = offset;
     }

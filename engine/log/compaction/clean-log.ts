@@ -7,7 +7,7 @@ import { BatchFilter } from './batch-filter.ts';
 import { asPromise, type ReadContext, readBatches } from './batch-reader.ts';
 import { buildOffsetMap } from './build-map.ts';
 import { CleanedWriter } from './cleaned-writer.ts';
-import { CleaningFault } from './cleaning-fault.ts';
+import { CleaningError } from './cleaning-fault.ts';
 import type {
   CleanedSegment,
   CleaningReport,
@@ -40,7 +40,7 @@ export async function cleanLog(request: CleaningRequest, host: CleaningHost): Pr
   try {
     return cleaning.report('cleaned', '', await cleaning.run());
   } catch (error) {
-    if (error instanceof CleaningFault) return cleaning.report(error.reason, error.message);
+    if (error instanceof CleaningError) return cleaning.report(error.reason, error.message);
     // The segments, or their directory, were renamed.
     if (error instanceof DiskError && error.code === 'ENOENT') return cleaning.report('stopped', error.message);
     return cleaning.report('failed', error instanceof Error ? error.message : String(error));
@@ -51,7 +51,7 @@ export async function cleanLog(request: CleaningRequest, host: CleaningHost): Pr
  * Removes the files of an interrupted cleaning. Otherwise, after a crash, they could make a later, half-finished swap
  * look as if it had never been ready.
  */
-async function removeRemains(disk: Disk, directory: string): Promise<void> {
+async function removeLeftoverFiles(disk: Disk, directory: string): Promise<void> {
   const entries = await asPromise<readonly DirectoryEntry[]>((done) => disk.list(directory, done));
   for (const { name } of entries) {
     if (name.endsWith(fileSuffix.cleaned)) await asPromise<void>((done) => disk.remove(`${directory}/${name}`, done));
@@ -70,11 +70,11 @@ class Cleaning {
     this.#request = request;
     this.#host = host;
     const { disk, checksum, compression } = host;
-    const pace = (bytes: number) => {
+    const applyThrottle = (bytes: number) => {
       this.#bytesRead += bytes;
-      return this.#pace(bytes);
+      return this.#applyThrottle(bytes);
     };
-    this.#context = { disk, checksum, compression, pace, readBytes: request.readBytes };
+    this.#context = { disk, checksum, compression, applyThrottle, readBytes: request.readBytes };
   }
 
   report(status: CleaningReport['status'], detail: string, cleanedOffset = -1): CleaningReport {
@@ -85,7 +85,7 @@ class Cleaning {
   async run(): Promise<number> {
     const request = this.#request;
     const { disk, checksum, compression } = this.#host;
-    await removeRemains(disk, request.directory);
+    await removeLeftoverFiles(disk, request.directory);
     const map = await buildOffsetMap(request, this.#context, compression);
     const endOffset = map.latestOffset + 1;
     const sized = await sizeSegments(
@@ -124,7 +124,7 @@ class Cleaning {
       isClosed = true;
       const sources = group.map((source) => source.baseOffset);
       const verdict = await this.#host.replace({ baseOffset, sources, ...written });
-      if (verdict === 'stop') throw new CleaningFault('stopped', 'its log cannot be cleaned now');
+      if (verdict === 'stop') throw new CleaningError('stopped', 'its log cannot be cleaned now');
       if (verdict === 'gone') await writer.discard(isClosed);
     } catch (error) {
       await this.#discard(writer, isClosed);
@@ -141,7 +141,7 @@ class Cleaning {
       const batch = await this.#compressedAgain(await made, oldCodec);
       await writer.append(batch);
       this.#bytesWritten += batch.length;
-      await this.#pace(batch.length);
+      await this.#applyThrottle(batch.length);
       return true;
     };
     try {
@@ -170,16 +170,16 @@ class Cleaning {
     }
   }
 
-  #pace(bytes: number): Promise<void> | undefined {
-    if (this.#host.isStopped()) throw new CleaningFault('stopped', 'it was told to stop');
+  #applyThrottle(bytes: number): Promise<void> | undefined {
+    if (this.#host.isStopped()) throw new CleaningError('stopped', 'it was told to stop');
     const wait = this.#host.throttle.used(bytes);
-    return wait === null ? undefined : this.#rest(wait);
+    return wait === null ? undefined : this.#waitForThrottle(wait);
   }
 
-  async #rest(first: Promise<void>): Promise<void> {
+  async #waitForThrottle(first: Promise<void>): Promise<void> {
     for (let wait: Promise<void> | null = first; wait !== null; wait = this.#host.throttle.used(0)) {
       await wait;
-      if (this.#host.isStopped()) throw new CleaningFault('stopped', 'it was told to stop');
+      if (this.#host.isStopped()) throw new CleaningError('stopped', 'it was told to stop');
     }
   }
 }

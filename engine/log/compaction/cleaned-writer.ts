@@ -6,7 +6,7 @@ import { fileSuffix, offsetFileName } from '../file-names.ts';
 import { dataSuffixes, emptyIndexes, Segment, type SegmentIndexes } from '../segment.ts';
 import type { AbortedTransaction } from '../transaction-index.ts';
 import { asPromise } from './batch-reader.ts';
-import { CleaningFault } from './cleaning-fault.ts';
+import { CleaningError } from './cleaning-fault.ts';
 
 /** A position in an index is an int32. */
 const maxSegmentBytes = 0x7fff_ffff;
@@ -54,7 +54,7 @@ export class CleanedWriter {
 
   async append(batch: Uint8Array): Promise<void> {
     const position = this.#writtenBytes + this.#gatheredBytes;
-    if (position + batch.length > maxSegmentBytes) throw new CleaningFault('too-large', `${this.#file.path}: its size`);
+    if (position + batch.length > maxSegmentBytes) throw new CleaningError('too-large', `${this.#file.path}: its size`);
     if (this.#gatheredBytes + batch.length > this.#gathered.length) await this.#flush();
     if (batch.length > this.#gathered.length) await this.#write(batch);
     else {

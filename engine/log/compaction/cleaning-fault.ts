@@ -6,8 +6,8 @@ import { ReasonedError } from '../../base/reasoned-error.ts';
  * - corrupt: a batch does not match its checksum.
  * - too-large: a batch, as stored or inflated, or the segment to be written, is larger than supported.
  */
-export type CleaningFaultReason = 'stopped' | 'corrupt' | 'too-large';
+export type CleaningErrorReason = 'stopped' | 'corrupt' | 'too-large';
 
-export class CleaningFault extends ReasonedError<CleaningFaultReason> {
+export class CleaningError extends ReasonedError<CleaningErrorReason> {
   override readonly name = 'CleaningError';
 }

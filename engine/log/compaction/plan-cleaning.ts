@@ -16,18 +16,18 @@ export interface CleaningPlan {
   /** The log is dirty enough, or has waited long enough. */
   readonly isDue: boolean;
   /** Wall clock: when the log may become due without new records; a very late time if waiting changes nothing. */
-  readonly nextLookMs: number;
+  readonly nextCheckMs: number;
 }
 
 /** Delayed records can be settled without a new record in the log, so their log is checked again after this time. */
-const keptLookMs = 10_000;
+const keptCheckIntervalMs = 10_000;
 
 const nothingToDo: CleaningPlan = {
   firstDirtyOffset: 0,
   firstUncleanableOffset: 0,
   dirtyRatio: 0,
   isDue: false,
-  nextLookMs: Number.POSITIVE_INFINITY,
+  nextCheckMs: Number.POSITIVE_INFINITY,
 };
 
 /**
@@ -94,7 +94,7 @@ function planOf(
   const dirtyRatio = cleanableBytes === 0 ? 0 : cleanableBytes / (cleanBytes + cleanableBytes);
   const isDue = dirtyRatio > minCleanableDirtyRatio || (isOld && cleanableBytes > 0);
   const ripeMs = young === undefined ? Number.POSITIVE_INFINITY : largestTimestampMs(young) + minCompactionLagMs;
-  const freedMs = state.keptOffset < bound ? nowMs + keptLookMs : Number.POSITIVE_INFINITY;
-  const nextLookMs = Math.max(nowMs + 1, Math.min(ripeMs, freedMs, oldestMs + maxCompactionLagMs));
-  return { firstDirtyOffset, firstUncleanableOffset, dirtyRatio, isDue, nextLookMs };
+  const freedMs = state.keptOffset < bound ? nowMs + keptCheckIntervalMs : Number.POSITIVE_INFINITY;
+  const nextCheckMs = Math.max(nowMs + 1, Math.min(ripeMs, freedMs, oldestMs + maxCompactionLagMs));
+  return { firstDirtyOffset, firstUncleanableOffset, dirtyRatio, isDue, nextCheckMs };
 }

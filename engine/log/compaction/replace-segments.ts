@@ -20,7 +20,7 @@ import type { CleanedSegment, ReplaceVerdict } from './cleaning-request.ts';
 export function replaceSegments(state: LogState, cleaned: CleanedSegment, done: LogDone<ReplaceVerdict>) {
   if (!state.mayBeCleaned) return done(null, 'stop');
   const first = state.segments.findIndex((segment) => segment.baseOffset === cleaned.baseOffset);
-  if (first < 0 || !areThere(state, cleaned, first)) return done(null, isAnyThere(state, cleaned) ? 'stop' : 'gone');
+  if (first < 0 || !areSourcesPresent(state, cleaned, first)) return done(null, isAnySourcePresent(state, cleaned) ? 'stop' : 'gone');
   const endOffset = state.segments[first + cleaned.sources.length].baseOffset;
   assert(endOffset <= state.highWatermark, 'only committed records may be compacted');
   const segment = segmentOf(state, cleaned);
@@ -67,14 +67,14 @@ function swap(
 }
 
 /** Whether the segments that were cleaned are still in the log, next to each other, and none of them is active. */
-function areThere(state: LogState, cleaned: CleanedSegment, first: number): boolean {
+function areSourcesPresent(state: LogState, cleaned: CleanedSegment, first: number): boolean {
   const { segments } = state;
   if (first + cleaned.sources.length >= segments.length) return false;
   return cleaned.sources.every((baseOffset, index) => segments[first + index].baseOffset === baseOffset);
 }
 
 /** If some of them are still there, these are not clean, and the cleaning must not report success. */
-function isAnyThere({ segments }: LogState, { sources }: CleanedSegment): boolean {
+function isAnySourcePresent({ segments }: LogState, { sources }: CleanedSegment): boolean {
   return segments.some(({ baseOffset }) => sources.includes(baseOffset));
 }
 

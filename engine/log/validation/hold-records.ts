@@ -29,7 +29,7 @@ const nameBytes = new Map((Object.keys(names) as Name[]).map((name) => [name, as
 const namesByLength = Map.groupBy(nameBytes, ([, bytes]) => bytes.length);
 
 /** The delay and retry settings in the headers of one record. */
-class Wishes {
+class DelayHeaders {
   /** -1 if the record has no delay. */
   dueMs = -1;
   /** For retry topics: how often the record has failed before. */
@@ -84,14 +84,14 @@ export function holdRecords(
 ): boolean {
   const rules = config.delays!;
   const cursor = new RecordCursor();
-  const wishes = new Wishes();
+  const delayHeaders = new DelayHeaders();
   const errors: RecordError[] = [];
   let heldCount = 0;
   cursor.openInflated(bytes, at, records);
   while (errors.length < batchLimits.recordErrors && cursor.next()) {
-    const message = wishes.read(cursor, rules, nowMs);
+    const message = delayHeaders.read(cursor, rules, nowMs);
     if (message !== null) errors.push({ batchIndex: cursor.index, message });
-    else if (wishes.dueMs > nowMs || rules.retries !== null) heldCount++;
+    else if (delayHeaders.dueMs > nowMs || rules.retries !== null) heldCount++;
   }
   if (errors.length > 0) rejectRecords(errors, errorCode.INVALID_RECORD, out);
   if (errors.length > 0 || heldCount === 0) return errors.length === 0;
@@ -101,9 +101,9 @@ export function holdRecords(
   const baseTimestamp = view.batchBaseTimestamp(bytes, at);
   cursor.openInflated(bytes, at, records);
   while (cursor.next()) {
-    wishes.read(cursor, rules, nowMs);
+    delayHeaders.read(cursor, rules, nowMs);
     const timestampMs = config.isLogAppendTime ? nowMs : baseTimestamp + cursor.timestampDelta;
-    appendRecord(builder, cursor, timestampMs, wishes, rules.retries, nowMs);
+    appendRecord(builder, cursor, timestampMs, delayHeaders, rules.retries, nowMs);
     if (builder.sizeBytes <= limitBytes) continue;
     const message = `A batch with delayed records is stored uncompressed, and may have ${limitBytes} bytes then.`;
     out.reject(errorCode.MESSAGE_TOO_LARGE, 'size with delayed records', message);
@@ -132,23 +132,23 @@ function appendRecord(
   builder: BatchBuilder,
   cursor: RecordCursor,
   timestampMs: number,
-  wishes: Wishes,
+  delayHeaders: DelayHeaders,
   retries: RetryRules | null,
   nowMs: number,
 ): void {
   const { key, value, headers: given } = contentOf(cursor);
-  if (retries === null && wishes.dueMs <= nowMs) {
+  if (retries === null && delayHeaders.dueMs <= nowMs) {
     builder.append(timestampMs, key, value, given);
     return;
   }
   const headers = keptHeaders(given, retries !== null);
   let pauseMs: number | null = 0;
-  if (retries !== null && !wishes.isRetriedNow) {
-    headers.push(numberHeader('deliveryCount', wishes.earlierFailures + 1));
-    pauseMs = pauseAfter(wishes.earlierFailures + 1, retries);
+  if (retries !== null && !delayHeaders.isRetriedNow) {
+    headers.push(numberHeader('deliveryCount', delayHeaders.earlierFailures + 1));
+    pauseMs = pauseAfter(delayHeaders.earlierFailures + 1, retries);
   }
   if (pauseMs !== null) {
-    const dueMs = Math.ceil(Math.max(wishes.dueMs, nowMs + pauseMs));
+    const dueMs = Math.ceil(Math.max(delayHeaders.dueMs, nowMs + pauseMs));
     headers.push(numberHeader('sentTimestamp', timestampMs), numberHeader('deliverAt', dueMs));
   }
   builder.append(timestampMs, key, value, headers).markLast(pauseMs === null ? recordMark.dead : recordMark.waiting);

@@ -16,7 +16,7 @@ import { decodeRaftResponse, encodeRaftRequest, type RaftWireSettings, rpcOf } f
 export type ConnectTo = (address: ControllerAddress, events: TransportEvents, connected: () => void) => Transport;
 
 /** Gets the results of requests; this is the driver. */
-export interface RaftAsker {
+export interface RaftRequester {
   onResponse(correlation: number, response: RaftResponse): void;
   pending(correlation: number): void;
 }
@@ -33,7 +33,7 @@ export interface RaftNetworkOptions {
   readonly wire: RaftWireSettings;
   /** controller.quorum.request.timeout.ms */
   readonly requestTimeoutMs: number;
-  readonly asker: RaftAsker;
+  readonly requester: RaftRequester;
 }
 
 /** An upper bound for the size of a response without its records or snapshot bytes. */
@@ -46,7 +46,7 @@ interface Peer {
   readonly client: RpcClient;
   readonly served: ServedVersions;
   /** The last problem that was logged for this node, so that retries do not log it again. */
-  complaint: string;
+  lastWarning: string;
 }
 
 /** Sends the Raft machine's requests to other nodes, over one connection each, and returns the responses. */
@@ -59,14 +59,14 @@ export class RaftNetwork {
   }
 
   send(correlation: number, to: NodeId, request: RaftRequest): void {
-    const { asker, clock } = this.#options;
+    const { requester, clock } = this.#options;
     const peer = this.#peer(to);
     if (peer === null) {
-      clock.schedule(0, () => asker.pending(correlation));
+      clock.schedule(0, () => requester.pending(correlation));
       return;
     }
     peer.served.choose(rpcOf(request), (version) => {
-      if (version === null) asker.pending(correlation);
+      if (version === null) requester.pending(correlation);
       else if (version >= 0) this.#ask(correlation, to, peer, request, version);
       else if (request.kind === 'vote' && request.preVote) this.#askOlder(correlation, to, peer, request);
       else this.#cannotAsk(correlation, to, peer, request);
@@ -79,23 +79,23 @@ export class RaftNetwork {
    * candidates at once.
    */
   #askOlder(correlation: number, to: NodeId, peer: Peer, preVote: VoteRequest): void {
-    const { asker } = this.#options;
+    const { requester } = this.#options;
     // Since the node reported its versions it may have gone away, or come back as a newer release.
     peer.served.forget();
     peer.served.choose(rpcOf({ ...preVote, preVote: false }), (version) => {
-      if (version === null) asker.pending(correlation);
+      if (version === null) requester.pending(correlation);
       else if (version < 0) this.#cannotAsk(correlation, to, peer, preVote);
       else if (version >= rpcOf(preVote).lowestVersion) this.#ask(correlation, to, peer, preVote, version);
       else {
         const { epoch } = preVote;
-        asker.onResponse(correlation, { kind: 'vote', error: 'none', leaderId: -1, epoch, granted: true });
+        requester.onResponse(correlation, { kind: 'vote', error: 'none', leaderId: -1, epoch, granted: true });
       }
     });
   }
 
   #cannotAsk(correlation: number, to: NodeId, peer: Peer, request: RaftRequest): void {
-    this.#complain(to, peer, `it does not serve api ${rpcOf(request).apiKey} in a version that is known here`);
-    this.#options.asker.pending(correlation);
+    this.#warnOnce(to, peer, `it does not serve api ${rpcOf(request).apiKey} in a version that is known here`);
+    this.#options.requester.pending(correlation);
   }
 
   /** The levels of kraft.version that a possible new voter knows; null if it does not respond. */
@@ -124,7 +124,7 @@ export class RaftNetwork {
     if (address === null) return null;
     const client = this.#client(address);
     const served = new ServedVersions(client, softwareVersion, requestTimeoutMs);
-    const peer = { address, client, served, complaint: '' };
+    const peer = { address, client, served, lastWarning: '' };
     this.#peers.set(id, peer);
     return peer;
   }
@@ -142,43 +142,43 @@ export class RaftNetwork {
   }
 
   #ask(correlation: number, to: NodeId, peer: Peer, request: RaftRequest, version: number): void {
-    const { asker, book, wire, requestTimeoutMs } = this.#options;
+    const { requester, book, wire, requestTimeoutMs } = this.#options;
     const body = encodeRaftRequest(request, version, wire);
     peer.client.send(rpcOf(request).apiKey, version, body, requestTimeoutMs, (response) => {
       if (response === null) {
         // The node may run another release when the connection is made again.
         peer.served.forget();
-        asker.pending(correlation);
+        requester.pending(correlation);
         return;
       }
       const decoded = this.#decode(to, peer, request, response, version);
       if (decoded === null) {
-        asker.pending(correlation);
+        requester.pending(correlation);
         return;
       }
-      peer.complaint = '';
+      peer.lastWarning = '';
       if (decoded.leaderEndpoint !== null) book.learnAddress(decoded.response.leaderId, decoded.leaderEndpoint);
-      asker.onResponse(correlation, decoded.response);
+      requester.onResponse(correlation, decoded.response);
     });
   }
 
   #decode(to: NodeId, peer: Peer, request: RaftRequest, response: Uint8Array, version: number) {
     try {
       const decoded = decodeRaftResponse(request, response, version, this.#options.wire.checksum);
-      if (decoded === null) this.#complain(to, peer, `it refuses the request ${request.kind}`);
+      if (decoded === null) this.#warnOnce(to, peer, `it refuses the request ${request.kind}`);
       return decoded;
     } catch (error) {
       if (!(error instanceof ProtocolError || error instanceof MetadataCorruptError)) throw error;
-      this.#complain(to, peer, error.message);
+      this.#warnOnce(to, peer, error.message);
       return null;
     }
   }
 
-  #complain(to: NodeId, peer: Peer, complaint: string): void {
-    if (peer.complaint === complaint) return;
-    peer.complaint = complaint;
+  #warnOnce(to: NodeId, peer: Peer, lastWarning: string): void {
+    if (peer.lastWarning === lastWarning) return;
+    peer.lastWarning = lastWarning;
     const { host, port } = peer.address;
-    this.#options.logger.warn({ node: to, host, port, complaint }, 'a controller cannot be used');
+    this.#options.logger.warn({ node: to, host, port, complaint: lastWarning }, 'a controller cannot be used');
   }
 }
 

@@ -1,7 +1,7 @@
 import { findTimeInBatch, noSuchOffset, type OffsetAndTimestamp, type RecordCodecs } from '../../log/offset-lookup.ts';
 import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
 import type { AgreedSegment, PartitionCatalog } from '../partition-catalogue.ts';
-import type { AskingLog, TimeRequest } from './questions.ts';
+import type { RequestingLog, TimeRequest } from './questions.ts';
 import type { SegmentRange, SegmentReader } from './segment-reader.ts';
 
 /** The time index leads close to the record, so little is read at a time. */
@@ -27,7 +27,7 @@ export async function findTime(
   return noSuchOffset;
 }
 
-function* rangesOf(catalog: PartitionCatalog, log: AskingLog): Generator<SegmentRange> {
+function* rangesOf(catalog: PartitionCatalog, log: RequestingLog): Generator<SegmentRange> {
   for (let offset = log.logStartOffset; offset < log.localLogStartOffset; ) {
     const found: AgreedSegment | undefined = catalog.next(offset, log);
     if (found === undefined) return;

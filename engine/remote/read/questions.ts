@@ -7,7 +7,7 @@ import type { Service } from '../link.ts';
 import type { TieredPartition } from '../segment-metadata.ts';
 
 /** The replica that asks. */
-export interface AskingLog extends TieredPartition, Lineage {
+export interface RequestingLog extends TieredPartition, Lineage {
   readonly logStartOffset: number;
   readonly localLogStartOffset: number;
 }
@@ -16,7 +16,7 @@ export interface AskingLog extends TieredPartition, Lineage {
 export const searchBytes = 8 * 1024;
 
 export interface TieredPageRequest {
-  readonly log: AskingLog;
+  readonly log: RequestingLog;
   readonly offset: number;
   /** No record from this offset on is read. */
   readonly bound: number;
@@ -51,7 +51,7 @@ export interface ReadRejection {
 }
 
 export interface TimeRequest {
-  readonly log: AskingLog;
+  readonly log: RequestingLog;
   readonly timestampMs: number;
   /** Looks for the greatest timestamp, if that is at least `timestampMs`. */
   readonly isGreatest: boolean;
@@ -75,9 +75,9 @@ export const pageService: Service<TieredPageRequest, ReadPage | ReadRejection> =
 export const timeService: Service<TimeRequest, OffsetAndTimestamp | ReadRejection> = { name: 'read.time' };
 export const beginningService: Service<BeginningRequest, TierBeginning | ReadRejection> = { name: 'read.beginning' };
 /** The highest offset in the tier; -1 if it has none. */
-export const highestService: Service<AskingLog, { readonly offset: number } | ReadRejection> = { name: 'read.highest' };
+export const highestService: Service<RequestingLog, { readonly offset: number } | ReadRejection> = { name: 'read.highest' };
 /** The greatest timestamp of the segment with an offset. The store is not asked. */
 export const ageService: Service<
-  { readonly log: AskingLog; readonly offset: number },
+  { readonly log: RequestingLog; readonly offset: number },
   { readonly timestampMs: number } | ReadRejection
 > = { name: 'read.age' };

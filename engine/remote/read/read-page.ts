@@ -1,7 +1,7 @@
 import { StoreError } from '../../base/object-store.ts';
 import type { AbortedTransaction } from '../../log/transaction-index.ts';
 import type { AgreedSegment, PartitionCatalog } from '../partition-catalogue.ts';
-import type { AskingLog, ReadPage, TieredPageRequest } from './questions.ts';
+import type { RequestingLog, ReadPage, TieredPageRequest } from './questions.ts';
 import type { SegmentReader } from './segment-reader.ts';
 
 /** How many segments after the current one are read ahead, however small they are. */
@@ -10,7 +10,7 @@ const maxSegmentsAhead = 4;
 /** The segment that has this offset in the history of the log. */
 export function segmentWith(
   catalog: PartitionCatalog | undefined,
-  log: AskingLog,
+  log: RequestingLog,
   offset: number,
 ): AgreedSegment | undefined {
   const found = catalog?.next(offset, log);
@@ -39,7 +39,7 @@ export async function readPage(
 function readAhead(
   reader: SegmentReader,
   catalog: PartitionCatalog,
-  log: AskingLog,
+  log: RequestingLog,
   first: AgreedSegment,
   position: number,
   lengthBytes: number,
@@ -64,7 +64,7 @@ function readAhead(
 async function collectAborted(
   reader: SegmentReader,
   catalog: PartitionCatalog,
-  log: AskingLog,
+  log: RequestingLog,
   from: number,
   upTo: number,
   aborted: AbortedTransaction[],

@@ -11,7 +11,7 @@ import type { TierMetadata } from '../tier-metadata.ts';
 import type { TierParts } from '../tier-parts.ts';
 import { findTime } from './find-time.ts';
 import {
-  type AskingLog,
+  type RequestingLog,
   ageService,
   type BeginningRequest,
   beginningService,
@@ -86,12 +86,12 @@ export class TierReads {
     });
   }
 
-  private whole(log: AskingLog): AskingLog {
+  private whole(log: RequestingLog): RequestingLog {
     return withLostEpochs(this.host.metadata.partition(log), log);
   }
 
   /** The log with all its epochs. The catalog catches up first if it lacks the offset. */
-  private async caughtUp(log: AskingLog, offset: number): Promise<AskingLog> {
+  private async caughtUp(log: RequestingLog, offset: number): Promise<RequestingLog> {
     const { metadata } = this.host;
     if (segmentWith(metadata.partition(log), log, offset) === undefined) await metadata.catchUp(log);
     return this.whole(log);

@@ -66,7 +66,7 @@ export class TieredIndexes {
       const isBlank = (at: number) =>
         bytes.subarray(at * entryBytes, (at + 1) * entryBytes).every((byte) => byte === 0);
       while (kind !== 'transaction' && index.table.count > 0 && isBlank(index.table.count - 1)) {
-        index.table.cutTo(index.table.count - 1);
+        index.table.truncateTo(index.table.count - 1);
       }
       if (!isSane(index)) throw damaged(segment, `its ${kind} index is not in order`);
       known.cached = { sizeBytes: bytes.length + overheadBytes, dropped: () => this.known.delete(key) };

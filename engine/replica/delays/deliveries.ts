@@ -38,7 +38,7 @@ export interface DeliveriesOptions {
   /** The records of `index` go to the dead-letter topic, and only receipts to this log. */
   readonly areDead: boolean;
   /** Called when a record is not where the index says it is. */
-  misled(): void;
+  onStaleIndex(): void;
 }
 
 type Delivered = (problem: string | null, isTooLarge?: boolean) => void;
@@ -87,7 +87,7 @@ export class Deliveries {
   }
 
   /** Delivers what is due, or sets the timer for the next record. To be called when the index has changed. */
-  look(): void {
+  check(): void {
     if (this.isBusy || !this.isCurrent) return;
     const { index, host, target } = this.options;
     index.settle(0, target.log.localLogStartOffset - 1);
@@ -103,7 +103,7 @@ export class Deliveries {
     this.timer = this.options.host.clock.schedule(Math.ceil(delayMs), () => {
       this.timerDueMs = Number.POSITIVE_INFINITY;
       this.isBusy = false;
-      this.look();
+      this.check();
     });
   }
 
@@ -123,9 +123,9 @@ export class Deliveries {
     if (this.known?.log !== target.log) this.known = { log: target.log, places: new Map() };
     readWaiting(target.log, this.known.places, taken, host.checksum, (error, records) => {
       if (!this.isCurrent) return;
-      if (error instanceof LogError && error.reason === 'corrupt') this.options.misled();
+      if (error instanceof LogError && error.reason === 'corrupt') this.options.onStaleIndex();
       else if (error !== null) delivered(error.message);
-      else if (areDead) this.writeLetters(records, delivered);
+      else if (areDead) this.writeDeadLetters(records, delivered);
       else this.append(records, false, delivered);
     });
   }
@@ -142,7 +142,7 @@ export class Deliveries {
       timer: host.clock.schedule(oversizedPauseMs, () => {
         if (this.isCurrent) index.putBack(this.oversized!.records);
         this.oversized = undefined;
-        this.look();
+        this.check();
       }),
     };
     this.oversized.records.push(record);
@@ -156,7 +156,7 @@ export class Deliveries {
     if (problem === null) {
       this.failures = 0;
       this.isBusy = false;
-      this.look();
+      this.check();
       return;
     }
     index.putBack(taken);
@@ -168,7 +168,7 @@ export class Deliveries {
     this.sleep(Math.min(firstPauseMs * 2 ** this.failures++, longestPauseMs), Number.NEGATIVE_INFINITY);
   }
 
-  private writeLetters(records: readonly DueRecord[], delivered: Delivered): void {
+  private writeDeadLetters(records: readonly DueRecord[], delivered: Delivered): void {
     const { target, host } = this.options;
     const deadLetterTopic = target.validation.delays?.retries?.deadLetterTopic ?? '';
     // The dead-letter topic is no longer configured, so the records are delivered here. Otherwise they would stay

@@ -95,13 +95,13 @@ export class PartitionDelays {
   logChanged(): void {
     if (!this.target.hasLog) return;
     this.target.log.keepFrom(this.state.neededOffset);
-    this.lookAfter(0);
+    this.checkAfter(0);
   }
 
-  logCut(): void {
+  logTruncated(): void {
     this.reading = null;
     // Only an unclean leader election truncates committed records.
-    if (this.target.log.logEndOffset < this.state.nextOffset) this.beginAnew();
+    if (this.target.log.logEndOffset < this.state.nextOffset) this.replayFromScratch();
     this.logChanged();
   }
 
@@ -113,7 +113,7 @@ export class PartitionDelays {
     if (this.unsavedBytes > 0) this.save();
   }
 
-  private lookAfter(delayMs: number): void {
+  private checkAfter(delayMs: number): void {
     if (this.timer !== undefined || this.reading !== null || this.isClosed) return;
     this.timer = this.host.clock.schedule(delayMs, () => {
       this.timer = undefined;
@@ -148,7 +148,7 @@ export class PartitionDelays {
     // The file also shows that the log has delayed records, in case the topic config is removed later.
     const hasFile = log.hadDelayFile || this.savedLog === log;
     if (!this.isSaving && (!hasFile || this.unsavedBytes > dueBytes)) this.save();
-    for (const deliveries of this.deliveries) deliveries.look();
+    for (const deliveries of this.deliveries) deliveries.check();
   }
 
   private beginDelivering(): void {
@@ -158,7 +158,7 @@ export class PartitionDelays {
       'delays: only the current leader may deliver',
     );
     assert(state.nextOffset >= this.ledFromOffset, 'delays: a leader must replay its log before it delivers');
-    const common = { target, queue, host, misled: () => this.misled() };
+    const common = { target, queue, host, onStaleIndex: () => this.onStaleIndex() };
     this.deliveries = [
       new Deliveries({ ...common, index: state.waiting, areDead: false }),
       new Deliveries({ ...common, index: state.dead, areDead: true }),
@@ -171,15 +171,15 @@ export class PartitionDelays {
     this.ledEpoch = -1;
   }
 
-  private misled(): void {
+  private onStaleIndex(): void {
     this.host.clientLog.error({ partition: this.target.name }, 'a waiting record has changed; the log is read again');
-    this.beginAnew();
+    this.replayFromScratch();
     this.timer?.cancel();
     this.timer = undefined;
-    this.lookAfter(failurePauseMs);
+    this.checkAfter(failurePauseMs);
   }
 
-  private beginAnew(): void {
+  private replayFromScratch(): void {
     const { log } = this.target;
     this.stopDelivering();
     this.reading = null;
@@ -233,7 +233,7 @@ export class PartitionDelays {
   private readEnded(mayGoOn: boolean): void {
     this.reading = null;
     this.advance();
-    if (mayGoOn && this.isRunning && this.state.nextOffset < this.target.log.highWatermark) this.lookAfter(0);
+    if (mayGoOn && this.isRunning && this.state.nextOffset < this.target.log.highWatermark) this.checkAfter(0);
   }
 
   private readFailed(error: Error): void {
@@ -241,7 +241,7 @@ export class PartitionDelays {
     const isReplaced = error instanceof LogError && (error.reason === 'gone' || error.reason === 'closed');
     if (!isReplaced)
       this.host.clientLog.warn({ err: error, partition: this.target.name }, 'delayed records cannot be read');
-    this.lookAfter(isReplaced ? 1 : failurePauseMs);
+    this.checkAfter(isReplaced ? 1 : failurePauseMs);
   }
 
   private save(): void {

@@ -1,7 +1,7 @@
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
-import { askForIsr } from '../ask-for-isr.ts';
+import { submitAlterPartition } from '../ask-for-isr.ts';
 import type { ReplicaHost } from '../host.ts';
 import { Leadership } from '../leadership.ts';
 
@@ -16,7 +16,7 @@ interface Joining {
  * partition has one such change in flight at most. If the partition is opened meanwhile, it inherits the `Leadership`,
  * so that its high watermark waits for a follower that may already be in the ISR.
  */
-export class BlankLeaders {
+export class EmptyReplicaJoins {
   private readonly metadata: SharedMetadata;
   private readonly host: ReplicaHost;
   private readonly joining = new Map<PartitionRow, Joining>();
@@ -35,7 +35,7 @@ export class BlankLeaders {
     const { topics, partitions } = this.metadata;
     const { nodeId, brokers, lagTimeMaxMs } = this.host.replication;
     const term = partitions.termOf(row);
-    this.look(row);
+    this.check(row);
     if (term.leader !== nodeId || term.leaderEpoch !== leaderEpoch || this.joining.has(row)) return;
     // The number is limited, because other ISR changes queue behind these at the controller.
     if (this.joining.size >= sleepLimits.joinsAtOnce) return;
@@ -57,11 +57,11 @@ export class BlankLeaders {
       },
     };
     // If the partition was opened meanwhile, the image with the new ISR moves its high watermark.
-    askForIsr(holder, this.host, () => {});
+    submitAlterPartition(holder, this.host, () => {});
   }
 
   /** Forgets a change that the image has decided, or that the controller has rejected. */
-  look(row: PartitionRow): void {
+  check(row: PartitionRow): void {
     const known = this.joining.get(row);
     if (known === undefined) return;
     const { leadership, partitionEpoch } = known;
@@ -74,9 +74,9 @@ export class BlankLeaders {
   }
 
   /** This is work for `Slices`. */
-  *lookAtAll(): Generator<void> {
+  *checkAll(): Generator<void> {
     for (const row of this.joining.keys()) {
-      this.look(row);
+      this.check(row);
       yield;
     }
   }

@@ -20,7 +20,7 @@ import {
 import { Writer } from '../../protocol/writer.ts';
 import { type FetcherSettings, failureDelayMs, type LeaderConnection } from '../fetcher.ts';
 
-export interface CallListenerOptions {
+export interface WakeListenerOptions {
   readonly nodeId: NodeId;
   readonly clock: Clock;
   readonly connection: LeaderConnection;
@@ -33,7 +33,7 @@ export interface CallListenerOptions {
   /** The state has become `listening` or `unserved`. */
   found(): void;
   /** The partition has to be fetched. */
-  called(name: WakeListPartition): void;
+  wakeRequested(name: WakeListPartition): void;
   /** The partition has to be fetched to join the ISR. */
   refused(name: WakeListPartition): void;
 }
@@ -49,10 +49,10 @@ const version = 4;
  * - Responses to requests from before the last return to `asking` are ignored.
  * - Only a listening one receives wake-ups or sends joins.
  */
-export class CallListener {
+export class WakeListener {
   /** unserved: the broker sends no wake-ups, because it is Apache Kafka or an older Millrace. */
   state: 'asking' | 'listening' | 'unserved' = 'asking';
-  private readonly options: CallListenerOptions;
+  private readonly options: WakeListenerOptions;
   /** The partitions on the wake list, each with the leader's shard that listed it. */
   private readonly wanted = new Map<string, number>();
   private cursors: WakeListCursor[] = [];
@@ -61,15 +61,15 @@ export class CallListener {
   private failures = 0;
   private timer: Timer | undefined;
 
-  constructor(options: CallListenerOptions) {
+  constructor(options: WakeListenerOptions) {
     this.options = options;
   }
 
-  get hasCalls(): boolean {
+  get hasWakeUps(): boolean {
     return this.wanted.size > 0;
   }
 
-  isCalled(name: WakeListPartition): boolean {
+  isOnWakeList(name: WakeListPartition): boolean {
     return this.wanted.has(partitionKey(name.topicId, name.partition));
   }
 
@@ -111,7 +111,7 @@ export class CallListener {
     const { settings, lagTimeMaxMs } = this.options;
     // A new wake-up ends the long poll, but a removal from the wake list is only reported to the next request. Each
     // request involves all shards of the leader, so the poll is long while the list is empty.
-    const idleMs = this.hasCalls ? 0 : Math.min(sleepLimits.idleListenMs, Math.floor(lagTimeMaxMs() / 3));
+    const idleMs = this.hasWakeUps ? 0 : Math.min(sleepLimits.idleListenMs, Math.floor(lagTimeMaxMs() / 3));
     const maxWaitMs = Math.max(settings().maxWaitMs, sleepLimits.minListenMs, idleMs);
     this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs, cursors: this.cursors, joins: [] }, (response) => {
       if (
@@ -138,7 +138,7 @@ export class CallListener {
       if (entry.isAwake) wanted.set(partitionKey(entry.topicId, entry.partition), shard);
       else wanted.delete(partitionKey(entry.topicId, entry.partition));
     }
-    for (const entry of entries) if (entry.isAwake && this.isCalled(entry)) this.options.called(entry);
+    for (const entry of entries) if (entry.isAwake && this.isOnWakeList(entry)) this.options.wakeRequested(entry);
   }
 
   private send(

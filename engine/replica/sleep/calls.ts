@@ -20,7 +20,7 @@ interface Waiter {
  * - Entries are only appended within a generation. When the list is compacted, the generation changes and followers
  *   read it from the start.
  */
-export class Calls {
+export class WakeList {
   private readonly shard: number;
   private readonly wanted = new Map<PartitionRow, Entry>();
   private entries: Entry[] = [];
@@ -34,10 +34,10 @@ export class Calls {
   }
 
   /** Lists the partition for exactly these replicas. */
-  call(row: PartitionRow, { topicId, partition }: WakeListPartition, replicas: readonly NodeId[]): void {
+  add(row: PartitionRow, { topicId, partition }: WakeListPartition, replicas: readonly NodeId[]): void {
     const known = this.wanted.get(row)?.replicas;
     if (known?.length === replicas.length && known.every((id) => replicas.includes(id))) return;
-    this.dismiss(row);
+    this.remove(row);
     const entry = { row, topicId, partition, replicas, isAwake: true };
     this.wanted.set(row, entry);
     this.entries.push(entry);
@@ -47,12 +47,12 @@ export class Calls {
   }
 
   /** Followers learn of the removal with their next request. */
-  dismiss(row: PartitionRow): void {
+  remove(row: PartitionRow): void {
     const known = this.wanted.get(row);
     if (known === undefined) return;
     this.wanted.delete(row);
     this.entries.push({ ...known, isAwake: false });
-    if (this.entries.length > 2 * this.wanted.size + sleepLimits.outdatedCalls) this.beginGeneration();
+    if (this.entries.length > 2 * this.wanted.size + sleepLimits.outdatedWakeUps) this.beginGeneration();
   }
 
   /** Followers discard this shard's wake list and read it again. */
@@ -86,7 +86,7 @@ export class Calls {
   read(follower: NodeId, cursor: WakeListCursor): WakeListPage {
     const { shard, generation, entries } = this;
     const from = cursor.generation === generation ? Math.min(Math.max(cursor.position, 0), entries.length) : 0;
-    const some = entries.slice(from, from + sleepLimits.callsPerPage);
+    const some = entries.slice(from, from + sleepLimits.wakeUpsPerPage);
     const changes = some
       .filter(({ replicas }) => replicas.includes(follower))
       .map(({ topicId, partition, isAwake }) => ({ topicId, partition, isAwake }));

@@ -3,9 +3,9 @@ import { sleepLimits } from '../../base/partition-limits.ts';
 import type { Partition } from '../partition.ts';
 
 /** What the sleep state of a partition needs from its shard. */
-export interface RestKeeper {
+export interface SleepStateHost {
   /** The leader has woken, so its followers must be woken too. */
-  roused(partition: Partition): void;
+  onWoken(partition: Partition): void;
   /** Whether the metadata has the current ISR, so that nothing is lost if the object is dropped. */
   isIsrPublished(partition: Partition): boolean;
   /** How long a replica stays open after its log has changed. */
@@ -23,14 +23,14 @@ const longAgo = Number.NEGATIVE_INFINITY;
  *
  * Times are on the clock that all threads share.
  */
-export class Rest {
-  private isAsleep = false;
+export class SleepState {
+  private asleep = false;
   private caughtUpEpoch = -1;
   private lastNeededMs = longAgo;
   private fetchedMs = longAgo;
   private seenEndOffset = -1;
   private seenStartOffset = -1;
-  private keeper: RestKeeper | undefined;
+  private keeper: SleepStateHost | undefined;
   private readonly partition: Partition;
 
   constructor(partition: Partition) {
@@ -38,7 +38,7 @@ export class Rest {
   }
 
   get isResting(): boolean {
-    return this.isAsleep;
+    return this.asleep;
   }
 
   /** When the log was last seen to change, or the followers were last needed. */
@@ -59,42 +59,42 @@ export class Rest {
   fallAsleep(): void {
     const { log } = this.partition;
     assert(
-      !this.isAsleep && this.keeper !== undefined,
+      !this.asleep && this.keeper !== undefined,
       'sleep: only an awake partition that can be woken may fall asleep',
     );
     assert(log.highWatermark >= log.logEndOffset, 'sleep: a partition must not fall asleep with uncommitted records');
-    this.isAsleep = true;
+    this.asleep = true;
   }
 
   /** A follower has to fetch. */
   wakeAsFollower(): void {
-    this.isAsleep = false;
+    this.asleep = false;
   }
 
   /** A new object sleeps until something needs the other replicas. Without this call it never sleeps. */
-  begin(keeper: RestKeeper): void {
+  begin(keeper: SleepStateHost): void {
     this.keeper = keeper;
-    this.isAsleep = true;
+    this.asleep = true;
   }
 
   /** Notes changes of the open log. A leader wakes if the log has changed or has uncommitted records. */
-  look(): void {
+  check(): void {
     const { log, host } = this.partition;
     const { hasChanged } = this;
     this.seenEndOffset = log.logEndOffset;
     this.seenStartOffset = log.logStartOffset;
     if (hasChanged) this.lastNeededMs = host.sharedMs();
-    if (hasChanged || log.highWatermark < log.logEndOffset) this.rouse();
+    if (hasChanged || log.highWatermark < log.logEndOffset) this.wake();
   }
 
   /** Wakes a leader that needs its followers to fetch. */
-  rouse(): void {
+  wake(): void {
     const { partition } = this;
     if (partition.leadership === null) return;
     this.lastNeededMs = partition.host.sharedMs();
-    if (!this.isAsleep) return;
-    this.isAsleep = false;
-    this.keeper?.roused(partition);
+    if (!this.asleep) return;
+    this.asleep = false;
+    this.keeper?.onWoken(partition);
   }
 
   get wasNeeded(): boolean {
@@ -107,7 +107,7 @@ export class Rest {
   }
 
   /** Whether every in-sync replica has reached both the log end offset and the log start offset of this leader. */
-  get isLevelAsLeader(): boolean {
+  get areFollowersCaughtUp(): boolean {
     const { leadership, log } = this.partition;
     if (leadership === null || log.highWatermark < log.nextOffset) return false;
     return leadership.maximalIsr.every((id) => {
@@ -118,23 +118,23 @@ export class Rest {
   }
 
   /** Whether the log ends exactly at the high watermark of the current leader. */
-  get isLevelAsFollower(): boolean {
-    const { log, leaderEpoch, isStill } = this.partition;
-    return this.caughtUpEpoch === leaderEpoch && isStill && log.highWatermark === log.logEndOffset;
+  get isCaughtUpAsFollower(): boolean {
+    const { log, leaderEpoch, isQuiescent } = this.partition;
+    return this.caughtUpEpoch === leaderEpoch && isQuiescent && log.highWatermark === log.logEndOffset;
   }
 
   /** Whether the other replicas would not notice that the object is dropped. */
   get allowsClosing(): boolean {
     const { partition, keeper } = this;
-    if (!this.isAsleep || keeper === undefined || !partition.hasLog) return false;
-    if (partition.isToLead || !partition.isStill) return false;
+    if (!this.asleep || keeper === undefined || !partition.hasLog) return false;
+    if (partition.isToLead || !partition.isQuiescent) return false;
     // On a crowded shard it may have fallen asleep early. It still stays open for the idle time, because closing costs
     // a flush.
     if (partition.host.sharedMs() - this.lastNeededMs < keeper.idleMs()) return false;
     if (partition.leadership === null) return true;
     const lingerMs = Math.min(keeper.idleMs(), sleepLimits.lingerMs);
     const isFetched = partition.host.clock.monotonicMs() - this.fetchedMs < lingerMs;
-    return !isFetched && partition.followerWatches.isEmpty && !this.hasChanged && keeper.isIsrPublished(partition);
+    return !isFetched && partition.followerWaiters.isEmpty && !this.hasChanged && keeper.isIsrPublished(partition);
   }
 
   private get hasChanged(): boolean {

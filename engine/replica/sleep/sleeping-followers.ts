@@ -5,12 +5,12 @@ import type { EmptyReplicaJoin, WakeListPartition } from '../../protocol/wake-li
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
 import type { ShardReplicas } from '../shard-replicas.ts';
-import { CallListener } from './call-listener.ts';
+import { WakeListener } from './call-listener.ts';
 import type { SleepOptions } from './sleep-options.ts';
-import { RowTurns } from './turns.ts';
+import { OpenQueue } from './turns.ts';
 
 interface Leader {
-  readonly listener: CallListener;
+  readonly listener: WakeListener;
   /** The epoch of the broker's registration when the listener began. */
   epoch: number;
 }
@@ -30,9 +30,9 @@ export class SleepingFollowers {
   private readonly options: SleepOptions;
   private readonly nodeId: NodeId;
   private readonly leaders = new Map<NodeId, Leader>();
-  private readonly opening = new RowTurns(sleepLimits.openedAtOnce);
+  private readonly opening = new OpenQueue(sleepLimits.openedAtOnce);
   /** Replicas without a log that ask to join the ISR. */
-  private readonly joining = new RowTurns(sleepLimits.joinsAtOnce);
+  private readonly joining = new OpenQueue(sleepLimits.joinsAtOnce);
   /** Caches the last result, because adjacent partitions mostly have the same replicas and directories. */
   private lastPlace = { replicas: -1, directories: -1, isGone: false };
   private isPlanned = false;
@@ -46,14 +46,14 @@ export class SleepingFollowers {
   }
 
   /**
-   * Whether a replica is to be opened now; if it has to be opened later, that is planned. `isFirstLook`: this thread has
+   * Whether a replica is to be opened now; if it has to be opened later, that is planned. `isInitialCheck`: this thread has
    * not compared the replica with the others yet.
    */
-  mustOpen(row: PartitionRow, isFirstLook: boolean): boolean {
+  mustOpen(row: PartitionRow, isInitialCheck: boolean): boolean {
     const listener = this.listenerFor(row);
-    if (listener !== undefined && (listener.state === 'unserved' || this.isCalled(listener, row))) return true;
+    if (listener !== undefined && (listener.state === 'unserved' || this.isOnWakeList(listener, row))) return true;
     const isOut = listener !== undefined && !this.replicas.metadata.partitions.isInSync(row, this.nodeId);
-    const needsLog = (isOut || isFirstLook) && !this.isBlank(row);
+    const needsLog = (isOut || isInitialCheck) && !this.isEmptyReplica(row);
     if (isOut && !needsLog) this.joining.add(row);
     else this.joining.remove(row);
     if (this.joining.canBegin) this.plan();
@@ -76,10 +76,10 @@ export class SleepingFollowers {
     const { row } = partition.identity;
     const term = this.replicas.metadata.partitions.termOf(row);
     if (term.leaderEpoch !== partition.leaderEpoch || !term.isr.includes(this.nodeId)) return false;
-    if (!partition.rest.isLevelAsFollower) return false;
+    if (!partition.sleepState.isCaughtUpAsFollower) return false;
     this.endTurn(row);
     const listener = this.leaders.get(term.leader)?.listener;
-    return listener?.state === 'listening' && !listener.isCalled(partition.identity);
+    return listener?.state === 'listening' && !listener.isOnWakeList(partition.identity);
   }
 
   isListeningTo(leader: NodeId): boolean {
@@ -87,7 +87,7 @@ export class SleepingFollowers {
   }
 
   /** The leaders that may wake a partition of this shard at any time. */
-  callingLeaders(): NodeId[] {
+  wakingLeaders(): NodeId[] {
     return [...this.leaders.keys()].filter((leader) => this.isListeningTo(leader));
   }
 
@@ -121,7 +121,7 @@ export class SleepingFollowers {
   }
 
   /** A replica in a directory that is gone needs a log, so that the controller is told of another directory. */
-  private isBlank(row: PartitionRow): boolean {
+  private isEmptyReplica(row: PartitionRow): boolean {
     const { partitions, runtime } = this.replicas.metadata;
     if (runtime.logDirectory(row) !== -1) return false;
     const { replicas, directories } = partitions.placeRefs(row);
@@ -133,8 +133,8 @@ export class SleepingFollowers {
     return !this.lastPlace.isGone;
   }
 
-  private isCalled(listener: CallListener, row: PartitionRow): boolean {
-    return listener.hasCalls && listener.isCalled(this.nameOf(row));
+  private isOnWakeList(listener: WakeListener, row: PartitionRow): boolean {
+    return listener.hasWakeUps && listener.isOnWakeList(this.nameOf(row));
   }
 
   private nameOf(row: PartitionRow): WakeListPartition {
@@ -143,15 +143,15 @@ export class SleepingFollowers {
   }
 
   /** Undefined: no other node leads the partition. */
-  private listenerFor(row: PartitionRow): CallListener | undefined {
+  private listenerFor(row: PartitionRow): WakeListener | undefined {
     const leader = this.replicas.metadata.partitions.leader(row);
     if (leader < 0 || leader === this.nodeId || this.isClosed) return undefined;
     return this.leaders.get(leader)?.listener ?? this.listenTo(leader);
   }
 
-  private listenTo(leader: NodeId): CallListener {
+  private listenTo(leader: NodeId): WakeListener {
     const { nodeId, options, host } = this;
-    const listener: CallListener = new CallListener({
+    const listener: WakeListener = new WakeListener({
       nodeId,
       clock: host.clock,
       connection: options.connectionTo(leader),
@@ -163,7 +163,7 @@ export class SleepingFollowers {
         if (listener.state === 'unserved') options.slices().run(this.wakeAllOf(leader));
         else this.joinAgain(this.nowMs);
       },
-      called: (name) => this.ifLedBy(leader, this.rowOf(name), (row) => this.replicas.wake(row)),
+      wakeRequested: (name) => this.ifLedBy(leader, this.rowOf(name), (row) => this.replicas.wake(row)),
       refused: (name) =>
         this.ifLedBy(leader, this.rowOf(name), (row) => {
           this.joining.remove(row);
@@ -236,11 +236,11 @@ export class SleepingFollowers {
 
   private askToJoin(rows: readonly PartitionRow[]): void {
     const { partitions } = this.replicas.metadata;
-    const joins = new Map<CallListener, EmptyReplicaJoin[]>();
+    const joins = new Map<WakeListener, EmptyReplicaJoin[]>();
     for (const row of rows) {
       const listener = this.isOwn(row) && !partitions.isInSync(row, this.nodeId) ? this.listenerFor(row) : undefined;
       if (listener === undefined) this.joining.remove(row);
-      else if (this.replicas.isLive(row) || !this.isBlank(row)) {
+      else if (this.replicas.isLive(row) || !this.isEmptyReplica(row)) {
         // A request has opened it meanwhile.
         this.joining.remove(row);
         this.opening.add(row);

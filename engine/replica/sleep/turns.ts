@@ -1,7 +1,7 @@
 import type { PartitionRow } from '../../base/brands.ts';
 
 /** A queue of partition rows that limits how many are being opened or joined at a time. The others wait in order. */
-export class RowTurns {
+export class OpenQueue {
   private readonly max: number;
   private readonly waiting = new Set<PartitionRow>();
   /** When each running row was started. */

@@ -27,7 +27,7 @@ function eachTarget(
  * whatever its size; others get nothing if not even their first batch fits, as far as its size is known. Returns the
  * number of bytes given out.
  */
-export function dealBudgets(call: FetchCall, parts: readonly FetchPart[], hasRecords: HasRecords): number {
+export function allocateBudgets(call: FetchCall, parts: readonly FetchPart[], hasRecords: HasRecords): number {
   let left = call.maxBytes;
   let first = true;
   let dealt = 0;

@@ -4,7 +4,7 @@ import { FreshMap } from '../../base/fresh-map.ts';
 import { limits } from '../../base/limits.ts';
 import { type Listed, Roster } from '../../base/roster.ts';
 import { FetchGroup, type PartitionSource } from '../../replica/fetch-group.ts';
-import { lentChunk } from '../../replica/partition-read.ts';
+import { fileRegionChunk } from '../../replica/partition-read.ts';
 import type { ChunkRef } from '../../ring/arena.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
@@ -12,13 +12,13 @@ import type { Link, Mesh } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { fetchArgument, readerIn } from './fetch-descriptor.ts';
-import type { FileLoans } from './file-loans.ts';
+import type { SharedFileRegions } from './file-loans.ts';
 import type { ShardFetchMemory } from './shard-fetch-memory.ts';
 
 const noChunk = -1;
 
 /** A part of another thread's fetch that waits here. */
-interface Guest extends Listed {
+interface PeerFetch extends Listed {
   readonly link: Link;
   /** The part's number on that thread. */
   readonly part: number;
@@ -28,41 +28,41 @@ interface Guest extends Listed {
 }
 
 /** The owner's side of fetches that other threads coordinate: it probes, waits and reads for them. */
-export class FetchGuests {
+export class PeerFetches {
   private readonly mesh: Mesh;
   private readonly source: PartitionSource;
   private readonly memory: ShardFetchMemory;
   private readonly waiters: Waiters;
-  private readonly loans: FileLoans;
+  private readonly fileRegions: SharedFileRegions;
   /** Peer fetches by thread and number of the part. */
-  private readonly guests = new FreshMap<string, Guest>();
+  private readonly peerFetches = new FreshMap<string, PeerFetch>();
   /** Peer fetches whose partitions have changed since their threads were last notified. */
-  private readonly movedGuests = new Roster<Guest>();
+  private readonly changedPeerFetches = new Roster<PeerFetch>();
 
-  constructor(mesh: Mesh, source: PartitionSource, memory: ShardFetchMemory, waiters: Waiters, loans: FileLoans) {
-    this.loans = loans;
+  constructor(mesh: Mesh, source: PartitionSource, memory: ShardFetchMemory, waiters: Waiters, fileRegions: SharedFileRegions) {
+    this.fileRegions = fileRegions;
     this.mesh = mesh;
     this.source = source;
     this.memory = memory;
     this.waiters = waiters;
-    mesh.handle(kind.fetchProbe, (link, words, position) => this.probeForGuest(link, words, position));
-    mesh.handle(kind.fetchAtOnce, (link, words, position) => this.readAtOnceForGuest(link, words, position));
-    mesh.handle(kind.fetchSizes, (link, words, position) => this.lookForGuest(link, words, position));
-    mesh.handle(kind.fetchRead, (link, words, position) => this.readForGuest(link, words, position));
-    mesh.handle(kind.fetchCancel, (link, words, position) => this.cancelGuest(link, words, position));
+    mesh.handle(kind.fetchProbe, (link, words, position) => this.probeForPeer(link, words, position));
+    mesh.handle(kind.fetchAtOnce, (link, words, position) => this.readAtOnceForPeer(link, words, position));
+    mesh.handle(kind.fetchSizes, (link, words, position) => this.lookUpSizesForPeer(link, words, position));
+    mesh.handle(kind.fetchRead, (link, words, position) => this.readForPeer(link, words, position));
+    mesh.handle(kind.fetchCancel, (link, words, position) => this.cancelPeerFetch(link, words, position));
   }
 
   get size(): number {
-    return this.guests.size;
+    return this.peerFetches.size;
   }
 
   /** A thread died: drops what it had asked. */
   failPeer(link: Link): void {
-    for (const [key, guest] of this.guests.entries()) {
-      if (guest.link !== link) continue;
-      guest.group.cancel();
-      this.guests.delete(key);
-      this.movedGuests.delete(guest);
+    for (const [key, peerFetch] of this.peerFetches.entries()) {
+      if (peerFetch.link !== link) continue;
+      peerFetch.group.cancel();
+      this.peerFetches.delete(key);
+      this.changedPeerFetches.delete(peerFetch);
     }
   }
 
@@ -70,29 +70,29 @@ export class FetchGuests {
    * A step of every turn: notifies other threads once of what has changed since the last turn, however often it
    * changed.
    */
-  tellGuests(): void {
-    this.movedGuests.each((guest) => {
-      const { link, part, group } = guest;
+  notifyPeers(): void {
+    this.changedPeerFetches.each((peerFetch) => {
+      const { link, part, group } = peerFetch;
       // A thread that does not take its messages hears the rest when it does.
       if (link.smallQueue.length >= limits.untoldWordsPerPeer) return;
-      this.movedGuests.delete(guest);
+      this.changedPeerFetches.delete(peerFetch);
       group.evaluate();
       this.mesh.sendSmall(link, kind.fetchMore, part, group.readable, group.mustRespond ? 1 : 0);
     });
   }
 
-  private probeForGuest(link: Link, words: Int32Array, position: number): void {
+  private probeForPeer(link: Link, words: Int32Array, position: number): void {
     const token = words[position + descriptorWord.token]!;
     const list = words[position + descriptorWord.chunk]!;
     const part = words[position + fetchArgument.part]!;
     const base = link.arena.offsetOf(list) >> 2;
     const group = this.groupOf(link, base, words, position);
     const key = `${link.thread}/${part}`;
-    const guest: Guest = { place: -1, link, part, group, list };
-    this.guests.set(key, guest);
+    const peerFetch: PeerFetch = { place: -1, link, part, group, list };
+    this.peerFetches.set(key, peerFetch);
     group.probe(() => {
-      if (this.guests.get(key) === guest) group.watch(() => this.guestHasMoved(guest));
-      this.respondToGuest(link, token, group);
+      if (this.peerFetches.get(key) === peerFetch) group.addWaiters(() => this.onPeerFetchChanged(peerFetch));
+      this.respondToPeer(link, token, group);
     });
   }
 
@@ -102,12 +102,12 @@ export class FetchGuests {
     return new FetchGroup(link.arenaWords, base, count, readerIn(words, position), this.source, this.memory, files);
   }
 
-  private guestHasMoved(guest: Guest): void {
-    if (guest.place === -1) this.movedGuests.add(guest);
+  private onPeerFetchChanged(peerFetch: PeerFetch): void {
+    if (peerFetch.place === -1) this.changedPeerFetches.add(peerFetch);
     this.mesh.onWrote();
   }
 
-  private respondToGuest(link: Link, token: number, group: FetchGroup, oversizeBytes = 0): void {
+  private respondToPeer(link: Link, token: number, group: FetchGroup, oversizeBytes = 0): void {
     const position = this.mesh.reserveCompletion(link, token);
     const { words } = link.sender;
     words[position + descriptorWord.kind] = kind.fetchDone;
@@ -117,25 +117,25 @@ export class FetchGuests {
     words[position + fetchArgument.isStarved] = group.isStarved ? 1 : 0;
   }
 
-  private lookForGuest(link: Link, words: Int32Array, position: number): void {
+  private lookUpSizesForPeer(link: Link, words: Int32Array, position: number): void {
     const token = words[position + descriptorWord.token]!;
-    const guest = this.guests.get(`${link.thread}/${words[position + fetchArgument.part]!}`);
-    assert(guest !== undefined, 'fetch: sizes are requested without a probe');
-    guest.group.lookAtSizes(() => this.respondToGuest(link, token, guest.group));
+    const peerFetch = this.peerFetches.get(`${link.thread}/${words[position + fetchArgument.part]!}`);
+    assert(peerFetch !== undefined, 'fetch: sizes are requested without a probe');
+    peerFetch.group.lookUpSizes(() => this.respondToPeer(link, token, peerFetch.group));
   }
 
-  private readForGuest(link: Link, words: Int32Array, position: number): void {
+  private readForPeer(link: Link, words: Int32Array, position: number): void {
     const token = words[position + descriptorWord.token]!;
     const list = words[position + descriptorWord.chunk]!;
     const key = `${link.thread}/${words[position + fetchArgument.part]!}`;
-    const guest = this.guests.get(key);
-    assert(guest !== undefined, 'fetch: a read of nothing that was probed');
-    this.guests.delete(key);
-    this.movedGuests.delete(guest);
-    this.readGroup(link, token, guest.group, link.arena.offsetOf(list) >> 2);
+    const peerFetch = this.peerFetches.get(key);
+    assert(peerFetch !== undefined, 'fetch: a read of nothing that was probed');
+    this.peerFetches.delete(key);
+    this.changedPeerFetches.delete(peerFetch);
+    this.readGroup(link, token, peerFetch.group, link.arena.offsetOf(list) >> 2);
   }
 
-  private readAtOnceForGuest(link: Link, words: Int32Array, position: number): void {
+  private readAtOnceForPeer(link: Link, words: Int32Array, position: number): void {
     const token = words[position + descriptorWord.token]!;
     const base = link.arena.offsetOf(words[position + descriptorWord.chunk]!) >> 2;
     const group = this.groupOf(link, base, words, position);
@@ -149,13 +149,13 @@ export class FetchGuests {
       for (let index = 0; index < group.count; index++) {
         const at = base + index * fetchEntryWords;
         const chunk = link.arenaWords[at + fetchEntry.chunk]!;
-        if (chunk === lentChunk) this.loans.lend(link, at, group.lentFor(at));
+        if (chunk === fileRegionChunk) this.fileRegions.pin(link, at, group.fileRegionFor(at));
         else if (this.memory.isOnHeap(chunk)) oversizeAt = at;
         else if (chunk !== noChunk) this.mesh.handOver(chunk, link);
         const aborted = link.arenaWords[at + fetchEntry.abortedChunk]!;
         if (aborted !== noChunk) this.mesh.handOver(aborted, link);
       }
-      if (oversizeAt === -1) this.respondToGuest(link, token, group);
+      if (oversizeAt === -1) this.respondToPeer(link, token, group);
       else this.respondOversize(link, token, group, oversizeAt);
     });
   }
@@ -173,16 +173,16 @@ export class FetchGuests {
     if (!link.isDead) oversize.put(link, this.memory.view(block, length));
     this.memory.release(block);
     arenaWords[at + fetchEntry.chunk] = oversizeChunk;
-    this.respondToGuest(link, token, group, length);
+    this.respondToPeer(link, token, group, length);
   }
 
-  private cancelGuest(link: Link, words: Int32Array, position: number): void {
+  private cancelPeerFetch(link: Link, words: Int32Array, position: number): void {
     const key = `${link.thread}/${words[position + descriptorWord.argument]!}`;
-    const guest = this.guests.get(key);
-    if (guest === undefined) return;
-    guest.group.cancel();
-    this.guests.delete(key);
-    this.movedGuests.delete(guest);
-    this.mesh.giveBack(link, guest.list);
+    const peerFetch = this.peerFetches.get(key);
+    if (peerFetch === undefined) return;
+    peerFetch.group.cancel();
+    this.peerFetches.delete(key);
+    this.changedPeerFetches.delete(peerFetch);
+    this.mesh.giveBack(link, peerFetch.list);
   }
 }

@@ -15,7 +15,7 @@ import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { abortedBytes, readAborted } from '../../replica/aborted-list.ts';
 import { FetchGroup, type PartitionSource } from '../../replica/fetch-group.ts';
-import { lentChunk } from '../../replica/partition-read.ts';
+import { fileRegionChunk } from '../../replica/partition-read.ts';
 import type { ChunkRef } from '../../ring/arena.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
@@ -23,8 +23,8 @@ import type { Link, Mesh } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { fetchArgument, putReader } from './fetch-descriptor.ts';
-import { FetchGuests } from './fetch-guests.ts';
-import { FileLoans } from './file-loans.ts';
+import { PeerFetches } from './fetch-guests.ts';
+import { SharedFileRegions } from './file-loans.ts';
 import { type FetchPart, type FetchStep, newPart, RoutedFetch } from './routed-fetch.ts';
 import type { ShardFetchMemory } from './shard-fetch-memory.ts';
 
@@ -54,8 +54,8 @@ export class FetchRouter implements FetchPort {
   private readonly calls = new Roster<RoutedFetch>();
   /** Parts of other threads, by number. */
   private readonly remoteParts = new FreshMap<number, { readonly call: RoutedFetch; readonly part: FetchPart }>();
-  private readonly guests: FetchGuests;
-  private readonly loans: FileLoans;
+  private readonly peerFetches: PeerFetches;
+  private readonly fileRegions: SharedFileRegions;
   private nextPart = 1;
   private readonly waiters: Waiters;
 
@@ -74,8 +74,8 @@ export class FetchRouter implements FetchPort {
     this.source = source;
     this.memory = memory;
     this.clock = clock;
-    this.loans = new FileLoans(mesh);
-    this.guests = new FetchGuests(mesh, source, memory, waiters, this.loans);
+    this.fileRegions = new SharedFileRegions(mesh);
+    this.peerFetches = new PeerFetches(mesh, source, memory, waiters, this.fileRegions);
     mesh.handle(kind.fetchDone, (link, words, position) => this.complete(link, words, position));
     mesh.handle(kind.fetchMore, (_link, words, position) => this.partMoved(words, position));
   }
@@ -107,8 +107,8 @@ export class FetchRouter implements FetchPort {
   }
 
   /** Fetches that this thread leads, and parts of fetches and files that it shares with other threads. */
-  counts(): { readonly calls: number; readonly guests: number } {
-    return { calls: this.calls.size, guests: this.guests.size + this.loans.size };
+  counts(): { readonly calls: number; readonly peerFetches: number } {
+    return { calls: this.calls.size, peerFetches: this.peerFetches.size + this.fileRegions.size };
   }
 
   /** Whether there are records that the reader may have, according to what the owner last published to all threads. */
@@ -125,13 +125,13 @@ export class FetchRouter implements FetchPort {
       link.pending[slot] = undefined;
     }
     this.calls.each((call) => this.perform(call, call.peerDied(link.thread)));
-    this.guests.failPeer(link);
-    this.loans.failPeer(link);
+    this.peerFetches.failPeer(link);
+    this.fileRegions.failPeer(link);
   }
 
   /** A step of every turn: tells other threads which of their partitions have changed. */
-  tellGuests(): void {
-    this.guests.tellGuests();
+  notifyPeers(): void {
+    this.peerFetches.notifyPeers();
   }
 
   /** Carries out the next step of a fetch, until the fetch waits for an owner or a time, or is done. */
@@ -180,7 +180,7 @@ export class FetchRouter implements FetchPort {
     const read = (): void => local.read(() => this.perform(fetch, fetch.partRead(part, local.isStarved)));
     if (what === kind.fetchRead) read();
     else if (what === kind.fetchAtOnce) local.probe(read);
-    else if (what === kind.fetchSizes) local.lookAtSizes(() => this.perform(fetch, fetch.probed(part)));
+    else if (what === kind.fetchSizes) local.lookUpSizes(() => this.perform(fetch, fetch.probed(part)));
     else this.probeHere(fetch, part, local);
   }
 
@@ -189,7 +189,7 @@ export class FetchRouter implements FetchPort {
       part.readable = local.readable;
       part.mustRespond = local.mustRespond;
       if (fetch.isProbing) {
-        local.watch(() => {
+        local.addWaiters(() => {
           local.evaluate();
           this.perform(fetch, fetch.moved(part, local.readable, local.mustRespond));
         });
@@ -261,9 +261,9 @@ export class FetchRouter implements FetchPort {
     const chunk = words[at + fetchEntry.chunk]!;
     if (chunk === noChunk) return;
     const lengthBytes = words[at + fetchEntry.length]!;
-    if (chunk === lentChunk) {
-      const lent = part.link === undefined ? part.local!.lentFor(at) : this.loans.borrow(part.link, words, at);
-      target.records = { lengthBytes, where: lent, lent, release: () => lent.giveBack() };
+    if (chunk === fileRegionChunk) {
+      const region = part.link === undefined ? part.local!.fileRegionFor(at) : this.fileRegions.openPeerRegion(part.link, words, at);
+      target.records = { lengthBytes, where: region, lent: region, release: () => region.release() };
     } else if (chunk === oversizeChunk) {
       target.records = { lengthBytes, where: part.oversize!, release: () => {} };
     } else {

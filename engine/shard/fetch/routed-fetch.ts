@@ -8,7 +8,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { FetchGroup } from '../../replica/fetch-group.ts';
 import type { ChunkRef } from '../../ring/arena.ts';
 import type { Link } from '../../threads/mesh.ts';
-import { dealBudgets, isReadable, isTight, mayExceed } from './deal-budgets.ts';
+import { allocateBudgets, isReadable, isTight, mayExceed } from './deal-budgets.ts';
 
 const noChunk = -1;
 
@@ -104,7 +104,7 @@ export class RoutedFetch implements Listed {
         part.words[part.base + index * fetchEntryWords + fetchEntry.readable] = 1;
       });
     }
-    dealBudgets(this.call, this.parts, hasRecords);
+    allocateBudgets(this.call, this.parts, hasRecords);
     return this.askAll('readAtOnce');
   }
 
@@ -157,7 +157,7 @@ export class RoutedFetch implements Listed {
     this.outstanding -= 1;
     if (this.outstanding > 0) return 'none';
     const mayContinue = !this.isCancelled && (this.isStarved || this.state === 'readingAtOnce');
-    if (!mayContinue || this.saysSomething()) return this.finish();
+    if (!mayContinue || this.hasResponseData()) return this.finish();
     if (!this.isStarved) return this.probe();
     // An empty response would make the client ask again at once. The fetch holds no memory while it waits, or two
     // fetches that each have a part of what they need could wait for each other.
@@ -168,7 +168,7 @@ export class RoutedFetch implements Listed {
 
   retry(): FetchStep {
     // An owner may have died meanwhile.
-    return this.isCancelled || this.saysSomething() ? this.finish() : this.probe();
+    return this.isCancelled || this.hasResponseData() ? this.finish() : this.probe();
   }
 
   /** The connection is gone: the fetch waits for nothing more. */
@@ -212,7 +212,7 @@ export class RoutedFetch implements Listed {
   }
 
   /** Whether the results are worth a response; if not, the fetch waits after all. */
-  private saysSomething(): boolean {
+  private hasResponseData(): boolean {
     return this.parts.some((part) =>
       part.targets.some((_target, index) => {
         const at = part.base + index * fetchEntryWords;
@@ -247,7 +247,7 @@ export class RoutedFetch implements Listed {
       mustRespond ||= part.mustRespond;
     }
     if (!mustRespond && readable < this.call.minBytes) return 'none';
-    return isTight(this.call, this.parts) ? this.askSizes(false) : this.readDealt();
+    return isTight(this.call, this.parts) ? this.askSizes(false) : this.readWithinBudgets();
   }
 
   private askSizes(isWeighing: boolean): FetchStep {
@@ -263,17 +263,17 @@ export class RoutedFetch implements Listed {
   }
 
   private sized(): FetchStep {
-    if (!this.isWeighing) return this.readDealt();
+    if (!this.isWeighing) return this.readWithinBudgets();
     // A first batch that is larger than its partition's limit counts in full.
     this.state = 'waiting';
-    if (dealBudgets(this.call, this.parts, isReadable) >= this.call.minBytes) return this.readDealt();
+    if (allocateBudgets(this.call, this.parts, isReadable) >= this.call.minBytes) return this.readWithinBudgets();
     const step = this.readIfEnough();
     return step === 'none' ? 'wait' : step;
   }
 
-  private readDealt(): FetchStep {
+  private readWithinBudgets(): FetchStep {
     this.state = 'reading';
-    dealBudgets(this.call, this.parts, isReadable);
+    allocateBudgets(this.call, this.parts, isReadable);
     return this.askAll('read');
   }
 

@@ -65,8 +65,8 @@ export class ShardHandoffs {
   private sampleTraffic(done: (flows: Flow[]) => void): void {
     const { sample } = this;
     const { clock, replicas } = this.options;
-    const isCopied = ({ role, isOnline, rest }: Partition): boolean =>
-      role === 'follower' && isOnline && !rest.isResting;
+    const isCopied = ({ role, isOnline, sleepState }: Partition): boolean =>
+      role === 'follower' && isOnline && !sleepState.isResting;
     const followed = replicas.live().filter(isCopied).take(scalingLimits.sampledFlows);
     const before = new Map(followed.map((partition) => [partition, partition.log.appendedBytes]));
     sample.isRecording = true;

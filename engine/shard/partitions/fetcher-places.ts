@@ -5,7 +5,7 @@
 const partitionsPerFetcher = 2000;
 
 /** Spreads the partitions that are replicated from a broker over as many fetchers as needed. */
-export class FetcherPlaces {
+export class FetcherAssignments {
   /** How many partitions each fetcher has, by the group of fetchers that it belongs to. */
   private readonly groups = new Map<string, number[]>();
 

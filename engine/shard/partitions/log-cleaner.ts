@@ -26,13 +26,13 @@ export interface LogCleanerOptions {
 }
 
 /** The result of checking a log that is not dirty enough. */
-interface Look {
+interface CheckResult {
   readonly topicGeneration: number;
   /** Records above the high watermark are not cleaned. */
   readonly highWatermark: number;
   readonly dirtyRatio: number;
   /** Wall clock: when the log may be due even without new records. */
-  readonly nextLookMs: number;
+  readonly nextCheckMs: number;
 }
 
 interface Candidate {
@@ -49,13 +49,13 @@ interface Candidate {
  */
 export class LogCleaner {
   private readonly options: LogCleanerOptions;
-  private isLooking = false;
-  private nextLookMs = 0;
+  private isChecking = false;
+  private nextCheckMs = 0;
   /** Monotonic. */
-  private lookedMs: number;
+  private checkedMs: number;
   /** The dirty ratio of the dirtiest log, as of the last check. */
   private dirtiestRatio = 0;
-  private looks = new Map<PartitionRow, Look>();
+  private checkResults = new Map<PartitionRow, CheckResult>();
   private readonly cleaning = new Set<PartitionRow>();
   /** Logs that can't be cleaned while this process lives, with the generation of their topic. */
   private readonly uncleanable = new Map<PartitionRow, number>();
@@ -64,22 +64,22 @@ export class LogCleaner {
 
   constructor(options: LogCleanerOptions) {
     this.options = options;
-    this.lookedMs = options.clock.monotonicMs();
+    this.checkedMs = options.clock.monotonicMs();
   }
 
   /** The configuration changed: all logs are looked at again. */
   configChanged(): void {
-    this.looks = new Map();
+    this.checkResults = new Map();
   }
 
   tick(): void {
     const { clock, config } = this.options;
     const now = clock.monotonicMs();
-    if (this.isLooking || now < this.nextLookMs || !config.effective.values.boolean('log.cleaner.enable')) return;
+    if (this.isChecking || now < this.nextCheckMs || !config.effective.values.boolean('log.cleaner.enable')) return;
     if (this.threads === 0) return;
-    this.nextLookMs = now + config.number('log.cleaner.backoff.ms');
-    this.lookedMs = now;
-    this.look();
+    this.nextCheckMs = now + config.number('log.cleaner.backoff.ms');
+    this.checkedMs = now;
+    this.check();
   }
 
   /** The cleaner's gauges; none if it is turned off. */
@@ -94,7 +94,7 @@ export class LogCleaner {
     return {
       dirtiestPercent: isOn ? Math.floor(100 * this.dirtiestRatio) : 0,
       uncleanableLogs,
-      cleanerLookAgeMs: isOn ? Math.round(clock.monotonicMs() - this.lookedMs) : 0,
+      cleanerLookAgeMs: isOn ? Math.round(clock.monotonicMs() - this.checkedMs) : 0,
     };
   }
 
@@ -102,12 +102,12 @@ export class LogCleaner {
     return this.options.config.number('log.cleaner.threads');
   }
 
-  private look(): void {
-    this.isLooking = true;
-    this.options.slices.run(this.compactedRows(), (rows) => this.lookAt(rows));
+  private check(): void {
+    this.isChecking = true;
+    this.options.slices.run(this.compactedRows(), (rows) => this.checkLog(rows));
   }
 
-  private lookAt(rows: readonly PartitionRow[]): void {
+  private checkLog(rows: readonly PartitionRow[]): void {
     const { clock } = this.options;
     const candidates: Candidate[] = [];
     const visit = (partition: Partition, next: () => void): void => {
@@ -123,8 +123,8 @@ export class LogCleaner {
       });
     };
     this.visit(rows, visit, () => {
-      this.isLooking = false;
-      const ratios = [...candidates, ...this.looks.values()].map(({ dirtyRatio }) => dirtyRatio);
+      this.isChecking = false;
+      const ratios = [...candidates, ...this.checkResults.values()].map(({ dirtyRatio }) => dirtyRatio);
       this.dirtiestRatio = ratios.reduce((max, ratio) => Math.max(max, ratio), 0);
       candidates.sort((a, b) => a.triedMs - b.triedMs || b.dirtyRatio - a.dirtyRatio);
       for (const { row } of candidates) if (!this.begin(row)) break;
@@ -133,9 +133,9 @@ export class LogCleaner {
 
   private note(partition: Partition, plan: CleaningPlan, candidates: Candidate[]): void {
     const { row, topicGeneration } = partition.identity;
-    const { isDue, dirtyRatio, nextLookMs } = plan;
+    const { isDue, dirtyRatio, nextCheckMs } = plan;
     if (isDue) candidates.push({ row, dirtyRatio, triedMs: this.tried.get(row) ?? 0 });
-    else this.looks.set(row, { topicGeneration, highWatermark: partition.log.highWatermark, dirtyRatio, nextLookMs });
+    else this.checkResults.set(row, { topicGeneration, highWatermark: partition.log.highWatermark, dirtyRatio, nextCheckMs });
   }
 
   private visit(
@@ -154,8 +154,8 @@ export class LogCleaner {
     const { topics, partitions } = replicas.metadata;
     const nowMs = clock.wallMs();
     const rows: PartitionRow[] = [];
-    const known = this.looks;
-    const looks = new Map<PartitionRow, Look>();
+    const known = this.checkResults;
+    const checkResults = new Map<PartitionRow, CheckResult>();
     for (let topicRow = 0; topicRow < topics.rowCount; topicRow++) {
       yield;
       if (!topics.isLive(topicRow) || !config.topicSettings(topicRow).log.cleanupCompact) continue;
@@ -165,12 +165,12 @@ export class LogCleaner {
         const row = topics.partitionRow(topicRow, partition);
         if (row < 0 || !partitions.isLive(row) || !this.mayBeCleaned(row)) continue;
         const look = known.get(row);
-        if (look !== undefined && this.isStill(row, look, nowMs)) looks.set(row, look);
+        if (look !== undefined && this.isUnchanged(row, look, nowMs)) checkResults.set(row, look);
         else rows.push(row);
       }
     }
     // Logs that are not in the list any more are forgotten. If the configuration has changed meanwhile, all are.
-    if (this.looks === known) this.looks = looks;
+    if (this.checkResults === known) this.checkResults = checkResults;
     return rows;
   }
 
@@ -181,10 +181,10 @@ export class LogCleaner {
     return !this.cleaning.has(row) && this.uncleanable.get(row) !== partitions.topicGeneration(row);
   }
 
-  private isStill(row: PartitionRow, look: Look, nowMs: number): boolean {
+  private isUnchanged(row: PartitionRow, look: CheckResult, nowMs: number): boolean {
     const { partitions, runtime } = this.options.replicas.metadata;
     const isSame = look.topicGeneration === partitions.topicGeneration(row);
-    return isSame && look.highWatermark === runtime.highWatermark(row) && nowMs < look.nextLookMs;
+    return isSame && look.highWatermark === runtime.highWatermark(row) && nowMs < look.nextCheckMs;
   }
 
   /** False if the node already cleans as many logs as it may. */
@@ -210,7 +210,7 @@ export class LogCleaner {
       () => {
         this.cleaning.delete(row);
         slots.giveBack(slot);
-        if (isFirstTry) this.nextLookMs = clock.monotonicMs();
+        if (isFirstTry) this.nextCheckMs = clock.monotonicMs();
       },
     );
     return true;
@@ -248,7 +248,7 @@ export class LogCleaner {
       this.tried.delete(partition.identity.row);
       logger.info({ partition: name, cleanedOffset, bytesRead, bytesWritten, ms }, 'a log was cleaned');
       // There may be more to clean at once.
-      this.nextLookMs = clock.monotonicMs();
+      this.nextCheckMs = clock.monotonicMs();
     } else if (status === 'corrupt' || status === 'too-large') {
       this.uncleanable.set(partition.identity.row, partition.identity.topicGeneration);
       logger.error({ partition: name, status, detail }, 'a log cannot be cleaned, and stays as it is');

@@ -86,20 +86,20 @@ export function respondToPartitionRequest(
 
 /** The result cancels a wait. */
 export function respondToCallRequest(
-  { sleepers }: ShardReplicas,
+  { sleepManager }: ShardReplicas,
   { step, follower, cursor }: WakeListQuery,
   respond: (response: WakeListResult) => void,
   sharedMs: () => number,
 ): (() => void) | undefined {
-  if (step === 'wait' && sleepers !== undefined) return sleepers.wait(follower, cursor, () => respond(true));
-  respond(sleepers && { ...sleepers.calls.read(follower, cursor), readAtMs: sharedMs() });
+  if (step === 'wait' && sleepManager !== undefined) return sleepManager.wait(follower, cursor, () => respond(true));
+  respond(sleepManager && { ...sleepManager.wakeList.read(follower, cursor), readAtMs: sharedMs() });
   return undefined;
 }
 
-function join({ metadata, sleepers }: ShardReplicas, item: JoinItem, follower: number, brokerEpoch: number): boolean {
+function join({ metadata, sleepManager }: ShardReplicas, item: JoinItem, follower: number, brokerEpoch: number): boolean {
   const { row, topicGeneration, leaderEpoch } = item;
   const isCurrent = metadata.partitions.isLive(row) && metadata.partitions.topicGeneration(row) === topicGeneration;
-  return isCurrent && sleepers?.join(row, leaderEpoch, follower, brokerEpoch) === true;
+  return isCurrent && sleepManager?.join(row, leaderEpoch, follower, brokerEpoch) === true;
 }
 
 function forEach<Item extends PartitionItem, Response>(

@@ -32,7 +32,7 @@ export class PartitionMaintenance {
   /** The configuration changed: the times planned for the next checks no longer hold. */
   private isPlanStale = false;
   /** A check of all open partitions is in progress. */
-  private isLooking = false;
+  private isChecking = false;
   private hasWarnedOfTier = false;
   private readonly offline = new Set<number>();
   /** Directories with logs of a process that died, not all of which are recovered. */
@@ -136,14 +136,14 @@ export class PartitionMaintenance {
       this.isWalking = true;
       this.slices.run(this.retain());
     }
-    if (this.isLooking) return;
-    this.isLooking = true;
-    this.slices.run(this.lookAtOpen(now), () => {
-      this.isLooking = false;
+    if (this.isChecking) return;
+    this.isChecking = true;
+    this.slices.run(this.checkOpen(now), () => {
+      this.isChecking = false;
     });
   }
 
-  private *lookAtOpen(now: number): Generator<void> {
+  private *checkOpen(now: number): Generator<void> {
     if (now >= this.nextFlushCheckMs) {
       this.nextFlushCheckMs = now + Math.min(this.config.number('log.flush.scheduler.interval.ms'), 1000);
       const wallMs = this.clock.wallMs();
@@ -258,7 +258,7 @@ export class PartitionMaintenance {
       yield;
       const isUsed = Math.max(partition.usage.lastUsedMs, partition.usage.keptSinceMs) > before;
       if (isUsed || !partition.isIdle || !partition.isOnline) continue;
-      const isLight = partition.usage.lastUsedMs === usedByReplicasMs && !partition.rest.wasNeeded;
+      const isLight = partition.usage.lastUsedMs === usedByReplicasMs && !partition.sleepState.wasNeeded;
       if (!this.replicas.dropIdle(partition, () => {})) continue;
       if (isLight) lightCloses += 1;
       else closes += 1;

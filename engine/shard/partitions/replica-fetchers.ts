@@ -7,7 +7,7 @@ import type { ReplicationQuota } from '../../replica/host.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { Followers } from '../../replica/shard-replicas.ts';
 import { BrokerConnection, type BrokerConnectionOptions } from './broker-connection.ts';
-import { FetcherPlaces } from './fetcher-places.ts';
+import { FetcherAssignments } from './fetcher-places.ts';
 
 export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
   readonly logger: Logger;
@@ -40,7 +40,7 @@ interface Following {
 export class ReplicaFetchers implements Followers {
   private readonly options: ReplicaFetchersOptions;
   private readonly fetchers = new Map<string, Fetcher>();
-  private readonly places = new FetcherPlaces();
+  private readonly places = new FetcherAssignments();
   private readonly following = new Map<PartitionRow, Following>();
   private readonly changed = new Set<string>();
   /** Fetchers that stay connected while they have no partitions. */

@@ -107,7 +107,7 @@ export class ShardReplication {
       followerQuota,
       lagTimeMaxMs,
       alterPartition: (current, done) => changes.ask(current, done),
-      countCopied: (bytes) => metrics.add('copiedBytes', bytes),
+      countReplicated: (bytes) => metrics.add('copiedBytes', bytes),
       countIsrChange: (what) => metrics.add(isrCounter[what], 1),
       countLoss: (what) => metrics.add(what, 1),
       lines: new PartitionLines(logger, clock),
@@ -134,7 +134,7 @@ export class ShardReplication {
           1,
           Math.ceil(config.number('num.replica.fetchers') / parts.shard.replicas.metadata.placement.homeShards),
         ),
-      canBeHurried: (id) => parts.shard.replicas.sleepers?.followers.isListeningTo(id) === true,
+      canBeHurried: (id) => parts.shard.replicas.sleepManager?.followers.isListeningTo(id) === true,
     });
     this.sleep = {
       slices: () => parts.shard.slices,
@@ -146,8 +146,8 @@ export class ShardReplication {
 
   /** Lets idle partitions sleep, and removes replicas from ISRs that have lagged for too long. */
   tick(replicas: ShardReplicas, slices: Slices): void {
-    replicas.sleepers?.tick();
-    this.fetchers?.keepConnectedTo(replicas.sleepers?.followers.callingLeaders() ?? []);
+    replicas.sleepManager?.tick();
+    this.fetchers?.keepConnectedTo(replicas.sleepManager?.followers.wakingLeaders() ?? []);
     const nowMs = this.clock.monotonicMs();
     if (nowMs < this.nextShrinkMs) return;
     this.nextShrinkMs = nowMs + this.config.number('replica.lag.time.max.ms') / 2;

@@ -16,7 +16,7 @@ import type { ShareStateRequest } from '../share-state/local-coordinators.ts';
 import type { MachineResponse } from '../topic-machines/machine-kind.ts';
 import type { UnreadResponse } from '../watch/local-unread.ts';
 
-export type WatchRequest =
+export type MonitoringRequest =
   | { readonly kind: 'monitoring'; readonly about: 'load'; readonly withGroups: boolean }
   | { readonly kind: 'monitoring'; readonly about: 'unread'; readonly positions: readonly ReadPosition[] };
 
@@ -28,7 +28,7 @@ export type ShardRequest =
   | MarkerRequest
   | ShareStateRequest
   | SharePartitionRequest
-  | WatchRequest
+  | MonitoringRequest
   | BarrierRequest;
 
 type PartitionResponses = { readonly [Kind in keyof PartitionResults]: readonly PartitionResults[Kind][] };
@@ -43,13 +43,13 @@ interface ShardResponses extends PartitionResponses {
   readonly barrier: true;
 }
 
-interface WatchResponses {
+interface MonitoringResponses {
   readonly load: ShardLoad;
   readonly unread: readonly UnreadResponse[];
 }
 
 export type ShardResponse<Request extends ShardRequest> = Request extends SharePartitionRequest
   ? ShareResponses[Request['step']]
-  : Request extends WatchRequest
-    ? WatchResponses[Request['about']]
+  : Request extends MonitoringRequest
+    ? MonitoringResponses[Request['about']]
     : ShardResponses[Exclude<Request['kind'], 'share' | 'monitoring'>];

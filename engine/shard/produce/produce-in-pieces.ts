@@ -72,7 +72,7 @@ export class ProduceInPieces {
     const link = this.mesh.link(piece.thread);
     if (!link.takesProduce) return false;
     if (this.sendInChunk(piece, link, send)) return true;
-    return this.call.chunk === noChunk ? this.sendOversize(piece, link, send) : this.sendAsItLies(piece, link, send);
+    return this.call.chunk === noChunk ? this.sendOversize(piece, link, send) : this.sendInPlace(piece, link, send);
   }
 
   private sendInChunk(piece: Piece, link: Link, send: SendPiece): boolean {
@@ -94,7 +94,7 @@ export class ProduceInPieces {
   }
 
   /** Sends the first entry of a piece from the request's own memory. */
-  private sendAsItLies(piece: Piece, link: Link, send: SendPiece): boolean {
+  private sendInPlace(piece: Piece, link: Link, send: SendPiece): boolean {
     const index = piece.entries.shift()!;
     piece.bytes -= this.call.words[index * produceEntryWords + produceEntry.length]!;
     send(link, this.call, [index], this.call.chunk, noChunk);

@@ -48,8 +48,8 @@ export class ShardTier {
     link.serve(services.fatesOf, (partitions, reply) => {
       reply(null, { imageOffset: this.imageOffset, fates: partitions.map((each) => this.fateOf(each)) });
     });
-    link.serve(services.tellTiered, ({ offset, epoch, ...term }, reply) => {
-      this.inTerm(term, (partition) => reply(null, partition && this.setTiered(partition, offset, epoch)));
+    link.serve(services.reportTiered, ({ offset, epoch, ...term }, reply) => {
+      this.inLeaderEpoch(term, (partition) => reply(null, partition && this.setTiered(partition, offset, epoch)));
     });
     link.serve(services.nextSealed, (term, reply) => {
       this.leading(term, (partition) => {
@@ -62,7 +62,7 @@ export class ShardTier {
         reply(null, partition !== null && (segment === undefined || partition.log.sealedSegments().has(segment)));
       });
     });
-    link.serve(services.recallEpochs, ({ epochs, ...term }, reply) => {
+    link.serve(services.recoverEpochs, ({ epochs, ...term }, reply) => {
       this.leading(term, (partition) => {
         partition?.log.prependEpochs(epochs);
         if (partition !== null)
@@ -164,12 +164,12 @@ export class ShardTier {
     else found.whenOpen(() => use(found.isOnline && found.logConfig.isTiered ? found : null));
   }
 
-  private inTerm(term: services.Term, use: (partition: Partition | null) => void): void {
+  private inLeaderEpoch(term: services.PartitionInEpoch, use: (partition: Partition | null) => void): void {
     this.open(term, (partition) => use(partition?.leaderEpoch === term.leaderEpoch ? partition : null));
   }
 
-  private leading(term: services.Term, use: (partition: Partition | null) => void): void {
-    this.inTerm(term, (partition) => use(partition?.role === 'leader' ? partition : null));
+  private leading(term: services.PartitionInEpoch, use: (partition: Partition | null) => void): void {
+    this.inLeaderEpoch(term, (partition) => use(partition?.role === 'leader' ? partition : null));
   }
 
   private look(name: TieredPartition, reply: LinkReply<services.LogView | null>): void {

@@ -7,7 +7,7 @@ import type { ShareKey, ShareStateClient, StateRead } from '../../protocol/share
 import { findOffset } from '../../replica/find-offset.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { consumerError } from '../../replica/restore.ts';
-import type { Watch } from '../../replica/watches.ts';
+import type { FetchWaiter } from '../../replica/watches.ts';
 import type { ShareSettings } from '../../share/settings.ts';
 import { SharePartition } from '../../share/share-partition.ts';
 import { recordState } from '../../share/spans.ts';
@@ -71,7 +71,7 @@ export class LedShare implements FetchSource {
   private readonly settings = (): ShareSettings => this.host.settingsOf(this.key.groupId);
   private earlier: SharePartition | undefined;
   private loaded: Loaded | undefined;
-  private watch: Watch | undefined;
+  private watch: FetchWaiter | undefined;
   private leaderEpoch = -1;
   private timer: Timer | undefined;
   private timerMs = Number.POSITIVE_INFINITY;
@@ -95,7 +95,7 @@ export class LedShare implements FetchSource {
     this.partition.whenOpen(() => {
       this.leaderEpoch = this.partition.leaderEpoch;
       if (!this.stillLeads()) return;
-      this.watch = this.partition.watches.begin(() => this.work());
+      this.watch = this.partition.waiters.begin(() => this.work());
       this.load();
     });
   }

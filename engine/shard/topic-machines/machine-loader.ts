@@ -27,7 +27,7 @@ import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
 import { upgradeOldBatch } from '../../protocol/records/upgrade-old-batch.ts';
 import type { Partition } from '../../replica/partition.ts';
-import type { Watch } from '../../replica/watches.ts';
+import type { FetchWaiter } from '../../replica/watches.ts';
 import type { MachineKind } from './machine-kind.ts';
 
 export interface MachineLoaderOptions<
@@ -72,7 +72,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   private waitsUntilMs = 0;
   private isStopped = false;
   /** Maintenance does not close a partition that has a waiter, however long the load takes. */
-  private watch: Watch | undefined;
+  private watch: FetchWaiter | undefined;
   private readonly cursor = new RecordCursor();
 
   constructor(
@@ -86,7 +86,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   }
 
   start(): void {
-    this.watch = this.partition.watches.begin(() => {});
+    this.watch = this.partition.waiters.begin(() => {});
     this.partition.whenOpen(() => {
       if (!this.canContinue()) return;
       const { log } = this.partition;

@@ -11,7 +11,7 @@ import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
 import { Append, type AppendSink } from '../../replica/append.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { Watch } from '../../replica/watches.ts';
+import type { FetchWaiter } from '../../replica/watches.ts';
 import type { MachineKind, MachineResponse, PrunableSource } from './machine-kind.ts';
 
 export interface MachinePartitionOptions<
@@ -68,7 +68,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   private isSettling = false;
   private isOver = false;
   private timer: Timer | undefined;
-  private tailWatch: Watch | undefined;
+  private tailWatch: FetchWaiter | undefined;
   /** Ends when the batches that are being compressed are appended: they keep their order. */
   private compressing: Promise<void> = Promise.resolve();
   private wakesAtMs = Number.POSITIVE_INFINITY;
@@ -109,7 +109,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
       this.tailWatch?.end();
       this.take((now) => this.machine.tailCommitted(now));
     };
-    this.tailWatch = partition.watches.begin(look);
+    this.tailWatch = partition.waiters.begin(look);
     look();
   }
 

@@ -45,13 +45,13 @@ export class HangingTransactions {
 
   constructor(options: HangingTransactionsOptions) {
     this.options = options;
-    this.nextLookMs = options.clock.monotonicMs() + limits.hangingLookMs;
+    this.nextLookMs = options.clock.monotonicMs() + limits.hangingCheckIntervalMs;
   }
 
   tick(): void {
     const nowMs = this.options.clock.monotonicMs();
     if (nowMs < this.nextLookMs || this.isSearching) return;
-    this.nextLookMs = nowMs + limits.hangingLookMs;
+    this.nextLookMs = nowMs + limits.hangingCheckIntervalMs;
     this.look(nowMs);
     const beforeMs = nowMs - this.options.longestMs() - limits.hangingMarginMs;
     const late = [...this.open.values()].filter(({ sinceMs }) => sinceMs <= beforeMs).slice(0, limits.hangingAtOnce);

@@ -17,7 +17,7 @@ import type { RpcAuthentication } from '../../rpc/rpc-log-in.ts';
 import { BrokerCalls } from '../broker-calls.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
 import type { ShardRequests } from '../partitions/questions.ts';
-import type { ShardResponse, WatchRequest } from '../partitions/shard-requests.ts';
+import type { ShardResponse, MonitoringRequest } from '../partitions/shard-requests.ts';
 import type { ShardTier } from '../remote/shard-tier.ts';
 import type { ResourceConfigTable } from '../resource-configs.ts';
 import type { ShardConfig } from '../shard-config.ts';
@@ -107,7 +107,7 @@ export class ShardWatch implements WatchServices {
     );
   }
 
-  respond(request: WatchRequest, respond: (response: ShardResponse<WatchRequest>) => void): undefined {
+  respond(request: MonitoringRequest, respond: (response: ShardResponse<MonitoringRequest>) => void): undefined {
     const { start } = this;
     const { metadata, slices } = this.shard;
     const owner = { nodeId: start.nodeId, metadata, replicas: this.shard.replicas };

@@ -14,7 +14,7 @@ export const lonelyReplication: ReplicationHost = {
   followerQuota: noQuota,
   lagTimeMaxMs: () => 30_000,
   alterPartition: () => assert.fail('the only replica is always in sync'),
-  countCopied: () => {},
+  countReplicated: () => {},
   countIsrChange: () => {},
   countLoss: () => {},
   lines: new PartitionLines(new MemoryLogger(), new SteppedClock()),

@@ -72,7 +72,7 @@ export class WirePart {
         endpoints: ownEndpoints,
       },
       requestTimeoutMs: defaultRaftTimings.requestTimeoutMs,
-      asker: quorum.driver,
+      requester: quorum.driver,
     });
     this.toController = this.#makeController();
     quorum.driver.register(new LeaderWatch(() => this.toController.leaderChanged()));

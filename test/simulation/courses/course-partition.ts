@@ -5,7 +5,7 @@ import type { Append } from '../../../engine/replica/append.ts';
 import { AppendQueue, type AppendTarget } from '../../../engine/replica/append-queue.ts';
 import type { ReplicaHost } from '../../../engine/replica/host.ts';
 import { WaitingAppends } from '../../../engine/replica/waiting-appends.ts';
-import { Watches } from '../../../engine/replica/watches.ts';
+import { FetchWaiters } from '../../../engine/replica/watches.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { validationConfig } from '../../support/samples/validation-config.ts';
 import { LeaderLog } from './leader-log.ts';
@@ -71,7 +71,7 @@ export class LedPartition {
   readonly hasLog = true;
   readonly markersKnownSinceMs: number;
   readonly validation = validation;
-  readonly watches = new Watches();
+  readonly watches = new FetchWaiters();
   readonly name: string;
   readonly identity: { readonly row: number };
   readonly #waiting: WaitingAppends;
@@ -135,7 +135,7 @@ export class LedPartition {
     shared.committed = Math.max(shared.committed, count);
     log.moveTo(end);
     this.#waiting.reached(end, 0);
-    this.watches.tell();
+    this.watches.notify();
   }
 
   /** This node has learned that another one leads. */
@@ -143,7 +143,7 @@ export class LedPartition {
     this.isOver = true;
     this.#queue.submit();
     this.#waiting.failAll(errorCode.NOT_LEADER_OR_FOLLOWER);
-    this.watches.tell();
+    this.watches.notify();
   }
 
   // The interface that the reader of an internal topic uses

@@ -1,7 +1,7 @@
 /** The resident task of a shard whose disks fail and stall for as long as a file beside the log directory says so. */
 import { spawnSync } from 'node:child_process';
 import fs, { constants, existsSync } from 'node:fs';
-import { type Disk, DiskError, type DiskFile, type Done, type LentRange } from '../../../engine/base/disk.ts';
+import { type Disk, DiskError, type DiskFile, type Done, type FileRegion } from '../../../engine/base/disk.ts';
 import { systemClock } from '../../../engine/io/clock.ts';
 import type { ShardTask } from '../../../engine/shard/shard-task.ts';
 import { runShardOver } from '../../../workers/shard.ts';
@@ -32,8 +32,8 @@ class FaultyDisk extends StallingDisk {
     else queueMicrotask(() => done(new DiskError(code, 'write', file.path), 0));
   }
 
-  lend(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): LentRange | null {
-    return this.inner.lend?.(file, positionBytes, lengthBytes, recent) ?? null;
+  lend(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): FileRegion | null {
+    return this.inner.pin?.(file, positionBytes, lengthBytes, recent) ?? null;
   }
 
   override sync(file: DiskFile, done: Done<void>): void {

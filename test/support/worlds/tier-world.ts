@@ -165,7 +165,7 @@ export class TierWorld {
 
   private serve(link: Link): void {
     const leaderEpoch = (): number => this.epochs.at(-1)!.epoch;
-    const leads = (term: services.Term): boolean => this.isLeader && term.leaderEpoch === leaderEpoch();
+    const leads = (term: services.PartitionInEpoch): boolean => this.isLeader && term.leaderEpoch === leaderEpoch();
     link.serveAsync(services.survey, async () => ({
       replicas: this.fate === 'kept' ? [partition] : [],
       hasTieredTopics: true,
@@ -182,7 +182,7 @@ export class TierWorld {
       const term = { ...partition, leaderEpoch: leaderEpoch() };
       return { term, clusterId: 'test', isLeader, rules, logStartOffset, localLogStartOffset, logEndOffset, epochs };
     });
-    link.serveAsync(services.tellTiered, async ({ offset }) => {
+    link.serveAsync(services.reportTiered, async ({ offset }) => {
       this.onDisk = this.onDisk.filter(({ nextOffset }) => nextOffset > Math.max(offset + 1, this.logStartOffset));
       const sealedBytes = this.onDisk.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
       return { segmentCount: this.onDisk.length, sealedBytes, localOnlyBytes: sealedBytes };
@@ -194,7 +194,7 @@ export class TierWorld {
       const indexes = { offsetIndex: index, timeIndex: index, transactionIndex: null, producerSnapshot: index };
       return { ...first, ...indexes, root: '', path: String(first.baseOffset), maxTimestampMs: this.clock.wallMs() };
     });
-    link.serveAsync(services.recallEpochs, async ({ epochs }) => {
+    link.serveAsync(services.recoverEpochs, async ({ epochs }) => {
       this.epochs = [...epochs, ...this.epochs.filter(({ epoch }) => epoch > epochs.at(-1)!.epoch)];
       return true;
     });

@@ -5,7 +5,7 @@ import { errorCode } from '../../../protocol/errors.ts';
 import type { Link } from '../../../remote/link.ts';
 import { BoundedCache, type Cached } from '../../../remote/read/bounded-cache.ts';
 import {
-  type AskingLog,
+  type RequestingLog,
   pageService,
   type ReadPage,
   type ReadRejection,
@@ -81,7 +81,7 @@ interface PartitionPages {
 export class PageReads {
   private readonly link: Link;
   private readonly clock: Clock;
-  private readonly patienceMs: () => number;
+  private readonly timeoutMs: () => number;
   private readonly cache: BoundedCache;
   private readonly byPartition = new WeakMap<Partition, PartitionPages>();
   private readonly slab = new Slab(maxKeptBytes, SharedArrayBuffer);
@@ -89,10 +89,10 @@ export class PageReads {
   private roomTimer: Timer | undefined;
 
   /** `patienceMs`: how long a read may take until readers get an error. */
-  constructor(link: Link, clock: Clock, patienceMs: () => number) {
+  constructor(link: Link, clock: Clock, timeoutMs: () => number) {
     this.link = link;
     this.clock = clock;
-    this.patienceMs = patienceMs;
+    this.timeoutMs = timeoutMs;
     this.cache = new BoundedCache(clock, { maxBytes: () => maxKeptBytes, promisedMs: 2000, keptMs: () => 30_000 });
   }
 
@@ -156,14 +156,14 @@ export class PageReads {
 
   private enqueue(read: Read): void {
     enter(read, 'queued');
-    read.deadline ??= this.clock.schedule(this.patienceMs(), () => this.overdue(read));
+    read.deadline ??= this.clock.schedule(this.timeoutMs(), () => this.overdue(read));
     this.queue.push(read);
     this.sendQueued();
   }
 
   /** The read goes on, but its readers learn that something is wrong. */
   private overdue(read: Read): void {
-    read.deadline = this.clock.schedule(this.patienceMs(), () => this.overdue(read));
+    read.deadline = this.clock.schedule(this.timeoutMs(), () => this.overdue(read));
     this.tell(read, errorCode.KAFKA_STORAGE_ERROR);
   }
 
@@ -197,7 +197,7 @@ export class PageReads {
       const aheadBytes = Math.min(2 * read.runBytes, maxAheadBytes);
       read.into = this.slab.take(roomFor(read));
       const request = {
-        log: askingLog(partition),
+        log: requestingLog(partition),
         offset,
         bound,
         maxBytes,
@@ -280,7 +280,7 @@ export class PageReads {
     this.freeMemory(read);
     this.clock.schedule(afterMs, () => {
       if (code !== 0) read.failure = null;
-      if (!read.isWanted) read.partition.watches.tell();
+      if (!read.isWanted) read.partition.waiters.notify();
       if (read.isWanted) this.enqueue(read);
       else this.end(read);
     });
@@ -289,7 +289,7 @@ export class PageReads {
 
   private tell(read: Read, code: number): void {
     read.failure = { code };
-    read.partition.watches.tell();
+    read.partition.waiters.notify();
   }
 
   private endDeadline(read: Read): void {
@@ -307,7 +307,7 @@ export class PageReads {
     this.freeMemory(read);
     this.endDeadline(read);
     read.of.reads.delete(read);
-    read.partition.watches.tell();
+    read.partition.waiters.notify();
   }
 }
 
@@ -337,7 +337,7 @@ function boundOf({ log }: Partition, readsCommitted: boolean): number {
   return readsCommitted ? log.lastStableOffset : log.highWatermark;
 }
 
-export function askingLog({ identity, log }: Partition): AskingLog {
+export function requestingLog({ identity, log }: Partition): RequestingLog {
   const { topic, topicId, partition } = identity;
   const { logStartOffset, localLogStartOffset, logEndOffset } = log;
   return { topic, topicId, partition, logStartOffset, localLogStartOffset, logEndOffset, epochs: [...log.epochs] };

@@ -11,10 +11,10 @@ import {
 } from '../../../remote/read/questions.ts';
 import type { Partition } from '../../../replica/partition.ts';
 import type { OffsetOrError, ReplicaTier, TierPage } from '../../../replica/tier.ts';
-import { askingLog, PageReads } from './page-reads.ts';
+import { requestingLog, PageReads } from './page-reads.ts';
 
 /** A read of the tier that takes less is never reported as a failure. */
-const minPatienceMs = 10_000;
+const minTimeoutMs = 10_000;
 /** The backoff before a lookup is retried. */
 const pauseMs = 100;
 /** A scrape does not wait long for the age of a segment. */
@@ -52,8 +52,8 @@ export class ShardReads implements ReplicaTier {
     this.link = link;
     this.clock = clock;
     this.settings = settings;
-    const patienceMs = (): number => Math.max(settings().number('remote.fetch.max.wait.ms'), minPatienceMs);
-    this.pages = new PageReads(link, clock, patienceMs);
+    const timeoutMs = (): number => Math.max(settings().number('remote.fetch.max.wait.ms'), minTimeoutMs);
+    this.pages = new PageReads(link, clock, timeoutMs);
   }
 
   get skipsTieredRecords(): boolean {
@@ -74,7 +74,7 @@ export class ShardReads implements ReplicaTier {
 
   timeAround(partition: Partition, offset: number, done: (timestampMs: number) => void): void {
     const end = this.within<number>(ageWaitMs, -1, done);
-    this.link.ask(ageService, { log: askingLog(partition), offset }, (_error, response) =>
+    this.link.ask(ageService, { log: requestingLog(partition), offset }, (_error, response) =>
       end(response !== undefined && 'timestampMs' in response ? response.timestampMs : -1),
     );
   }
@@ -122,7 +122,7 @@ export class ShardReads implements ReplicaTier {
     const refused = partition.readError(-1, false);
     if (refused !== 0) lookUp.end(refused);
     else if (timestampMs === lookupTimestamp.latestTiered || timestampMs === lookupTimestamp.earliestPendingUpload) {
-      this.ask(lookUp, highestService, askingLog(partition), ({ offset }) => lookUp.end(tierEnd(lookUp, offset)));
+      this.ask(lookUp, highestService, requestingLog(partition), ({ offset }) => lookUp.end(tierEnd(lookUp, offset)));
     } else this.lookUpTime(lookUp);
   }
 
@@ -138,7 +138,7 @@ export class ShardReads implements ReplicaTier {
       }
       const isGreatest = timestampMs === lookupTimestamp.maxTimestamp;
       const request = {
-        log: askingLog(partition),
+        log: requestingLog(partition),
         timestampMs: isGreatest ? Math.max(local.timestampMs, 0) : timestampMs,
         isGreatest,
       };

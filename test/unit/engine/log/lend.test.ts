@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import type { LentRange } from '../../../../engine/base/disk.ts';
+import type { FileRegion } from '../../../../engine/base/disk.ts';
 import { logLimits } from '../../../../engine/base/limits.ts';
 import type { LogConfig } from '../../../../engine/base/log-config.ts';
 import { completed, promised } from '../../../../engine/base/promised.ts';
@@ -21,17 +21,17 @@ function openOn(root: string, config: Partial<LogConfig> = {}): Promise<Partitio
 }
 
 interface Lent {
-  readonly range: LentRange | null;
+  readonly range: FileRegion | null;
   readonly bytes: Buffer;
 }
 
 async function lendFrom(log: PartitionLog, offset: number, maxBytes = 1 << 20, upTo = log.logEndOffset): Promise<Lent> {
   const location = await promised<ReadLocation>((done) => log.locate(offset, maxBytes, upTo, true, done));
-  const range = await new Promise<LentRange | null>((resolve) => log.lend(location, true, resolve));
+  const range = await new Promise<FileRegion | null>((resolve) => log.pin(location, true, resolve));
   if (range === null) return { range, bytes: Buffer.alloc(0) };
   const bytes = Buffer.alloc(range.lengthBytes);
   assert.equal(readSync(range.fd, bytes, 0, range.lengthBytes, range.positionBytes), range.lengthBytes);
-  range.giveBack();
+  range.release();
   return { range, bytes };
 }
 
@@ -46,16 +46,16 @@ async function lentWhile(
   const expected = await readFrom(log, 0, 200 * kib);
   assert.ok(expected !== 'out-of-range');
   const location = await promised<ReadLocation>((done) => log.locate(0, 200 * kib, log.logEndOffset, true, done));
-  const range = await new Promise<LentRange | null>((resolve) => log.lend(location, true, resolve));
+  const range = await new Promise<FileRegion | null>((resolve) => log.pin(location, true, resolve));
   assert.ok(range !== null);
   let wasCut = false;
-  range.whenCut(() => {
+  range.whenTruncated(() => {
     wasCut = true;
   });
   await happens(log);
   const bytes = Buffer.alloc(range.lengthBytes);
   const length = readSync(range.fd, bytes, 0, range.lengthBytes, range.positionBytes);
-  range.giveBack();
+  range.release();
   return { same: length === range.lengthBytes && bytes.equals(expected.bytes.subarray(0, length)), wasCut };
 }
 

@@ -58,14 +58,14 @@ test('connections beyond max.connections wait for room on any shard, and are ser
   assert.equal(one.enter('10.0.0.3'), 'waits');
   assert.equal(two.enter('10.0.0.4'), 'waits');
   assert.equal(two.enter('10.0.0.5'), 'max.connections', 'no more may wait');
-  assert.equal(two.letIn(), false);
+  assert.equal(two.admit(), false);
   two.leaveWaiting('10.0.0.4');
   one.leave('10.0.0.1');
   assert.equal(two.enter('10.0.0.4'), 'waits');
   assert.equal(two.enter('10.0.0.9', true), 'served', 'brokers never wait');
   one.leave('10.0.0.2');
-  assert.equal(two.letIn(), true);
-  assert.equal(one.letIn(), false);
+  assert.equal(two.admit(), true);
+  assert.equal(one.admit(), false);
   // The shard died, along with its waiting connections.
   ConnectionCounts.forget(buffer, 0);
   two.leave('10.0.0.4');

@@ -12,7 +12,7 @@ import { Reader } from '#engine/protocol/reader.ts';
 import type { Init } from '#engine/protocol/types.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { Fetcher } from '#engine/replica/fetcher.ts';
-import type { CopyOutcome, FollowedLog, TierStart } from '#engine/replica/follower.ts';
+import type { ReplicationOutcome, FollowedLog, TierStart } from '#engine/replica/follower.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
@@ -24,14 +24,14 @@ class ScriptedLog implements FollowedLog {
   readonly done: string[] = [];
   endOffset = 10;
   lastEpoch = 3;
-  outcome: CopyOutcome = 'ok';
+  outcome: ReplicationOutcome = 'ok';
   isThrottled = false;
   isOnline = true;
   skipsTieredRecords = false;
   /** Completes the pending start after the tiered segments. */
-  endTierStart: (outcome: CopyOutcome) => void = () => {};
+  endTierStart: (outcome: ReplicationOutcome) => void = () => {};
 
-  beginBehindTier(start: TierStart, _isWanted: () => boolean, done: (outcome: CopyOutcome) => void): void {
+  beginAfterTier(start: TierStart, _isWanted: () => boolean, done: (outcome: ReplicationOutcome) => void): void {
     this.done.push(`behind the tier at ${start.offset} after epoch ${start.epoch}, from ${start.logStartOffset}`);
     this.endTierStart = (outcome) => {
       if (outcome === 'ok') this.endOffset = start.offset;
@@ -47,26 +47,26 @@ class ScriptedLog implements FollowedLog {
     records: Uint8Array | null,
     highWatermark: number,
     _start: number,
-    done: (outcome: CopyOutcome) => void,
+    done: (outcome: ReplicationOutcome) => void,
   ): void {
     this.done.push(`append ${records?.length ?? 0} hw ${highWatermark}`);
     this.endOffset += records?.length ?? 0;
     done(this.outcome);
   }
 
-  truncateTo(leaderEpoch: number, endOffset: number, done: (outcome: CopyOutcome) => void): void {
+  truncateTo(leaderEpoch: number, endOffset: number, done: (outcome: ReplicationOutcome) => void): void {
     this.done.push(`truncate ${leaderEpoch} ${endOffset}`);
     [this.endOffset, this.lastEpoch] = [endOffset, leaderEpoch];
     done('ok');
   }
 
-  beginAt(offset: number, done: (outcome: CopyOutcome) => void): void {
+  beginAt(offset: number, done: (outcome: ReplicationOutcome) => void): void {
     this.done.push(`begin ${offset}`);
     [this.endOffset, this.lastEpoch] = [offset, -1];
     done('ok');
   }
 
-  cutTo(offset: number, done: (outcome: CopyOutcome) => void): void {
+  truncateToOffset(offset: number, done: (outcome: ReplicationOutcome) => void): void {
     this.done.push(`cut ${offset}`);
     this.endOffset = offset;
     done('ok');

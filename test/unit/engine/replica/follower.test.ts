@@ -35,7 +35,7 @@ test('a log that is truncated below its recovery point grows again when the chec
   const { cluster, partition, checkpointed } = await durableFollower();
   const followed = new FollowedPartition(partition, partition.leaderEpoch, checksum);
   let saidWhenCut: number | undefined;
-  followed.cutTo(2, (outcome) => {
+  followed.truncateToOffset(2, (outcome) => {
     assert.equal(outcome, 'ok');
     saidWhenCut = checkpointed();
   });
@@ -47,7 +47,7 @@ test('the follower of the next epoch begins when the log is no longer being trun
   const { cluster, partition, checkpointed } = await durableFollower();
   const { leaderEpoch } = partition;
   const events: string[] = [];
-  new FollowedPartition(partition, leaderEpoch, checksum).cutTo(2, () => events.push('cut'));
+  new FollowedPartition(partition, leaderEpoch, checksum).truncateToOffset(2, () => events.push('cut'));
   partition.follow(leaderEpoch + 1);
   new FollowedPartition(partition, leaderEpoch + 1, checksum).begin(() => events.push(`begins at ${checkpointed()}`));
   await cluster.until(() => events.length === 2, 'the log is followed again');
@@ -59,7 +59,7 @@ test('a change that waits for the log is dropped when another fetcher takes over
   const followed = new FollowedPartition(partition, partition.leaderEpoch, checksum);
   let outcome: string | undefined;
   partition.hold();
-  followed.cutTo(2, (told) => void (outcome = told));
+  followed.truncateToOffset(2, (told) => void (outcome = told));
   followed.end();
   partition.release();
   await cluster.until(() => outcome !== undefined, 'the change has ended');
@@ -112,9 +112,9 @@ test('the controller is notified of a log that cannot be truncated or opened whi
   const { row } = partition.identity;
   const isUnusable = () => cluster.nodes.get(2)!.shards[0]!.replicas.metadata.runtime.isUnusable(row);
   // As when the shard closes.
-  partition.copyFailed(new LogError('closed', 'the log is closed'));
+  partition.replicationFailed(new LogError('closed', 'the log is closed'));
   assert.equal(isUnusable(), false);
-  partition.copyFailed(new DiskError('EACCES', 'truncate', partition.name));
+  partition.replicationFailed(new DiskError('EACCES', 'truncate', partition.name));
   assert.equal(isUnusable(), true);
 
   const restartWith = async (metadata: Uint8Array): Promise<void> => {

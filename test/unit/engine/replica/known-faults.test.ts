@@ -1,7 +1,7 @@
 /** Follower bugs that Apache Kafka had, by their issue numbers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type CopyOutcome, FollowedPartition } from '#engine/replica/follower.ts';
+import { type ReplicationOutcome, FollowedPartition } from '#engine/replica/follower.ts';
 import { checksum } from '#native/checksum.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
@@ -10,8 +10,8 @@ test('a follower appends whole batches up to one that is corrupt, or of an epoch
   const cluster = await ReplicaCluster.start();
   const { log } = cluster.nodes.get(2)!.partition(clusterTopic, 0);
   const followed = new FollowedPartition(cluster.nodes.get(2)!.partition(clusterTopic, 0), 0, checksum);
-  const copy = async (...batches: Uint8Array[]): Promise<CopyOutcome | undefined> => {
-    let outcome: CopyOutcome | undefined;
+  const copy = async (...batches: Uint8Array[]): Promise<ReplicationOutcome | undefined> => {
+    let outcome: ReplicationOutcome | undefined;
     followed.append(Buffer.concat(batches), 0, 0, (copied) => void (outcome = copied));
     await cluster.settle();
     return outcome;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { limits } from '#engine/base/limits.ts';
-import { activity, Pulse, PulseWatch } from '#engine/threads/pulse.ts';
+import { activity, Pulse, PulseMonitor } from '#engine/threads/pulse.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
@@ -9,7 +9,7 @@ function setUp() {
   const buffer = Pulse.allocate(2);
   const clock = new SteppedClock();
   const logger = new MemoryLogger();
-  const watch = new PulseWatch(buffer, 2, 3000, clock, logger);
+  const watch = new PulseMonitor(buffer, 2, 3000, clock, logger);
   const pulses = [new Pulse(buffer, 0), new Pulse(buffer, 1)];
   const pass = (ms: number, beating: readonly number[]): void => {
     for (let gone = 0; gone < ms; gone += limits.pulseIntervalMs) {

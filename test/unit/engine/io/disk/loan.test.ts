@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { fstatSync, readSync } from 'node:fs';
 import { it } from 'node:test';
-import type { DiskFile, LentRange } from '../../../../../engine/base/disk.ts';
+import type { DiskFile, FileRegion } from '../../../../../engine/base/disk.ts';
 import { diskLimits } from '../../../../../engine/base/io-limits.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
@@ -19,7 +19,7 @@ function isOpen(fd: number): boolean {
   }
 }
 
-function sent({ fd, positionBytes, lengthBytes }: LentRange): string {
+function sent({ fd, positionBytes, lengthBytes }: FileRegion): string {
   const bytes = Buffer.alloc(lengthBytes);
   return bytes.toString('latin1', 0, readSync(fd, bytes, 0, lengthBytes, positionBytes));
 }
@@ -37,8 +37,8 @@ async function written(calls: DiskCalls, path: string): Promise<DiskFile> {
   return file;
 }
 
-const lend = ({ disk }: DiskCalls, file: DiskFile, positionBytes = 0, lengthBytes = text.length): LentRange | null =>
-  disk.lend!(file, positionBytes, lengthBytes, true);
+const lend = ({ disk }: DiskCalls, file: DiskFile, positionBytes = 0, lengthBytes = text.length): FileRegion | null =>
+  disk.pin!(file, positionBytes, lengthBytes, true);
 
 it('pins nothing while the directory is slow, the file not open or the directory offline', async (t) => {
   const slow = new DiskCalls(realDisk(tempDirFor(t)));
@@ -46,7 +46,7 @@ it('pins nothing while the directory is slow, the file not open or the directory
   const calls = await quickDisk(tempDirFor(t));
   const file = await written(calls, 'f');
   assert.equal(lend(calls, calls.disk.file('f')), null, 'not open');
-  lend(calls, file)!.giveBack();
+  lend(calls, file)!.release();
   calls.disk.fail('a test');
   assert.equal(lend(calls, file), null, 'offline');
 });
@@ -58,9 +58,9 @@ it('keeps the descriptor open until all regions are released, without delaying a
   await calls.close(file);
   await calls.remove('f');
   assert.deepEqual(ranges.map(sent), [text, 'that']);
-  ranges[0]!.giveBack();
+  ranges[0]!.release();
   assert.equal(sent(ranges[1]!), 'that');
-  ranges[1]!.giveBack();
+  ranges[1]!.release();
   const { fd } = ranges[1]!;
   // Descriptors are closed through the pool: what is asked for later is done later.
   for (let tries = 0; isOpen(fd) && tries < 1000; tries++) await calls.size('first');
@@ -73,21 +73,21 @@ it('does not evict a pinned descriptor for another file', async (t) => {
   const range = lend(calls, file)!;
   for (let index = 0; index < 8; index++) await written(calls, `other${index}`);
   assert.equal(sent(range), text);
-  range.giveBack();
+  range.release();
 });
 
 it('pins only a fraction of its files, and more once they are released', async (t) => {
   const calls = await quickDisk(tempDirFor(t), 8);
   const files: DiskFile[] = [];
   for (let index = 0; index < 4; index++) files.push(await written(calls, `f${index}`));
-  const max = 8 * diskLimits.lentDescriptors;
+  const max = 8 * diskLimits.pinnedDescriptors;
   const lent = files.map((file) => lend(calls, file));
   assert.equal(lent.filter((range) => range !== null).length, max);
   const second = lend(calls, files[0]!);
   assert.ok(second !== null, 'a file that is already pinned has no limit');
-  lent[0]!.giveBack();
+  lent[0]!.release();
   assert.equal(lend(calls, files[max]!), null);
-  second.giveBack();
+  second.release();
   assert.ok(lend(calls, files[max]!) !== null);
 });
 
@@ -100,11 +100,11 @@ it('notifies exactly the regions that a truncation reaches, before it happens', 
   const shortened = lend(calls, file)!;
   const returned = lend(calls, file)!;
   shortened.lengthBytes = 12;
-  reached.whenCut(() => seen.push(`reached ${sent(reached).length}`));
-  for (const range of [spared, shortened, returned]) range.whenCut(() => seen.push('not concerned'));
-  returned.giveBack();
+  reached.whenTruncated(() => seen.push(`reached ${sent(reached).length}`));
+  for (const range of [spared, shortened, returned]) range.whenTruncated(() => seen.push('not concerned'));
+  returned.release();
   await calls.truncate(file, 12);
   assert.deepEqual(seen, ['reached 20']);
-  reached.whenCut(() => seen.push('at once'));
+  reached.whenTruncated(() => seen.push('at once'));
   assert.deepEqual(seen, ['reached 20', 'at once']);
 });

@@ -358,7 +358,7 @@ test('only durable, sealed segments without an open transaction are cleaned, and
   assert.equal(report.cleanedOffset, first.firstUncleanableOffset);
   assert.ok(report.cleanedOffset < log.logEndOffset, 'the active segment is not');
   const second = await planOf(log, fixture.clock.nowMs);
-  assert.deepEqual([second.dirtyRatio, second.isDue, second.nextLookMs], [0, false, Number.POSITIVE_INFINITY]);
+  assert.deepEqual([second.dirtyRatio, second.isDue, second.nextCheckMs], [0, false, Number.POSITIVE_INFINITY]);
   const baseOffset = log.nextOffset;
   const producer = { producerId: 9n, producerEpoch: 0, baseSequence: 0, isTransactional: true };
   const open = testBatch({ baseOffset, partitionLeaderEpoch: 0, ...producer });
@@ -375,13 +375,13 @@ test('min.compaction.lag.ms holds young records back, and max.compaction.lag.ms 
   const held = await planOf(log, nowMs);
   // One record every 10 ms: the last 30 are too young, and the segments that they lie in.
   assert.ok(held.firstUncleanableOffset > 10 && held.firstUncleanableOffset <= 30, `${held.firstUncleanableOffset}`);
-  assert.ok(held.nextLookMs > nowMs && held.nextLookMs <= nowMs + 300);
-  assert.ok((await planOf(log, held.nextLookMs + 10)).firstUncleanableOffset > held.firstUncleanableOffset);
+  assert.ok(held.nextCheckMs > nowMs && held.nextCheckMs <= nowMs + 300);
+  assert.ok((await planOf(log, held.nextCheckMs + 10)).firstUncleanableOffset > held.firstUncleanableOffset);
 
   const lazy = { minCleanableDirtyRatio: 1, maxCompactionLagMs: 10_000 };
   log.setConfig({ ...defaultLogConfig, ...config, ...lazy });
   assert.equal((await planOf(log, nowMs)).isDue, false);
-  const due = (await planOf(log, nowMs)).nextLookMs;
+  const due = (await planOf(log, nowMs)).nextCheckMs;
   assert.equal((await planOf(log, due + 1)).isDue, true);
 });
 

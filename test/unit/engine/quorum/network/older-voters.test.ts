@@ -9,7 +9,7 @@ import { encodeVoteResponse } from '#engine/protocol/generated/vote-response.js'
 import { Reader } from '#engine/protocol/reader.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { AddressBook } from '#engine/quorum/network/address-book.ts';
-import { type RaftAsker, RaftNetwork } from '#engine/quorum/network/raft-network.ts';
+import { type RaftRequester, RaftNetwork } from '#engine/quorum/network/raft-network.ts';
 import type { Voter } from '#engine/raft/types.ts';
 import { checksum } from '#native/checksum.ts';
 import { FakeTransport } from '../../../../support/worlds/fake-transport.ts';
@@ -69,7 +69,7 @@ class OlderVoters {
   }
 }
 
-function networkTo(others: OlderVoters, clock: SteppedClock, asker: RaftAsker): RaftNetwork {
+function networkTo(others: OlderVoters, clock: SteppedClock, asker: RaftRequester): RaftNetwork {
   const book = new AddressBook({
     localId: 1,
     ownEndpoints: [],
@@ -86,7 +86,7 @@ function networkTo(others: OlderVoters, clock: SteppedClock, asker: RaftAsker): 
     softwareVersion: '0',
     wire: { clusterId: 'c', checksum, fetchMaxBytes: 1000, fetchSnapshotMaxBytes: 1000, endpoints: [] },
     requestTimeoutMs: 2000,
-    asker,
+    requester: asker,
   });
 }
 

@@ -16,7 +16,7 @@ import { TierReads } from '#engine/remote/read/serve-reads.ts';
 import { type RemoteSegment, segmentState } from '#engine/remote/segment-metadata.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import type { TierPage } from '#engine/replica/tier.ts';
-import { Watches } from '#engine/replica/watches.ts';
+import { FetchWaiters } from '#engine/replica/watches.ts';
 import { ShardReads } from '#engine/shard/remote/read/shard-reads.ts';
 import { checksum } from '../../../../../native-bindings/checksum.ts';
 import { compression } from '../../../../../native-bindings/compression.ts';
@@ -113,7 +113,7 @@ export class TierStage {
     const log = await openTestLog(new SimulatedDisk(), logFixture(), { config: { isTiered: true } });
     const beginning = { logStartOffset: 0, localLogStartOffset: this.endOffset, epochs: known, producerSnapshot: null };
     await completed((done) => log.beginWith(beginning, done));
-    return { identity, log, watches: new Watches(), isOnline: true, readError: () => 0 } as unknown as Partition;
+    return { identity, log, watches: new FetchWaiters(), isOnline: true, readError: () => 0 } as unknown as Partition;
   }
 
   /** Lets time pass in steps, with all promises run in between. */
@@ -128,7 +128,7 @@ export class TierStage {
   async fetch(partition: Partition, offset: number, { readsCommitted = false, maxBytes = 1, waitMs = 20 } = {}) {
     const look = () => this.reads.page(partition, offset, maxBytes, readsCommitted);
     let found = look();
-    const watch = partition.watches.begin(() => (found ??= look()));
+    const watch = partition.waiters.begin(() => (found ??= look()));
     for (let left = waitMs; found === null && left > 0; left -= waitMs / 20) await this.pass(waitMs / 20, waitMs / 20);
     watch.end();
     return found as TierPage | number | null;

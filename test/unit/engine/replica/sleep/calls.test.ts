@@ -7,9 +7,9 @@ import { encodeOffsetForLeaderEpochResponse } from '#engine/protocol/generated/o
 import { Reader } from '#engine/protocol/reader.ts';
 import { type FetchWakeListResponse, noCursor } from '#engine/protocol/wake-list.ts';
 import { Writer } from '#engine/protocol/writer.ts';
-import { CallListener } from '#engine/replica/sleep/call-listener.ts';
-import { Calls } from '#engine/replica/sleep/calls.ts';
-import { RowTurns } from '#engine/replica/sleep/turns.ts';
+import { WakeListener } from '#engine/replica/sleep/call-listener.ts';
+import { WakeList } from '#engine/replica/sleep/calls.ts';
+import { OpenQueue } from '#engine/replica/sleep/turns.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
@@ -20,7 +20,7 @@ const nothing: FetchWakeListResponse = { errorCode: 0, pages: [], rejectedJoins:
 function listening() {
   const clock = new SteppedClock();
   const requests: { body: Uint8Array; onResponse(body: Uint8Array | null): void }[] = [];
-  const listener = new CallListener({
+  const listener = new WakeListener({
     nodeId: 2,
     clock,
     connection: {
@@ -32,7 +32,7 @@ function listening() {
     lagTimeMaxMs: () => 30_000,
     isAlive: () => true,
     found: () => {},
-    called: () => {},
+    wakeRequested: () => {},
     refused: () => {},
   });
   const sent = () => decodeOffsetForLeaderEpochRequest(new Reader(requests[0]!.body), 4).fetchWakeList;
@@ -77,20 +77,20 @@ test('a follower that has read to the end knows exactly its wake list, however f
   const { listener, sent, respond } = listening();
   respond(nothing);
   const random = new SeededRandom(1);
-  const calls = new Calls(0, 1);
+  const calls = new WakeList(0, 1);
   const expected = new Array<boolean>(1500).fill(false);
   const cursor = () => sent()!.cursors[0] ?? noCursor;
-  for (const changes of [10, 3000, 1, 8 * sleepLimits.outdatedCalls, 50]) {
+  for (const changes of [10, 3000, 1, 8 * sleepLimits.outdatedWakeUps, 50]) {
     for (let change = 0; change < changes; change++) {
       const row = random.below(expected.length);
       const replicas = [[1, 2], [1, 3], null][random.below(3)]!;
-      if (replicas === null) calls.dismiss(row);
-      else calls.call(row, nameOf(row), replicas);
+      if (replicas === null) calls.remove(row);
+      else calls.add(row, nameOf(row), replicas);
       expected[row] = replicas?.includes(2) === true;
     }
     while (calls.wait(2, cursor(), () => {}) === undefined) respond({ ...nothing, pages: [calls.read(2, cursor())] });
     assert.deepEqual(
-      expected.map((_, row) => listener.isCalled(nameOf(row))),
+      expected.map((_, row) => listener.isOnWakeList(nameOf(row))),
       expected,
     );
   }
@@ -100,36 +100,36 @@ test('a follower that has read to the end knows exactly its wake list, however f
 test('a follower forgets the wake-ups of a shard that has released the partition, but not those of its new owner', () => {
   const { listener, sent, respond } = listening();
   respond(nothing);
-  const shards = [new Calls(0, 1), new Calls(1, 1)];
+  const shards = [new WakeList(0, 1), new WakeList(1, 1)];
   const read = (shard: number): void =>
     respond({ ...nothing, pages: [shards[shard]!.read(2, sent()!.cursors[shard] ?? noCursor)] });
   const rows = [0, 1, 2, 3];
-  for (const row of rows) shards[0]!.call(row, nameOf(row), [1, 2]);
+  for (const row of rows) shards[0]!.add(row, nameOf(row), [1, 2]);
   read(0);
-  shards[0]!.dismiss(0);
+  shards[0]!.remove(0);
   shards[0]!.release(new Set([0, 1, 2]));
-  shards[1]!.call(2, nameOf(2), [1, 2]);
+  shards[1]!.add(2, nameOf(2), [1, 2]);
   read(1);
   read(0);
   assert.deepEqual(
-    rows.map((row) => listener.isCalled(nameOf(row))),
+    rows.map((row) => listener.isOnWakeList(nameOf(row))),
     [false, false, true, true],
   );
 });
 
 test('a wake-up ends the wait of its own followers only', () => {
-  const calls = new Calls(0, 1);
+  const calls = new WakeList(0, 1);
   const moved: number[] = [];
   for (const id of [2, 3, 4]) {
     const cancel = calls.wait(id, calls.read(id, noCursor), () => moved.push(id));
     if (id === 4) cancel?.();
   }
-  calls.call(0, nameOf(0), [1, 3, 4]);
+  calls.add(0, nameOf(0), [1, 3, 4]);
   assert.deepEqual(moved, [3]);
 });
 
 test('rows are started in order, and no more than the limit at a time', () => {
-  const turns = new RowTurns(2);
+  const turns = new OpenQueue(2);
   assert.deepEqual(
     [1, 2, 3, 4, 5].map((row) => turns.tryAtOnce(row, row)),
     [true, true, false, false, false],

@@ -81,7 +81,7 @@ test('very many partitions are not fetched between their records, but stay open'
   const indexes = Array.from({ length: count }, (_, place) => 6 * place);
   const cluster = await start({}, 6 * count);
   const restingOn = (id: number): number[] =>
-    indexes.filter((index) => cluster.nodes.get(id)!.partition(clusterTopic, index).rest.isResting);
+    indexes.filter((index) => cluster.nodes.get(id)!.partition(clusterTopic, index).sleepState.isResting);
   let acknowledged = 0;
   for (const index of indexes) {
     cluster.produce(1, index, testBatch(), (produced) => void (acknowledged += Number(produced?.errorCode === 0)));
@@ -239,12 +239,12 @@ test('a partition cannot fall asleep twice or with uncommitted records, nor be c
   const cluster = await start();
   assert.equal(await cluster.endOffsetAt(1, 0, -1), 0);
   const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
-  assert.throws(() => leader.rest.fallAsleep(), /only an awake partition/);
+  assert.throws(() => leader.sleepState.fallAsleep(), /only an awake partition/);
   cluster.kill(3);
   cluster.produce(1, 0, testBatch(), () => {});
   await until(cluster, () => leader.log.logEndOffset === 1, 'the leader has the record');
-  assert.throws(() => leader.rest.fallAsleep(), /uncommitted records/);
-  assert.throws(() => cluster.nodes.get(1)!.shards[0]!.replicas.sleepers!.closed(leader), /must be asleep/);
+  assert.throws(() => leader.sleepState.fallAsleep(), /uncommitted records/);
+  assert.throws(() => cluster.nodes.get(1)!.shards[0]!.replicas.sleepManager!.closed(leader), /must be asleep/);
 });
 
 test('a sleeping leader wakes as soon as a change of its log is announced', async () => {
@@ -254,8 +254,8 @@ test('a sleeping leader wakes as soon as a change of its log is announced', asyn
   assert.equal(await cluster.endOffsetAt(1, 0, -1), 3);
   const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   leader.logChanged('config');
-  assert.ok(leader.rest.isResting);
+  assert.ok(leader.sleepState.isResting);
   leader.log.deleteRecordsBefore(2);
   leader.logChanged('start');
-  assert.ok(!leader.rest.isResting);
+  assert.ok(!leader.sleepState.isResting);
 });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FetcherPlaces } from '#engine/shard/partitions/fetcher-places.ts';
+import { FetcherAssignments } from '#engine/shard/partitions/fetcher-places.ts';
 
 test('a fetcher gets no more partitions than it can iterate over quickly, and those that leave make room', () => {
-  const places = new FetcherPlaces();
+  const places = new FetcherAssignments();
   const taken = Array.from({ length: 5000 }, () => places.take('1/0'));
   const counts = Map.groupBy(taken, (number) => number);
   assert.deepEqual(

@@ -73,7 +73,7 @@ async function started(disk: SimulatedDisk) {
   };
   /** Time passes in steps that are shorter than the pause between two checks. */
   const pass = async (ms: number): Promise<void> => {
-    const stepMs = transactionLimits.hangingLookMs / 2;
+    const stepMs = transactionLimits.hangingCheckIntervalMs / 2;
     for (let passedMs = 0; passedMs < ms; passedMs += stepMs) {
       group.clock.advance(stepMs);
       for (const shard of group.shards) shard.tick();
@@ -97,7 +97,7 @@ test('a transaction that its coordinator does not know is aborted when none may 
   assert.deepEqual(open(), [0, 1, 2, 3]);
   await pass(longestMs);
   assert.deepEqual(open(), [0, 1, 2, 3], 'a coordinator may have had them until now');
-  await pass(transactionLimits.hangingMarginMs + 4 * transactionLimits.hangingLookMs);
+  await pass(transactionLimits.hangingMarginMs + 4 * transactionLimits.hangingCheckIntervalMs);
   assert.deepEqual(open(), [1], 'its coordinator has it open');
   const told = group.logger.lines.filter(({ message }) => /no coordinator knows/.test(message));
   assert.deepEqual(told.map(({ fields }) => (fields as { readonly partition: string }).partition).sort(), [
@@ -115,7 +115,7 @@ test('while a coordinator cannot be asked, nothing is aborted', async () => {
   client.send(fetchOf(0));
   await group.settle();
   for (let step = 0; step < 100; step++) {
-    group.clock.advance(transactionLimits.hangingLookMs);
+    group.clock.advance(transactionLimits.hangingCheckIntervalMs);
     for (const shard of group.shards) shard.tick();
     await group.settle();
   }

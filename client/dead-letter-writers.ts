@@ -8,7 +8,7 @@ import {
   everyUser,
   wildcard,
 } from '../engine/security/acl-codes.ts';
-import type { RuleContent } from '../engine/security/rule-filter.ts';
+import type { AclContent } from '../engine/security/rule-filter.ts';
 import { allRules } from './access-rules.ts';
 import type { Client } from './client.ts';
 import { KafkaError } from './errors.ts';
@@ -25,11 +25,11 @@ export async function forgeryRisk(client: Client, deadLetterTopic: string, targe
 }
 
 /** A principal that may write to the dead-letter topic, but not from the same hosts to the target. */
-export function forgerAmong(rules: readonly RuleContent[], deadLetterTopic: string, target: string): string | null {
+export function forgerAmong(rules: readonly AclContent[], deadLetterTopic: string, target: string): string | null {
   const [allowed, denied] = [aclPermission.allow, aclPermission.deny].map((type) => writeRules(rules, target, type));
-  const includes = (wide: RuleContent, narrow: RuleContent, field: 'principal' | 'host'): boolean =>
+  const includes = (wide: AclContent, narrow: AclContent, field: 'principal' | 'host'): boolean =>
     wide[field] === narrow[field] || wide[field] === (field === 'host' ? wildcard : everyUser);
-  const overlap = (a: RuleContent, b: RuleContent, field: 'principal' | 'host'): boolean =>
+  const overlap = (a: AclContent, b: AclContent, field: 'principal' | 'host'): boolean =>
     includes(a, b, field) || includes(b, a, field);
   for (const writer of writeRules(rules, deadLetterTopic, aclPermission.allow)) {
     if (!allowed.some((rule) => includes(rule, writer, 'principal') && includes(rule, writer, 'host'))) {
@@ -41,7 +41,7 @@ export function forgerAmong(rules: readonly RuleContent[], deadLetterTopic: stri
   return null;
 }
 
-function writeRules(rules: readonly RuleContent[], topic: string, permissionType: number): RuleContent[] {
+function writeRules(rules: readonly AclContent[], topic: string, permissionType: number): AclContent[] {
   return rules.filter((rule) => {
     if (rule.resourceType !== aclResource.Topic || rule.permissionType !== permissionType) return false;
     if (rule.operation !== aclOperation.Write && rule.operation !== aclOperation.All) return false;

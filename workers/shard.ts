@@ -110,7 +110,7 @@ class ShardThread {
     this.descriptors = new DescriptorCache(task.descriptorBudget);
     this.shard = this.createShard(tier);
     this.toMetrics = openMetricsChannel(task.directories, task.start.memory.mesh.self, () =>
-      this.shard.watch.lag.find((report) => this.toMetrics.postMessage({ kind: 'lag', report })),
+      this.shard.monitoring.lag.find((report) => this.toMetrics.postMessage({ kind: 'lag', report })),
     );
     this.idleTimer = setInterval(() => this.shard.tick(), idleCheckMs);
     this.pulseTimer = setInterval(() => this.beat(), limits.pulseIntervalMs);

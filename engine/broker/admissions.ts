@@ -1,6 +1,6 @@
 import type { PartitionRow } from '../base/brands.ts';
 import { transactionLimits as limits } from '../base/coordinator-limits.ts';
-import type { Participant } from './take-part.ts';
+import type { TransactionParticipant } from './take-part.ts';
 
 /** A partition to which a producer writes in a transaction. */
 export interface AdmittedPartition {
@@ -23,7 +23,7 @@ export class Admissions {
   private readonly asking = new Map<string, number>();
 
   /** When the last of these partitions was admitted; undefined if the coordinator must be asked. */
-  find(participant: Participant, partitions: readonly AdmittedPartition[], nowMs: number): number | undefined {
+  find(participant: TransactionParticipant, partitions: readonly AdmittedPartition[], nowMs: number): number | undefined {
     const producer = keyOf(participant);
     if (!participant.adds || this.asking.has(producer)) return undefined;
     let latestMs = 0;
@@ -36,14 +36,14 @@ export class Admissions {
   }
 
   /** The coordinator is being asked about a request of this producer. */
-  asked(participant: Participant): void {
+  asked(participant: TransactionParticipant): void {
     const producer = keyOf(participant);
     this.asking.set(producer, (this.asking.get(producer) ?? 0) + 1);
   }
 
   /** The coordinator has responded with an error code for each partition. */
   onResponse(
-    participant: Participant,
+    participant: TransactionParticipant,
     partitions: readonly AdmittedPartition[],
     codes: readonly number[],
     atMs: number,
@@ -68,7 +68,7 @@ export class Admissions {
   }
 }
 
-function keyOf({ producerId, epoch, transactionalId }: Participant): string {
+function keyOf({ producerId, epoch, transactionalId }: TransactionParticipant): string {
   return `${producerId} ${epoch} ${transactionalId}`;
 }
 

@@ -36,7 +36,7 @@ export class ApiResponse<Res> {
   private readonly services: ResponseServices;
   private readonly resume: () => void;
   private isStarted = false;
-  private isPutOff = false;
+  private isDeferred = false;
 
   constructor(context: Request, codec: ResponseCodec<Res>, services: ResponseServices, resume: () => void) {
     this.context = context;
@@ -47,7 +47,7 @@ export class ApiResponse<Res> {
 
   /** To be called when the handler has returned. False: the request must be started again when `resume` is called. */
   start(): boolean {
-    if (this.isPutOff) return false;
+    if (this.isDeferred) return false;
     this.isStarted = true;
     // Release the request's memory while waiting for other long responses.
     this.context.exchange.releaseRequest();
@@ -85,7 +85,7 @@ export class ApiResponse<Res> {
     }
     // A request that has not started yet waits in its encoded form, and is then handled again from the beginning.
     if (!longResponses.mayBegin(context.peer, this.isStarted ? () => this.respond(make) : this.resume)) {
-      this.isPutOff = !this.isStarted;
+      this.isDeferred = !this.isStarted;
       return;
     }
     const message = new MessageInParts(lists, (part) => services.responds(context, part));

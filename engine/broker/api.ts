@@ -47,7 +47,7 @@ export interface HandlerFactory<Services> {
 }
 
 /** Describes what is missing if requests of an API would skip the authorization check in its row; otherwise null. */
-export function lackOfCheck({
+export function missingAuthorization({
   authorize,
   handler,
 }: Partial<Pick<Api<never>, 'authorize'>> & Pick<Api<never>, 'handler'>): string | null {
@@ -103,7 +103,7 @@ export function handlersOf<Services>(
   const apis = table.map(({ key }) => rowOf(key)).sort((a, b) => a.key - b.key);
   const handlerOf = (key: number): ApiHandler | undefined => handlers.get(key);
   for (const api of table) {
-    const lack = lackOfCheck(api);
+    const lack = missingAuthorization(api);
     assert(lack === null, `API ${api.key} ${lack}`);
     const guard = new Guard(api.authorize === 'atController' ? unchecked : api.authorize.check, guarded);
     const carried = privateApis

@@ -12,7 +12,7 @@ import type { BrokerServices } from './services.ts';
  * Where to find a partition that this node leads or follows, and the generation of its topic's row at the time of the
  * lookup.
  */
-export interface PartitionPlace {
+export interface PartitionLocation {
   readonly owner: ThreadIndex;
   readonly row: PartitionRow;
   readonly topicGeneration: number;
@@ -23,18 +23,18 @@ export interface PartitionPlace {
  * `onlyOfLeader` is set, a follower replica is acceptable. `currentLeaderEpoch` is the epoch that the request expects,
  * or -1 for none.
  */
-export function placeOf(
+export function locatePartition(
   services: BrokerServices,
   topicRow: TopicRow,
   partition: number,
   { onlyOfLeader = true, currentLeaderEpoch = -1 } = {},
-): PartitionPlace | number {
+): PartitionLocation | number {
   const { topics, partitions } = services;
   const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
   if (row < 0) return errorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const isHere =
     partitions.leader(row) === services.nodeId || (!onlyOfLeader && partitions.hasReplica(row, services.nodeId));
-  if (!isHere) return whyNotLed(services, row, currentLeaderEpoch);
+  if (!isHere) return notLeaderError(services, row, currentLeaderEpoch);
   const owner = services.placement.shardOf(topics.nameHashOf(topicRow), partition);
   return { owner, row, topicGeneration: topics.generationOf(topicRow) };
 }
@@ -44,7 +44,7 @@ export function placeOf(
  * error, even after the controller has moved the leadership. A follower reports a leader epoch mismatch first: if the
  * request's epoch is newer, this node has not learned of it yet.
  */
-export function whyNotLed(services: BrokerServices, row: PartitionRow, currentLeaderEpoch = -1): number {
+export function notLeaderError(services: BrokerServices, row: PartitionRow, currentLeaderEpoch = -1): number {
   if (services.isOffline(row)) return errorCode.KAFKA_STORAGE_ERROR;
   const { partitions, nodeId } = services;
   const wrongEpoch = partitions.hasReplica(row, nodeId)
@@ -126,7 +126,7 @@ function guarded(services: BrokerServices, request: Request, run: () => void): v
 }
 
 /** The response of the shard that has a machine; undefined if the shard died. */
-type MachineTold = (response: { readonly errorCode: number; readonly reply: unknown } | undefined) => void;
+type MachineCallback = (response: { readonly errorCode: number; readonly reply: unknown } | undefined) => void;
 
 /**
  * Lets `ask` send a request to the machine of a partition of an internal topic, if this node leads it. If `onResponse`
@@ -138,9 +138,9 @@ export function askMachine<Reply, Asked>(
   topic: string,
   partition: number,
   onResponse: (errorCode: number, reply: Reply | null) => void,
-  ask: (place: PartitionPlace, told: MachineTold) => Asked,
+  ask: (place: PartitionLocation, told: MachineCallback) => Asked,
 ): Asked | undefined {
-  const told: MachineTold = (response) => {
+  const told: MachineCallback = (response) => {
     try {
       // It is unknown what a dead shard had recorded. The client retries, and finds the current coordinator.
       if (response === undefined) onResponse(errorCode.COORDINATOR_NOT_AVAILABLE, null);
@@ -149,7 +149,7 @@ export function askMachine<Reply, Asked>(
       services.fail(request, error);
     }
   };
-  const place = placeOf(services, services.topics.findByNameString(topic), partition);
+  const place = locatePartition(services, services.topics.findByNameString(topic), partition);
   if (typeof place !== 'number') return ask(place, told);
   told({ errorCode: errorCode.NOT_COORDINATOR, reply: null });
   return undefined;

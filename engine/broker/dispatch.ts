@@ -27,7 +27,7 @@ export interface DispatchOptions {
 }
 
 /** The only requests that a client may send before it has authenticated. */
-const requestsOfLogin: ReadonlySet<number> = new Set([keys.ApiVersions, keys.SaslHandshake, keys.SaslAuthenticate]);
+const authenticationRequests: ReadonlySet<number> = new Set([keys.ApiVersions, keys.SaslHandshake, keys.SaslAuthenticate]);
 
 /** Reads a request's header, finds its API, and starts the request when the earlier ones allow it. */
 export class Dispatcher {
@@ -45,7 +45,7 @@ export class Dispatcher {
     try {
       return this.startOrThrow(exchange, connection);
     } catch (error) {
-      this.giveUp(exchange, connection.peer, error);
+      this.failRequest(exchange, connection.peer, error);
       return true;
     }
   }
@@ -59,12 +59,12 @@ export class Dispatcher {
     }
     const reader = this.reader.reset(exchange.bytes, exchange.start, exchange.end);
     const { apiKey, version, correlationId } = readRequestHeader(reader);
-    if (!isAuthenticated && !requestsOfLogin.has(apiKey)) {
+    if (!isAuthenticated && !authenticationRequests.has(apiKey)) {
       exchange.abort(`${apiRow(apiKey)?.name ?? `api key ${apiKey}`} came before the client had authenticated`);
       return true;
     }
     const hasExpired = saslSession !== undefined && exchange.receivedAtMs >= saslSession.endsAtMs;
-    if ((hasExpired || authentication?.isRunning === false) && !requestsOfLogin.has(apiKey)) {
+    if ((hasExpired || authentication?.isRunning === false) && !authenticationRequests.has(apiKey)) {
       exchange.abort('the SASL session is over, and the client did not renew it');
       return true;
     }
@@ -101,7 +101,7 @@ export class Dispatcher {
   }
 
   /** One request failed: only its connection is closed. */
-  giveUp(exchange: ExchangePort, peer: Peer, error: unknown): void {
+  failRequest(exchange: ExchangePort, peer: Peer, error: unknown): void {
     if (isProtocolError(error)) {
       exchange.abort(`malformed request: ${error.message}`);
       return;

@@ -32,7 +32,7 @@ export class LeaderHints {
     const isCurrent = this.services.partitions.read(row, words) && words[partitionColumn.live] === 1;
     if (!isCurrent || words[partitionColumn.topicGeneration] !== topicGeneration) return unknown;
     const leader = { id: words[partitionColumn.leader]!, epoch: words[partitionColumn.leaderEpoch]! };
-    this.tellEndpoint(leader.id);
+    this.addEndpoint(leader.id);
     return leader;
   }
 
@@ -43,7 +43,7 @@ export class LeaderHints {
     return row < 0 ? unknown : this.leaderOf(row, topics.generationOf(topicRow));
   }
 
-  private tellEndpoint(leader: NodeId): void {
+  private addEndpoint(leader: NodeId): void {
     if (this.endpoints.some(({ nodeId }) => nodeId === leader)) return;
     const broker = this.services.cluster().brokers.find(({ id, fenced }) => id === leader && !fenced);
     const endpoint = broker === undefined ? undefined : endpointOf(broker, this.listener);

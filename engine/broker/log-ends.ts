@@ -4,7 +4,7 @@ import { readerId } from '../base/fetch-reader.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../protocol/generated/list-offsets-request.js';
 import { decode } from '../protocol/generated/list-offsets-response.js';
-import { askOwners, type OwnerItem, placeOf } from './ask-owners.ts';
+import { askOwners, type OwnerItem, locatePartition } from './ask-owners.ts';
 import type { ListOffsetsItem, ListOffsetsResult } from './partition-questions.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
@@ -32,7 +32,7 @@ export function findLogEnds(
   const elsewhere: (OffsetEndRequest & { readonly leader: NodeId })[] = [];
   for (const request of requests) {
     const topicRow = topics.findByNameString(request.topic);
-    const place = placeOf(services, topicRow, request.partition);
+    const place = locatePartition(services, topicRow, request.partition);
     if (typeof place !== 'number') {
       const { owner, row, topicGeneration } = place;
       items.push({

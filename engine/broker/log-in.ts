@@ -63,7 +63,7 @@ export class Authentication implements SaslAuthentication {
       this.services.logger.error({ err: error, mechanism: this.mechanism }, 'authentication failed unexpectedly');
       exchange.abort('authentication failed unexpectedly');
     };
-    const took = (step: SaslStep): void => this.goOn(step, exchange, onResponse);
+    const took = (step: SaslStep): void => this.handleStep(step, exchange, onResponse);
     try {
       const step = this.server.next(message);
       if (step instanceof Promise) step.then(took).catch(failed);
@@ -88,7 +88,7 @@ export class Authentication implements SaslAuthentication {
     });
   }
 
-  private goOn(step: SaslStep, exchange: ExchangePort, onResponse: (response: AuthenticationResult) => void): void {
+  private handleStep(step: SaslStep, exchange: ExchangePort, onResponse: (response: AuthenticationResult) => void): void {
     if (step.kind === 'challenge') onResponse({ kind: 'answer', bytes: step.bytes, sessionMs: 0 });
     else if (step.kind === 'refused') this.refuse(step.reason, step.told ?? this.plainError, exchange, onResponse);
     else this.finish(step, exchange, onResponse);
@@ -144,14 +144,14 @@ export class Authentication implements SaslAuthentication {
     onResponse: (response: AuthenticationResult) => void,
   ): void {
     this.state = 'failed';
-    refuseLate(this.services, this.listener, this.peer.identity, exchange, `${this.mechanism}: ${reason}`, () =>
+    failAfterDelay(this.services, this.listener, this.peer.identity, exchange, `${this.mechanism}: ${reason}`, () =>
       onResponse({ kind: 'refused', message }),
     );
   }
 }
 
 /** Logs that authentication failed, responds after the configured delay, and then closes the connection. */
-export function refuseLate(
+export function failAfterDelay(
   { clock, logger, count }: AuthenticationServices,
   { failureDelayMs }: SaslListener,
   { host: client, listenerName: listener }: Identity,

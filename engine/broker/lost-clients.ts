@@ -59,11 +59,11 @@ export class LostClients {
 
   /** A client asks for these topics; a row is negative if there is no such topic. */
   askedForTopics(rows: Iterable<TopicRow>, context: Request, services: LostClientServices): void {
-    if (context.peer.hasArrived === false && leadsAll(rows, services)) this.toldToCome(context, services);
+    if (context.peer.hasArrived === false && leadsAll(rows, services)) this.directedHere(context, services);
   }
 
   /** The response to a discovery request names only this broker. */
-  toldToCome(context: Request, services: LostClientServices): void {
+  directedHere(context: Request, services: LostClientServices): void {
     const { peer, clientId, identity } = context;
     const { host, listenerName } = identity;
     if (peer.hasArrived !== false) return;

@@ -113,7 +113,7 @@ export interface FetchedRecords {
   readonly lengthBytes: number;
   readonly where: Sendable;
   /** The records as a file region, for sendfile. */
-  readonly lent?: FileRegion;
+  readonly fileRegion?: FileRegion;
   readonly release: () => void;
 }
 

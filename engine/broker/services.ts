@@ -29,7 +29,7 @@ import type { Request } from './request.ts';
 import type { ShareServices } from './share/share-services.ts';
 import type { TrafficSample } from './traffic-sample.ts';
 import type { MarkerItem, TransactionRequest, TransactionResponse } from './transaction-questions.ts';
-import type { WatchServices } from './watch.ts';
+import type { MonitoringServices } from './watch.ts';
 
 /** Reads the key stores and trust stores that a change of `keys` names. Gives the reason if they cannot be used. */
 export type CheckStores = (wanted: EffectiveBrokerConfig, keys: readonly string[]) => Promise<string | null>;
@@ -54,7 +54,7 @@ export interface BrokerServices {
   readonly shares: ShareServices;
   readonly longResponses: LongResponses;
   readonly lostClients?: LostClients;
-  readonly watch?: WatchServices;
+  readonly monitoring?: MonitoringServices;
   cluster(): ClusterView;
   config(): EffectiveBrokerConfig;
   /** A topic's own configuration, without inherited values. */
@@ -83,7 +83,7 @@ export interface BrokerServices {
     onResponse: (response: PartitionResponse<PartitionRequest> | undefined) => void,
   ): void;
   /** Asks a shard for its wake list. Undefined: it died before it could respond. */
-  askCalls(
+  askWakeList(
     shard: ThreadIndex,
     request: WakeListQuery,
     onResponse: (response: WakeListResult) => void,

@@ -14,15 +14,15 @@ export class SmallestNames {
   add(name: string): void {
     if (this.bound !== undefined && name >= this.bound) return;
     this.names.push(name);
-    if (this.names.length >= 2 * this.max) this.cut();
+    if (this.names.length >= 2 * this.max) this.truncate();
   }
 
   sorted(): readonly string[] {
-    this.cut();
+    this.truncate();
     return this.names;
   }
 
-  private cut(): void {
+  private truncate(): void {
     this.names.sort();
     if (this.names.length < this.max) return;
     this.names.length = this.max;

@@ -11,7 +11,7 @@ import type { BrokerServices } from './services.ts';
 import { transactionTopic } from './transaction-questions.ts';
 
 /** A producer that writes to partitions of this broker in a transaction. */
-export interface Participant {
+export interface TransactionParticipant {
   readonly transactionalId: string;
   readonly producerId: bigint;
   readonly epoch: number;
@@ -36,10 +36,10 @@ const codecs = {
  * Asks the coordinator, which may be another broker, whether the producer may write to these partitions. `onResponse`
  * gets a code for each partition, in their order, and the `Append.verifiedAtMs` of the batches.
  */
-export function takePart(
+export function verifyTransaction(
   services: BrokerServices,
   request: Request,
-  participant: Participant,
+  participant: TransactionParticipant,
   topics: readonly TopicIndexes[],
   onResponse: (codes: readonly number[], verifiedAtMs: number) => void,
 ): void {
@@ -58,7 +58,7 @@ export function takePart(
 function ask(
   services: BrokerServices,
   request: Request,
-  participant: Participant,
+  participant: TransactionParticipant,
   topics: readonly TopicIndexes[],
   onResponse: (codes: readonly number[]) => void,
 ): void {
@@ -121,7 +121,7 @@ function codesOf(response: Init<AddPartitionsToTxnResponse>, topics: readonly To
  *
  * @param knowsAbortable whether its version of the API has TRANSACTION_ABORTABLE (KIP-1050).
  */
-export function errorOf(code: number, { adds }: Participant, knowsAbortable: boolean): number {
+export function errorOf(code: number, { adds }: TransactionParticipant, knowsAbortable: boolean): number {
   switch (code) {
     case errorCode.PRODUCER_FENCED:
       return errorCode.INVALID_PRODUCER_EPOCH;

@@ -8,7 +8,7 @@ import type { BrokerServices, LogDirectoryView } from './services.ts';
  * That is the directory that the controller knows, or else one of those that accept new logs. Partitions are spread
  * over these, and the choice is stable while the directories are unchanged. Nothing is created or stored.
  */
-export class UnmadeLogs {
+export class UncreatedLogs {
   private readonly services: BrokerServices;
   private readonly ids: readonly LogDirectoryView['id'][];
   private readonly open: readonly number[];

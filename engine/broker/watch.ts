@@ -5,7 +5,7 @@ import type { ClientTelemetry } from './client-telemetry.ts';
 import type { TrafficCounts } from './traffic-counts.ts';
 
 /** The monitoring services of a shard: load, consumer lag, tiered storage status and client telemetry. */
-export interface WatchServices {
+export interface MonitoringServices {
   /** Absent unless the load was requested recently, so that traffic is not counted needlessly. */
   readonly traffic: TrafficCounts | undefined;
   /** Absent unless the node takes the metrics of clients. */

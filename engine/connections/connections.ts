@@ -19,7 +19,7 @@ import { anonymous } from '../security/principal.ts';
 import { usesSasl } from '../security/protocols.ts';
 import { activity, type Pulse } from '../threads/pulse.ts';
 import { ConnectionMover } from './connection-mover.ts';
-import type { ListenerTerms } from './listener-terms.ts';
+import type { ListenerSettings } from './listener-terms.ts';
 import { MemoryHolders } from './memory-holders.ts';
 import type { ConnectionMoves, MovedConnection } from './moved-connection.ts';
 import { ServedConnection } from './served-connection.ts';
@@ -79,7 +79,7 @@ export class Connections implements RequestHandler {
    */
   private readonly held = new Set<Connection>();
   /** The sum of their weights, and its bound. */
-  private underWay = 0;
+  private inFlight = 0;
   private readonly maxInFlight: number;
   private nowTickMs: number;
   private isFlushing = false;
@@ -92,7 +92,7 @@ export class Connections implements RequestHandler {
     this.options = options;
     const { counts, clock, random, moves, logger } = options;
     this.mover = moves && new ConnectionMover({ moves, counts, clock, logger, left: (gone) => this.forget(gone) });
-    this.waiting = new WaitingConnections({ counts, clock, random, letIn: (connection) => this.letIn(connection) });
+    this.waiting = new WaitingConnections({ counts, clock, random, admit: (connection) => this.admit(connection) });
     this.unread = new UnreadResponses(options.requestTurn);
     this.maxInFlight = options.requestsAtOnce * limits.requestWeight;
     this.nowTickMs = clock.monotonicMs();
@@ -140,7 +140,7 @@ export class Connections implements RequestHandler {
   /** Accepts a connection. Null: there are too many, and it is closed at once. */
   accept(
     transport: Transport,
-    terms: ListenerTerms,
+    terms: ListenerSettings,
     entry = this.enter(transport.remoteAddress, terms.listenerName),
     moved?: MovedConnection,
   ): TransportEvents | null {
@@ -156,12 +156,12 @@ export class Connections implements RequestHandler {
     }
     const connection = new ServedConnection(memory, this, terms);
     connection.transport = transport;
-    connection.terms = terms;
+    connection.listenerSettings = terms;
     connection.lastActiveMs = clock.monotonicMs();
     connection.turnAtMs = connection.lastActiveMs + waitMs;
     connection.peer = {
       id: this.nextId++,
-      identity: newcomer(transport, terms),
+      identity: initialIdentity(transport, terms),
       isAuthenticated: !usesSasl(terms.protocol),
       authentication: undefined,
       saslSession: undefined,
@@ -183,7 +183,7 @@ export class Connections implements RequestHandler {
   }
 
   /** The time for which a connection waited for room does not count as idle. */
-  private letIn(connection: ServedConnection): void {
+  private admit(connection: ServedConnection): void {
     connection.lastActiveMs = this.options.clock.monotonicMs();
     this.serve(connection);
   }
@@ -203,8 +203,8 @@ export class Connections implements RequestHandler {
   }
 
   /** Requests that count for `queued.max.requests`. */
-  get requestsUnderWay(): number {
-    return Math.ceil(this.underWay / limits.requestWeight);
+  get requestsInFlight(): number {
+    return Math.ceil(this.inFlight / limits.requestWeight);
   }
 
   start(exchange: Exchange): boolean {
@@ -212,7 +212,7 @@ export class Connections implements RequestHandler {
     const key = (exchange.bytes[exchange.start]! << 8) | exchange.bytes[exchange.start + 1]!;
     if (this.unread.holdBack(exchange.connection, key)) return false;
     const isFirst = exchange.connection.inFlightCount === 1;
-    if (!isFirst && this.underWay >= this.maxInFlight) {
+    if (!isFirst && this.inFlight >= this.maxInFlight) {
       this.held.add(exchange.connection);
       return false;
     }
@@ -221,12 +221,12 @@ export class Connections implements RequestHandler {
     exchange.apiVersion = version;
     exchange.startedAtMs = this.nowTickMs;
     exchange.weight = isFirst ? 0 : limits.requestWeight;
-    this.underWay += exchange.weight;
+    this.inFlight += exchange.weight;
     pulse.doing(activity.request + key);
     const started = dispatcher.start(exchange, exchange.connection as ServedConnection);
     pulse.doing(activity.waiting);
     if (!started) {
-      this.underWay -= exchange.weight;
+      this.inFlight -= exchange.weight;
       exchange.weight = 0;
       return false;
     }
@@ -258,7 +258,7 @@ export class Connections implements RequestHandler {
   }
 
   lightened(by: number): void {
-    this.underWay -= by;
+    this.inFlight -= by;
     if (this.held.size > 0) this.options.requestTurn();
   }
 
@@ -347,7 +347,7 @@ export class Connections implements RequestHandler {
 
   /** Connections that waited start the requests that they can, and go to the end of the queue if some are left. */
   private releaseHeld(): void {
-    for (let left = this.held.size; left > 0 && this.underWay < this.maxInFlight; left--) {
+    for (let left = this.held.size; left > 0 && this.inFlight < this.maxInFlight; left--) {
       const [connection] = this.held;
       this.held.delete(connection!);
       connection!.proceed();
@@ -391,6 +391,6 @@ export class Connections implements RequestHandler {
 }
 
 /** The identity of a client that has just connected. */
-function newcomer({ remoteAddress }: Transport, { listenerName, protocol }: ListenerTerms): Identity {
+function initialIdentity({ remoteAddress }: Transport, { listenerName, protocol }: ListenerSettings): Identity {
   return { principal: anonymous, host: remoteAddress, listenerName, protocol };
 }

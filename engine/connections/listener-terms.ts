@@ -5,34 +5,34 @@ import { type PrincipalRules, principalRules } from '../security/principal-mappi
 import { listenerValues, protocolOf } from '../security/protocols.ts';
 
 /** The settings that all connections of one listener share. */
-export interface ListenerTerms extends ConnectionSettings {
+export interface ListenerSettings extends ConnectionSettings {
   readonly protocol: SecurityProtocol;
   readonly principalRules: PrincipalRules;
 }
 
 /** The settings of a node's listeners, made once for each configuration. */
-export class ListenersTerms {
+export class ListenerSettingsCache {
   private readonly config: () => EffectiveBrokerConfig;
   private madeFrom: EffectiveBrokerConfig | undefined;
-  private readonly made = new Map<string, ListenerTerms>();
+  private readonly made = new Map<string, ListenerSettings>();
 
   constructor(config: () => EffectiveBrokerConfig) {
     this.config = config;
   }
 
-  of(listenerName: string): ListenerTerms {
+  of(listenerName: string): ListenerSettings {
     const config = this.config();
     if (config !== this.madeFrom) this.made.clear();
     this.madeFrom = config;
     const known = this.made.get(listenerName);
     if (known !== undefined) return known;
-    const terms = termsOf(config, listenerName);
+    const terms = listenerSettingsOf(config, listenerName);
     this.made.set(listenerName, terms);
     return terms;
   }
 }
 
-function termsOf(config: EffectiveBrokerConfig, listenerName: string): ListenerTerms {
+function listenerSettingsOf(config: EffectiveBrokerConfig, listenerName: string): ListenerSettings {
   const values = listenerValues(config, listenerName);
   return {
     listenerName,

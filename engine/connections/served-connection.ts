@@ -3,7 +3,7 @@ import type { Peer } from '../broker/request.ts';
 import { Connection } from '../net/connection.ts';
 import { usesSasl, usesTls } from '../security/protocols.ts';
 import { userPrincipal } from '../security/sasl/exchange.ts';
-import type { ListenerTerms } from './listener-terms.ts';
+import type { ListenerSettings } from './listener-terms.ts';
 
 /** A connection as the dispatcher sees it. */
 export class ServedConnection extends Connection implements DispatchedConnection {
@@ -17,7 +17,7 @@ export class ServedConnection extends Connection implements DispatchedConnection
   /** Its TLS handshake is done. */
   isSecured = false;
 
-  terms!: ListenerTerms;
+  listenerSettings!: ListenerSettings;
 
   protected override get isAuthenticating(): boolean {
     return !this.peer.isAuthenticated;
@@ -25,15 +25,15 @@ export class ServedConnection extends Connection implements DispatchedConnection
 
   /** The state of a TLS handshake or of a SASL exchange cannot move. */
   override get mayMove(): boolean {
-    const { peer, terms } = this;
-    if (!this.isServed || (usesTls(terms.protocol) && !this.isSecured)) return false;
+    const { peer, listenerSettings } = this;
+    if (!this.isServed || (usesTls(listenerSettings.protocol) && !this.isSecured)) return false;
     return peer.isAuthenticated && peer.authentication === undefined && super.mayMove;
   }
 
   /** Takes the client's name from its certificate, unless the client has to authenticate with SASL. */
   secured(subject: string | null): void {
     this.isSecured = true;
-    const { principalRules, protocol } = this.terms;
+    const { principalRules, protocol } = this.listenerSettings;
     if (subject === null || usesSasl(protocol)) return;
     const mapped = principalRules.nameOf(subject);
     if ('error' in mapped) this.refuse(`the certificate of ${subject} gives no user name: ${mapped.error}`);

@@ -4,7 +4,7 @@ import type { Connection } from '../net/connection.ts';
 import type { ConnectionCounts } from '../net/connection-counts.ts';
 
 /** The time between two checks for room; a wait may be up to twice as long. */
-const lookMs = 25;
+const pollIntervalMs = 25;
 
 export interface WaitingConnectionsOptions<Waiting> {
   readonly counts: ConnectionCounts;
@@ -12,7 +12,7 @@ export interface WaitingConnectionsOptions<Waiting> {
   /** Absent if no other thread has connections. */
   readonly random: Random | undefined;
   /** Called when there is room for the connection, and it is counted. */
-  readonly letIn: (connection: Waiting) => void;
+  readonly admit: (connection: Waiting) => void;
 }
 
 /**
@@ -24,7 +24,7 @@ export class WaitingConnections<Waiting extends Connection> {
   private readonly options: WaitingConnectionsOptions<Waiting>;
   /** Oldest first. */
   private readonly waiting = new Set<Waiting>();
-  private willLook = false;
+  private isPollScheduled = false;
 
   constructor(options: WaitingConnectionsOptions<Waiting>) {
     this.options = options;
@@ -42,7 +42,7 @@ export class WaitingConnections<Waiting extends Connection> {
   add(connection: Waiting): void {
     connection.hold(true);
     this.waiting.add(connection);
-    this.lookLater();
+    this.schedulePoll();
   }
 
   /** The connection is closed. Returns whether it waited; if so, it is counted no longer. */
@@ -52,20 +52,20 @@ export class WaitingConnections<Waiting extends Connection> {
     return true;
   }
 
-  private lookLater(): void {
-    if (this.willLook) return;
-    this.willLook = true;
+  private schedulePoll(): void {
+    if (this.isPollScheduled) return;
+    this.isPollScheduled = true;
     const { clock, random } = this.options;
-    clock.schedule(lookMs + (random?.below(lookMs) ?? 0), () => this.look());
+    clock.schedule(pollIntervalMs + (random?.below(pollIntervalMs) ?? 0), () => this.poll());
   }
 
-  private look(): void {
-    this.willLook = false;
+  private poll(): void {
+    this.isPollScheduled = false;
     for (const connection of this.waiting) {
       if (!this.options.counts.admit()) break;
       this.waiting.delete(connection);
-      this.options.letIn(connection);
+      this.options.admit(connection);
     }
-    if (this.waiting.size > 0) this.lookLater();
+    if (this.waiting.size > 0) this.schedulePoll();
   }
 }

@@ -1,5 +1,5 @@
 import type { MetadataImage } from '../metadata/image/metadata-image.ts';
-import { allRules, changedQuotas, changedRules } from '../metadata/image/retained-records.ts';
+import { allAcls, changedQuotas, changedAcls } from '../metadata/image/retained-records.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { apiKey } from '../protocol/api-table.ts';
 import { errorCode } from '../protocol/errors.ts';
@@ -42,7 +42,7 @@ export class Admission {
   imageMoved({ changedRetained }: ImageChanges): void {
     const { image, authorizer, quotas } = this.options;
     const { retained } = image.committed;
-    const rules = authorizer?.isLoaded === false ? allRules(retained) : changedRules(retained, changedRetained);
+    const rules = authorizer?.isLoaded === false ? allAcls(retained) : changedAcls(retained, changedRetained);
     if (rules !== null) authorizer?.apply(rules);
     const changed = changedQuotas(retained, changedRetained);
     if (changed !== null) quotas?.apply(changed);

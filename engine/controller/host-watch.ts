@@ -4,10 +4,10 @@ import type { OpenLine } from '../base/host-line.ts';
 import type { Logger } from '../base/logger.ts';
 import { sameList } from '../metadata/image/partition-state.ts';
 import type { BrokerState, ControllerState, Endpoint } from '../metadata/image/states.ts';
-import { maxWatchedHosts, type SilentHost, silentHostsFeature } from '../protocol/silent-hosts.ts';
-import { type HostState, WatchedHost } from './watched-host.ts';
+import { maxMonitoredHosts, type SilentHost, silentHostsFeature } from '../protocol/silent-hosts.ts';
+import { type HostState, MonitoredHost } from './watched-host.ts';
 
-export interface HostWatchOptions {
+export interface HostMonitorOptions {
   /** This node, which need not be monitored. */
   readonly nodeId: NodeId;
   readonly clock: Clock;
@@ -22,18 +22,18 @@ export interface HostWatchOptions {
 }
 
 /** The part of the host monitor that other parts of a node use. */
-export type SilentHosts = Pick<HostWatch, 'silenceMs' | 'silent'>;
+export type SilentHosts = Pick<HostMonitor, 'silenceMs' | 'silent'>;
 
 /** Monitors the hosts of all other unfenced brokers, on every node. */
-export class HostWatch {
-  private readonly options: HostWatchOptions;
-  private readonly watched = new Map<NodeId, { readonly epoch: Offset; readonly host: WatchedHost }>();
+export class HostMonitor {
+  private readonly options: HostMonitorOptions;
+  private readonly monitored = new Map<NodeId, { readonly epoch: Offset; readonly host: MonitoredHost }>();
   /** The hosts that have been logged as monitored. */
   private readonly seen = new Set<NodeId>();
-  private told: readonly NodeId[] = [];
+  private reported: readonly NodeId[] = [];
   private isClosed = false;
 
-  constructor(options: HostWatchOptions) {
+  constructor(options: HostMonitorOptions) {
     this.options = options;
   }
 
@@ -42,43 +42,43 @@ export class HostWatch {
   }
 
   silent(): SilentHost[] {
-    return [...this.watched].filter(([, { host }]) => host.isSilent).map(([id, { epoch }]) => ({ id, epoch }));
+    return [...this.monitored].filter(([, { host }]) => host.isSilent).map(([id, { epoch }]) => ({ id, epoch }));
   }
 
   /** What a heartbeat tells this controller: nothing, unless it has registered that it understands it. */
-  toldTo(controller: ControllerState | undefined): SilentHost[] {
+  reportableTo(controller: ControllerState | undefined): SilentHost[] {
     return controller?.features.some(({ name }) => name === silentHostsFeature.name) === true ? this.silent() : [];
   }
 
   /** Takes the current brokers. */
   update(brokers: ReadonlyMap<NodeId, BrokerState>): void {
     if (this.isClosed) return;
-    for (const [id, { epoch, host }] of this.watched) {
+    for (const [id, { epoch, host }] of this.monitored) {
       const broker = brokers.get(id);
       if (broker?.epoch === epoch && !broker.fenced) continue;
       host.close();
-      this.watched.delete(id);
+      this.monitored.delete(id);
       this.seen.delete(id);
     }
     for (const broker of brokers.values()) {
-      if (!broker.fenced && broker.id !== this.options.nodeId && !this.watched.has(broker.id)) this.watch(broker);
+      if (!broker.fenced && broker.id !== this.options.nodeId && !this.monitored.has(broker.id)) this.monitor(broker);
     }
-    this.tell();
+    this.report();
   }
 
   close(): void {
     this.isClosed = true;
-    for (const { host } of this.watched.values()) host.close();
-    this.watched.clear();
+    for (const { host } of this.monitored.values()) host.close();
+    this.monitored.clear();
   }
 
-  private watch(broker: BrokerState): void {
+  private monitor(broker: BrokerState): void {
     const { clock, openLine, silenceMs } = this.options;
     const endpoint = this.options.endpointOf(broker);
-    if (endpoint === undefined || this.watched.size >= maxWatchedHosts) return;
+    if (endpoint === undefined || this.monitored.size >= maxMonitoredHosts) return;
     const changed = (state: HostState, before: HostState): void => this.hostChanged(broker, state, before);
-    const host = new WatchedHost({ endpoint, clock, openLine, silenceMs, changed });
-    this.watched.set(broker.id, { epoch: broker.epoch, host });
+    const host = new MonitoredHost({ endpoint, clock, openLine, silenceMs, changed });
+    this.monitored.set(broker.id, { epoch: broker.epoch, host });
   }
 
   private hostChanged({ id: brokerId, epoch }: BrokerState, state: HostState, before: HostState): void {
@@ -88,13 +88,13 @@ export class HostWatch {
       this.seen.add(brokerId);
       logger.info({ brokerId, epoch }, 'the host of a broker is reachable, and is being monitored');
     }
-    this.tell();
+    this.report();
   }
 
-  private tell(): void {
+  private report(): void {
     const ids = this.silent().map(({ id }) => id);
-    if (sameList(ids, this.told)) return;
-    this.told = ids;
+    if (sameList(ids, this.reported)) return;
+    this.reported = ids;
     this.options.changed(ids);
   }
 }

@@ -117,7 +117,7 @@ export class LostBrokers {
     if (silent.length === 0) return;
     const nowMs = clock.monotonicMs();
     const brokers = Array.from(image.written.brokers(), ([, broker]) => broker);
-    for (const broker of witnesses.vanished({ nowMs, brokers, silent, msSinceFetch: (id) => this.msSinceFetch(id) })) {
+    for (const broker of witnesses.unreachable({ nowMs, brokers, silent, msSinceFetch: (id) => this.msSinceFetch(id) })) {
       if (!isActive()) return;
       witnesses.noteFenced(broker, nowMs);
       fence(broker, 'its host is unreachable from this controller and most brokers');

@@ -45,7 +45,7 @@ export type Placement = { readonly assignments: readonly (readonly NodeId[])[] }
  * Takes turns: each item is the first in one round. Every round has another order, so that the same items do not always
  * come together.
  */
-class Turns<T> {
+class RoundRobin<T> {
   readonly #items: T[];
   readonly #random: Random;
   #next = 0;
@@ -85,9 +85,9 @@ class Turns<T> {
 interface Rack {
   readonly canLead: boolean;
   /** Unfenced brokers have separate turns as leaders and as followers, so that each gets its share of both. */
-  readonly leading: Turns<NodeId>;
-  readonly following: Turns<NodeId>;
-  readonly fenced: Turns<NodeId>;
+  readonly leading: RoundRobin<NodeId>;
+  readonly following: RoundRobin<NodeId>;
+  readonly fenced: RoundRobin<NodeId>;
 }
 
 /**
@@ -112,14 +112,14 @@ export function placeReplicas(
     };
   }
   const inRacks = racksOf(usable, random);
-  const racks = new Turns(inRacks, random);
+  const racks = new RoundRobin(inRacks, random);
   const isPlain = replicationFactor === 1 && inRacks.every(({ canLead }) => canLead);
   if (isPlain) return { assignments: placeSingle(racks, partitions) };
   return { assignments: Array.from({ length: partitions }, () => placeOne(racks.next(), replicationFactor)) };
 }
 
 /** Gives the same result as `placeOne` for single replicas, but with one list for each broker, to save memory. */
-function placeSingle(racks: Turns<Rack>, partitions: number): (readonly NodeId[])[] {
+function placeSingle(racks: RoundRobin<Rack>, partitions: number): (readonly NodeId[])[] {
   const lists = new Map<NodeId, readonly NodeId[]>();
   const assignments: (readonly NodeId[])[] = [];
   for (let i = 0; i < partitions; i++) {
@@ -151,9 +151,9 @@ function racksOf(brokers: readonly PlaceableBroker[], random: Random): Rack[] {
     const unfenced = ids(false);
     return {
       canLead: unfenced.length > 0,
-      leading: new Turns(unfenced, random),
-      following: new Turns(unfenced, random),
-      fenced: new Turns(ids(true), random),
+      leading: new RoundRobin(unfenced, random),
+      following: new RoundRobin(unfenced, random),
+      fenced: new RoundRobin(ids(true), random),
     };
   });
 }

@@ -2,7 +2,7 @@ import type { NodeId, Offset } from '../base/brands.ts';
 import type { Clock } from '../base/clock.ts';
 import type { BrokerState } from '../metadata/image/states.ts';
 import type { IsListening } from './reachable-brokers.ts';
-import { errorsNeeded } from './suspects.ts';
+import { connectFailuresNeeded } from './suspects.ts';
 
 export interface PredecessorsOptions {
   readonly clock: Clock;
@@ -17,7 +17,7 @@ export interface PredecessorsOptions {
 
 interface Claim {
   readonly epoch: Offset;
-  errors: number;
+  connectFailures: number;
   isAsking: boolean;
 }
 
@@ -42,15 +42,15 @@ export class Predecessors {
   claimed(broker: BrokerState): void {
     const { id, epoch } = broker;
     const known = this.#claims.get(id);
-    const claim = known?.epoch === epoch ? known : { epoch, errors: 0, isAsking: false };
+    const claim = known?.epoch === epoch ? known : { epoch, connectFailures: 0, isAsking: false };
     this.#claims.set(id, claim);
     if (claim.isAsking) return;
     claim.isAsking = true;
     const { clock, sessionTimeoutMs, isListening, isSilent, gone } = this.#options;
     isListening(broker, (isThere) => {
       claim.isAsking = false;
-      claim.errors = isThere === false ? claim.errors + 1 : 0;
-      if (claim.errors < errorsNeeded || !isSilent(broker, clock.monotonicMs() - sessionTimeoutMs * quietPart)) return;
+      claim.connectFailures = isThere === false ? claim.connectFailures + 1 : 0;
+      if (claim.connectFailures < connectFailuresNeeded || !isSilent(broker, clock.monotonicMs() - sessionTimeoutMs * quietPart)) return;
       this.#claims.delete(id);
       gone(broker);
     });

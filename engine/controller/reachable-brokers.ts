@@ -17,9 +17,9 @@ export interface ReachableBrokersOptions {
 }
 
 /** A broker opens its ports about when it is unfenced, or later if the machine is busy. */
-const firstPauseMs = 50;
+const initialBackoffMs = 50;
 /** Small, so that a broker is reached soon after it can be. */
-const pauseGrowth = 1.25;
+const backoffMultiplier = 1.25;
 /** These take more than two and a half minutes. */
 const maxTries = 30;
 
@@ -51,7 +51,7 @@ export class ReachableBrokers {
       this.#forget(id);
       const known = { epoch, isReached: false, timer: null };
       this.#known.set(id, known);
-      this.#tryToReach(broker, known, 1, firstPauseMs);
+      this.#tryToReach(broker, known, 1, initialBackoffMs);
     }
   }
 
@@ -80,7 +80,7 @@ export class ReachableBrokers {
         if (isThere === true) {
           known.isReached = true;
           logger.info({ brokerId, epoch }, 'a broker can be reached: if its process ends, it is fenced at once');
-        } else if (tries < maxTries) this.#tryToReach(broker, known, tries + 1, pauseMs * pauseGrowth);
+        } else if (tries < maxTries) this.#tryToReach(broker, known, tries + 1, pauseMs * backoffMultiplier);
         else
           logger.info(
             { brokerId, epoch },

@@ -21,7 +21,7 @@ const pausesMs: readonly number[] = [0, 50, 100, 250, 500];
  * The number of consecutive refused connections that is needed, because a listener that is being reopened also refuses
  * them.
  */
-export const errorsNeeded = 2;
+export const connectFailuresNeeded = 2;
 
 /**
  * Brokers that may have died: their connection is gone, or the controller has just become active and has not heard from
@@ -45,7 +45,7 @@ export class Suspects {
     this.#timers.clear();
   }
 
-  #askAgain(broker: BrokerState, sinceMs: number, asked: number, errors: number): void {
+  #askAgain(broker: BrokerState, sinceMs: number, asked: number, connectFailures: number): void {
     const { clock, isListening, isSilent, gone } = this.#options;
     if (asked === pausesMs.length) {
       this.#timers.delete(broker.id);
@@ -59,8 +59,8 @@ export class Suspects {
       isListening(broker, (isThere) => {
         // The check was ended, or started again, while the probe was in flight.
         if (this.#timers.get(broker.id) !== timer) return;
-        const refused = isThere === false ? errors + 1 : 0;
-        if (refused < errorsNeeded) {
+        const refused = isThere === false ? connectFailures + 1 : 0;
+        if (refused < connectFailuresNeeded) {
           this.#askAgain(broker, sinceMs, asked + 1, refused);
           return;
         }

@@ -6,7 +6,7 @@ import type { Endpoint } from '../metadata/image/states.ts';
 /** `unknown`: there is no line, or no probe was ever acknowledged. A proxy or a firewall may drop all probes. */
 export type HostState = 'unknown' | 'answering' | 'silent';
 
-export interface WatchedHostOptions {
+export interface MonitoredHostOptions {
   readonly endpoint: Endpoint;
   readonly clock: Clock;
   readonly openLine: OpenLine;
@@ -22,15 +22,15 @@ const probesNeeded = 5;
 /** With this probe a second line is tried, because a firewall may have forgotten the first. */
 const spareAtProbe = 3;
 /** The pause before a line is opened again. It doubles until a probe is acknowledged. */
-const firstPauseMs = 50;
-const longestPauseMs = 10_000;
+const initialBackoffMs = 50;
+const maxBackoffMs = 10_000;
 /** SSL and SASL_SSL. These listeners close a connection without a handshake, with a warning, so it is replaced before. */
 const encryptedProtocols: ReadonlySet<number> = new Set([1, 3]);
 const renewalMs = handshakeLimits.ms - 3 * probeIntervalMs;
 
 /** Keeps a probe connection to the host of one broker, and reports whether that host is reachable. */
-export class WatchedHost {
-  private readonly options: WatchedHostOptions;
+export class MonitoredHost {
+  private readonly options: MonitoredHostOptions;
   private state: HostState = 'unknown';
   private line: HostLine | null = null;
   /** A line that is being opened, and will replace the other. */
@@ -38,9 +38,9 @@ export class WatchedHost {
   private openedMs = 0;
   private timer: Timer | null = null;
   private lostProbes = 0;
-  private pauseMs = firstPauseMs;
+  private pauseMs = initialBackoffMs;
 
-  constructor(options: WatchedHostOptions) {
+  constructor(options: MonitoredHostOptions) {
     this.options = options;
     this.openLater();
   }
@@ -58,7 +58,7 @@ export class WatchedHost {
 
   private openLater(): void {
     this.after(this.pauseMs, () => this.openSpare());
-    this.pauseMs = Math.min(2 * this.pauseMs, longestPauseMs);
+    this.pauseMs = Math.min(2 * this.pauseMs, maxBackoffMs);
   }
 
   private openSpare(): void {
@@ -76,7 +76,7 @@ export class WatchedHost {
     this.spare = null;
     this.openedMs = this.options.clock.monotonicMs();
     this.lostProbes = 0;
-    this.after(lateMs, () => this.look(line));
+    this.after(lateMs, () => this.check(line));
     if (this.state === 'silent') this.enter('answering');
   }
 
@@ -89,26 +89,26 @@ export class WatchedHost {
     this.enter('unknown');
   }
 
-  private look(line: HostLine): void {
+  private check(line: HostLine): void {
     const { clock, endpoint, silenceMs } = this.options;
     const quietMs = line.quietMs();
     const ageMs = clock.monotonicMs() - this.openedMs;
     if (encryptedProtocols.has(endpoint.securityProtocol) && ageMs >= renewalMs) this.openSpare();
     if (quietMs < lateMs) {
       this.lostProbes = 0;
-      this.after(lateMs - quietMs, () => this.look(line));
+      this.after(lateMs - quietMs, () => this.check(line));
       // The acknowledgement that opened the line does not show that probes get through.
       if (ageMs - quietMs < probeIntervalMs / 2) return;
-      this.pauseMs = firstPauseMs;
+      this.pauseMs = initialBackoffMs;
       this.enter('answering');
-    } else if (this.state === 'unknown') this.after(probeIntervalMs / 2, () => this.look(line));
+    } else if (this.state === 'unknown') this.after(probeIntervalMs / 2, () => this.check(line));
     else {
       const leftMs = silenceMs - quietMs;
       const hasProbed = this.lostProbes >= probesNeeded;
       line.probe();
       if (++this.lostProbes === spareAtProbe) this.openSpare();
       const stepMs = (silenceMs - lateMs) / probesNeeded;
-      this.after(hasProbed && leftMs > 0 ? Math.min(leftMs, stepMs) : stepMs, () => this.look(line));
+      this.after(hasProbed && leftMs > 0 ? Math.min(leftMs, stepMs) : stepMs, () => this.check(line));
       if (hasProbed && leftMs <= 0) this.enter('silent');
     }
   }

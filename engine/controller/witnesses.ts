@@ -62,7 +62,7 @@ export class Witnesses {
       for (const id of known.keys()) if (!isRegistered(id)) known.delete(id);
   }
 
-  vanished(view: OwnView): BrokerState[] {
+  unreachable(view: OwnView): BrokerState[] {
     const others = view.brokers.filter(({ id, fenced }) => !fenced && id !== this.nodeId);
     return others.filter((broker) => {
       if (!names(view.silent, broker)) return false;

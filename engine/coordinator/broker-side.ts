@@ -194,7 +194,7 @@ export class BrokerSide {
     await this.findLogs();
     await Promise.all(this.options.directories.map((directory) => markRunning(directory, this.registration.epoch)));
     this.registration.ready();
-    this.tellAssignments();
+    this.reportAssignments();
     await unfenced;
     this.checkpoints?.schedule(this.options.node.config.values);
     await this.threads.listen();
@@ -268,7 +268,7 @@ export class BrokerSide {
   }
 
   /** With a single directory the controller knows where every log is, unless that directory replaced another. */
-  private tellAssignments(): void {
+  private reportAssignments(): void {
     const { columns, directoryIds, options } = this;
     if (columns === undefined) return;
     if (directoryIds.length > 1) this.assignmentsOf(columns);
@@ -282,7 +282,7 @@ export class BrokerSide {
 
   /** The log of this row cannot be opened, although its directory works. */
   private logLost(row: PartitionRow): void {
-    if (this.columns !== undefined && !this.isLeaving) this.assignmentsOf(this.columns).lookSoon(row);
+    if (this.columns !== undefined && !this.isLeaving) this.assignmentsOf(this.columns).scanSoon(row);
   }
 
   /** What tells the controller where replicas lie. It begins with the first call. */
@@ -334,7 +334,7 @@ export class BrokerSide {
       offlineLogDirs: () => idsOf(directories.filter(({ disk }) => !disk.isOnline())),
       cordonedLogDirs: () => idsOf(cordoned(metadata.image.committed)),
       silentHosts: () => metadata.silentHosts(),
-      mayHeartbeat: () => !failures.watch.isStuck,
+      mayHeartbeat: () => !failures.pulseMonitor.isStuck,
       registered: () => this.noteCaughtUp(),
       unfenced: () => this.milestones.note('unfenced'),
       refused: (reason) => {

@@ -3,7 +3,7 @@ import { controllerChannelLimits as limits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import type { ControllerNode } from '../controller-access/channel/controller-channel.ts';
 import { createControllerChannels } from '../controller-access/channel/create-controller-channels.ts';
-import { LeaderWatch } from '../controller-access/channel/leader-watch.ts';
+import { LeaderChangeListener } from '../controller-access/channel/leader-watch.ts';
 import { ownController } from '../controller-access/channel/own-controller.ts';
 import type { ToController } from '../controller-access/channel/to-controller.ts';
 import { systemClock } from '../io/clock.ts';
@@ -53,7 +53,7 @@ export function connectToController(node: NodeOptions, metadata: MetadataSide, l
       }),
     failed: (error) => fatal('a request to the controller failed', error),
   });
-  raft.register(new LeaderWatch(() => toController.leaderChanged()));
+  raft.register(new LeaderChangeListener(() => toController.leaderChanged()));
   return toController;
 }
 

@@ -30,7 +30,7 @@ export interface RelayOptions {
 export class ConnectionRelay {
   private readonly options: RelayOptions;
   /** Descriptors on their way, and the shard that each goes to. */
-  private readonly underWay = new Map<number, { readonly to: number; readonly tlsOffer: number | undefined }>();
+  private readonly inFlight = new Map<number, { readonly to: number; readonly tlsOffer: number | undefined }>();
   private readonly tls: typeof tlsOffers;
 
   constructor(options: RelayOptions) {
@@ -51,7 +51,7 @@ export class ConnectionRelay {
     }
     const to = handedOver.to === undefined ? this.leastBusy(from) : this.wanted(from, handedOver.to, moved);
     if (to !== from) ConnectionCounts.move(connectionCounts, from, to, address);
-    this.underWay.set(fd, { to, tlsOffer });
+    this.inFlight.set(fd, { to, tlsOffer });
     const state = { ...(moved && { moved }), ...(tlsOffer !== undefined && { tlsOffer }) };
     this.options.send(to, { kind: 'adopt', fd, address, listener, ...state });
   }
@@ -85,13 +85,13 @@ export class ConnectionRelay {
 
   /** The shard has duplicated the descriptor, or does not want the connection. */
   adopted(fd: number): void {
-    const tlsOffer = this.underWay.get(fd)?.tlsOffer;
+    const tlsOffer = this.inFlight.get(fd)?.tlsOffer;
     if (tlsOffer !== undefined) this.tls.discard(tlsOffer);
-    if (this.underWay.delete(fd)) closeSync(fd);
+    if (this.inFlight.delete(fd)) closeSync(fd);
   }
 
   /** Connections on their way to a shard that died are lost, like those that it had. */
   died(shard: number): void {
-    for (const [fd, { to }] of this.underWay) if (to === shard) this.adopted(fd);
+    for (const [fd, { to }] of this.inFlight) if (to === shard) this.adopted(fd);
   }
 }

@@ -41,7 +41,7 @@ export class Handoffs {
     this.options = options;
   }
 
-  get isUnderWay(): boolean {
+  get isInProgress(): boolean {
     return this.current !== undefined;
   }
 

@@ -29,7 +29,7 @@ export interface LogFinderOptions {
 }
 
 /** How many of the logs that were set aside are named in the log at each start. */
-const asideNamed = 10;
+const maxStraysLogged = 10;
 /** How many logs are noted in one turn: heartbeats and the metadata quorum run on this thread, too. */
 const logsAtOnce = 500;
 /** How many lines of checkpoint files, and rows of partitions, are looked at in one turn. */
@@ -101,7 +101,7 @@ export class LogFinder {
     const entries = await promised<readonly DirectoryEntry[]>((done) => directory.disk.list('.', done));
     const offsets = await this.options.checkpoints.read(directory);
     const logs = new Set<string>();
-    const aside: string[] = [];
+    const strays: string[] = [];
     let seen = 0;
     for (const { name, isDirectory } of entries) {
       if (++seen % logsAtOnce === 0) await nextTurn();
@@ -109,14 +109,14 @@ export class LogFinder {
       if (!isDirectory || parsed.topic === metadataTopicName) continue;
       const log = { index, directory, name, parsed, offsets };
       if (parsed.kind === 'deleted') this.doomed.push({ directory, name });
-      else if (parsed.kind === 'stray') aside.push(name);
+      else if (parsed.kind === 'stray') strays.push(name);
       else if (parsed.kind === 'future') {
         this.futures.push(log);
         logs.add(plainName(log));
       } else if (parsed.kind === 'partition' && (await this.found(log))) logs.add(name);
     }
-    if (aside.length > 0) {
-      const fields = { directory: directory.path, count: aside.length, logs: aside.slice(0, asideNamed) };
+    if (strays.length > 0) {
+      const fields = { directory: directory.path, count: strays.length, logs: strays.slice(0, maxStraysLogged) };
       this.options.logger.warn(fields, 'stray logs take up space until an administrator removes them');
     }
     for (const lines of Object.values(offsets)) {
@@ -148,7 +148,7 @@ export class LogFinder {
     const { runtime } = this.options.metadata;
     const row = this.rowOf(log);
     if (row < 0) {
-      await this.setAside(log, 'a log belongs to no replica of this node; it is marked as stray');
+      await this.markAsStray(log, 'a log belongs to no replica of this node; it is marked as stray');
       return false;
     }
     const other = this.options.directories[runtime.logDirectory(row)];
@@ -156,7 +156,7 @@ export class LogFinder {
       // The process ended while one log replaced the other: then the controller knows the directory of the new one.
       const isTheOne = this.isAssigned(row, log.index);
       const spare = isTheOne ? { ...log, directory: other } : log;
-      await this.setAside(spare, 'another log directory has a log of this partition; this one is marked as stray');
+      await this.markAsStray(spare, 'another log directory has a log of this partition; this one is marked as stray');
       if (!isTheOne) return false;
       Atomics.sub(new Int32Array(other.logsWord), 0, 1);
     }
@@ -229,7 +229,7 @@ export class LogFinder {
         sizeBytes: unknownSize,
         recoveryPoint: offsets.recoveryPoint.get(plainName(future)) ?? 0,
       });
-    } else await this.setAside(future, 'a future log is unusable; it is marked as stray');
+    } else await this.markAsStray(future, 'a future log is unusable; it is marked as stray');
   }
 
   private async giveUpMissing(): Promise<void> {
@@ -243,7 +243,7 @@ export class LogFinder {
     }
   }
 
-  private async setAside({ directory, name, parsed }: FoundLog, message: string): Promise<void> {
+  private async markAsStray({ directory, name, parsed }: FoundLog, message: string): Promise<void> {
     const stray = strayDirectoryName(parsed.topic, parsed.partition, this.options.randomHex());
     this.options.logger.warn({ directory: directory.path, log: name, stray }, message);
     await promised<void>((done) => directory.disk.rename(name, stray, done));

@@ -16,7 +16,7 @@ import type { ShardRunner } from './shard-pool.ts';
 import { printStart } from './start-line.ts';
 import type { StopSignals } from './stop-signals.ts';
 import { openListeners } from './supported.ts';
-import { tellSystemdReady } from './tell-systemd.ts';
+import { notifySystemdReady } from './tell-systemd.ts';
 import { millraceVersion } from './version.ts';
 
 export interface MainOptions {
@@ -99,8 +99,8 @@ export async function main(options: MainOptions): Promise<void> {
   const served = config.isBroker ? config.brokerListeners : config.controllerListeners;
   logger.info({ nodeId: config.nodeId, startMs }, `serving on ${shownListeners(served)}`);
   if (options.settings.isJson) await printStart(node, config, logger);
-  else sayReady(process.env.MILLRACE_READY_MESSAGE);
-  tellSystemdReady(`serving on ${shownListeners(served)}`, logger);
+  else printReady(process.env.MILLRACE_READY_MESSAGE);
+  notifySystemdReady(`serving on ${shownListeners(served)}`, logger);
   collectWhenIdle();
 }
 
@@ -128,7 +128,7 @@ async function addressesOf(given: BrokerConfig): ReturnType<typeof choosePorts> 
 }
 
 /** Prints what another program waits for, whatever the level and format of the log. */
-function sayReady(message = ''): void {
+function printReady(message = ''): void {
   if (message !== '') process.stdout.write(`${message}\n`);
 }
 

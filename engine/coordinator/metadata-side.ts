@@ -6,9 +6,9 @@ import { authentication } from '../broker/authentication.ts';
 import { rulesOfDefinitions } from '../controller/config-definitions.ts';
 import { Controller } from '../controller/controller.ts';
 import type { ControllerObserver } from '../controller/controller-observer.ts';
-import { HostWatch } from '../controller/host-watch.ts';
+import { HostMonitor } from '../controller/host-watch.ts';
 import type { IsListening } from '../controller/reachable-brokers.ts';
-import { LeaderWatch } from '../controller-access/channel/leader-watch.ts';
+import { LeaderChangeListener } from '../controller-access/channel/leader-watch.ts';
 import type { ToController } from '../controller-access/channel/to-controller.ts';
 import { sharedMs, systemClock } from '../io/clock.ts';
 import { digests } from '../io/digests.ts';
@@ -44,9 +44,9 @@ import { openQuorum, prepareStorage, type Quorum } from './metadata-quorum.ts';
 import { withAdvice } from './new-directories.ts';
 import type { NodeOptions } from './node-options.ts';
 import { controllerSettings, tokenSettings } from './node-settings.ts';
-import { type ControllerPlace, QuorumWatch } from './quorum-watch.ts';
-import { UnusedRules } from './unused-rules.ts';
-import { VoteWatch } from './vote-watch.ts';
+import { type ControllerPlace, QuorumMonitor } from './quorum-watch.ts';
+import { UnusedAcls } from './unused-rules.ts';
+import { VoterMonitor } from './vote-watch.ts';
 
 /** How long this node waits at a stop for the other voters to elect another leader. */
 const handOverMs = 2000;
@@ -94,9 +94,9 @@ export class MetadataSide {
   toController!: ToController;
   private readonly options: MetadataSideOptions;
   private sockets: ControllerSockets | undefined;
-  private watch: QuorumWatch | undefined;
-  private voteWatch: VoteWatch | undefined;
-  private hosts: HostWatch | undefined;
+  private quorumMonitor: QuorumMonitor | undefined;
+  private voterMonitor: VoterMonitor | undefined;
+  private hosts: HostMonitor | undefined;
 
   constructor(options: MetadataSideOptions) {
     this.options = options;
@@ -164,8 +164,8 @@ export class MetadataSide {
       fatal('the metadata log failed', error, error instanceof DiskError ? exitStatus.directoriesFailed : undefined);
     this.quorum = await openQuorum(config, metadata, this.storage, codec, environment, this.tls, failed);
     const difference = new ClockDifference(systemClock, logger);
-    const unused = new UnusedRules(config, logger);
-    this.hosts = this.watchHosts();
+    const unused = new UnusedAcls(config, logger);
+    this.hosts = this.monitorHosts();
     this.controller = new Controller({
       log: this.raft,
       image: this.image,
@@ -197,13 +197,13 @@ export class MetadataSide {
     this.toController = connectToController(this.options.node, this, this.options.clientLog);
   }
 
-  private watchHosts(): HostWatch | undefined {
+  private monitorHosts(): HostMonitor | undefined {
     const { config, logger } = this.options.node;
     const silenceMs = config.values.number('millrace.host.silence.ms');
     if (silenceMs === 0 || openLine === null) return undefined;
     // A report that no controller could take is due when one leads.
-    this.raft.register(new LeaderWatch(() => this.options.hostsChanged()));
-    return new HostWatch({
+    this.raft.register(new LeaderChangeListener(() => this.options.hostsChanged()));
+    return new HostMonitor({
       nodeId: config.nodeId,
       clock: systemClock,
       logger,
@@ -220,29 +220,29 @@ export class MetadataSide {
 
   /** The brokers whose hosts this node cannot reach, if the active controller understands such reports. */
   silentHosts(): readonly SilentHost[] {
-    return this.hosts?.toldTo(this.image.committed.controllers.get(this.raft.leaderId())) ?? [];
+    return this.hosts?.reportableTo(this.image.committed.controllers.get(this.raft.leaderId())) ?? [];
   }
 
   /** Takes part in the quorum from now on. */
   start(): Promise<void> {
     const { raft, options } = this;
-    this.watch = new QuorumWatch({
+    this.quorumMonitor = new QuorumMonitor({
       clock: systemClock,
       logger: options.node.logger,
       hasLeader: () => raft.leaderId() >= 0,
       controllers: () => this.otherControllers(),
       isListening,
     });
-    this.watch.start();
-    this.watchVote();
+    this.quorumMonitor.start();
+    this.monitorVoter();
     return raft.start();
   }
 
-  private watchVote(): void {
+  private monitorVoter(): void {
     const { raft, options } = this;
     const { config, logger, file } = options.node;
     if (!config.isController) return;
-    this.voteWatch = new VoteWatch({
+    this.voterMonitor = new VoterMonitor({
       clock: systemClock,
       logger,
       place: () => ({
@@ -254,7 +254,7 @@ export class MetadataSide {
       joins: config.values.boolean('controller.quorum.auto.join.enable'),
       file,
     });
-    this.voteWatch.start();
+    this.voterMonitor.start();
   }
 
   private otherControllers(): ControllerPlace[] {
@@ -316,8 +316,8 @@ export class MetadataSide {
   }
 
   async close(): Promise<void> {
-    this.watch?.close();
-    this.voteWatch?.close();
+    this.quorumMonitor?.close();
+    this.voterMonitor?.close();
     this.hosts?.close();
     this.toController.close();
     await this.raft.handOver(handOverMs);

@@ -200,11 +200,11 @@ export class NodeObserver {
   private lookAtShards({ runningShards, shardsInUse, handoffs }: ShardPlacement): void {
     const { shards, failures } = this.options;
     for (let shard = 0; shard < runningShards; shard++) {
-      const lateMs = failures.watch.silentMs(shard);
+      const lateMs = failures.pulseMonitor.silentMs(shard);
       this.cells.setOfShard(shard, 'isAlive', lateMs !== undefined);
       this.cells.setOfShard(shard, 'lateMs', lateMs ?? 0);
       this.cells.setOfShard(shard, 'deaths', failures.deathsOf(shard));
-      this.cells.setOfShard(shard, 'load', failures.watch.loadOf(shard));
+      this.cells.setOfShard(shard, 'load', failures.pulseMonitor.loadOf(shard));
     }
     this.cells.set('unstartedShards', shards - runningShards);
     this.cells.set('shardsInUse', shardsInUse);

@@ -8,7 +8,7 @@ export interface ControllerPlace {
   readonly port: number;
 }
 
-export interface QuorumWatchOptions {
+export interface QuorumMonitorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly hasLeader: () => boolean;
@@ -18,31 +18,31 @@ export interface QuorumWatchOptions {
   readonly isListening: (host: string, port: number, onResponse: (isListening: boolean | null) => void) => void;
 }
 
-const lookIntervalMs = 1000;
+const checkIntervalMs = 1000;
 /** If a majority of the controllers runs, an election takes fewer checks than this. */
-const looksBeforeWarning = 3;
+const checksBeforeWarning = 3;
 
 /**
  * Logs which controllers this node waits for while there is no leader, and whether each of them is reachable. It logs
  * again when that changes, and when there is a leader.
  */
-export class QuorumWatch {
-  readonly #options: QuorumWatchOptions;
+export class QuorumMonitor {
+  readonly #options: QuorumMonitorOptions;
   #timer: Timer | null = null;
   #leaderless = 0;
   /** What was logged last; empty: nothing is wrong. */
-  #said = '';
+  #logged = '';
   #isAsking = false;
   #isClosed = false;
 
-  constructor(options: QuorumWatchOptions) {
+  constructor(options: QuorumMonitorOptions) {
     this.#options = options;
   }
 
   start(): void {
     if (this.#isClosed) return;
-    this.#timer = this.#options.clock.schedule(lookIntervalMs, () => {
-      this.#look();
+    this.#timer = this.#options.clock.schedule(checkIntervalMs, () => {
+      this.#check();
       this.start();
     });
   }
@@ -52,41 +52,41 @@ export class QuorumWatch {
     this.#timer?.cancel();
   }
 
-  #look(): void {
+  #check(): void {
     const { hasLeader, logger } = this.#options;
     if (!hasLeader()) {
       this.#leaderless += 1;
-      if (this.#leaderless >= looksBeforeWarning && !this.#isAsking) this.#ask();
+      if (this.#leaderless >= checksBeforeWarning && !this.#isAsking) this.#ask();
       return;
     }
     this.#leaderless = 0;
-    if (this.#said !== '') logger.info({}, 'the controllers have a leader');
-    this.#said = '';
+    if (this.#logged !== '') logger.info({}, 'the controllers have a leader');
+    this.#logged = '';
   }
 
   #ask(): void {
     const controllers = this.#options.controllers();
-    const responses: string[] = [];
+    const statuses: string[] = [];
     let left = controllers.length;
     this.#isAsking = left > 0;
     for (const [index, { nodeId, host, port }] of controllers.entries()) {
       this.#options.isListening(host, port, (isListening) => {
-        responses[index] = `${nodeId < 0 ? '' : `node ${nodeId} at `}${host}:${port} ${responseOf(isListening)}`;
+        statuses[index] = `${nodeId < 0 ? '' : `node ${nodeId} at `}${host}:${port} ${describeProbe(isListening)}`;
         left -= 1;
-        if (left === 0) this.#say(responses.join(', '));
+        if (left === 0) this.#log(statuses.join(', '));
       });
     }
   }
 
-  #say(responses: string): void {
+  #log(statuses: string): void {
     this.#isAsking = false;
-    if (this.#isClosed || this.#leaderless === 0 || responses === this.#said) return;
-    this.#said = responses;
-    this.#options.logger.warn({}, `the quorum has no leader yet: waiting for a majority of the controllers; ${responses}`);
+    if (this.#isClosed || this.#leaderless === 0 || statuses === this.#logged) return;
+    this.#logged = statuses;
+    this.#options.logger.warn({}, `the quorum has no leader yet: waiting for a majority of the controllers; ${statuses}`);
   }
 }
 
-function responseOf(isListening: boolean | null): string {
+function describeProbe(isListening: boolean | null): string {
   if (isListening === null) return 'does not respond';
   return isListening ? 'accepts connections' : 'refuses connections';
 }

@@ -49,7 +49,7 @@ export class ShardFailures {
   readonly moveShares: SharedArrayBuffer;
   readonly pulses: SharedArrayBuffer;
   readonly metrics: readonly SharedArrayBuffer[];
-  readonly watch: PulseMonitor;
+  readonly pulseMonitor: PulseMonitor;
   private readonly options: ShardFailuresOptions;
   private readonly timer: NodeJS.Timeout;
   private deaths: number[] = [];
@@ -67,10 +67,10 @@ export class ShardFailures {
     const topics = config.number('millrace.metrics.topics.max');
     this.metrics = Array.from({ length: shards }, () => Metrics.allocate(topics));
     this.deathCounts = new Array<number>(shards).fill(0);
-    this.watch = new PulseMonitor(this.pulses, shards, stuckAfterMs, clock, logger);
+    this.pulseMonitor = new PulseMonitor(this.pulses, shards, stuckAfterMs, clock, logger);
     this.clientLog = new ClientLog(this.clientLines, logger, sharedMs);
     this.timer = setInterval(() => {
-      this.watch.check();
+      this.pulseMonitor.check();
       this.clientLog.tick();
     }, limits.pulseIntervalMs);
     this.timer.unref();
@@ -78,7 +78,7 @@ export class ShardFailures {
 
   /** Takes the dead shard's part out of the shared counters. False: too many shards have died. */
   died(shard: ThreadIndex): boolean {
-    this.watch.end(shard);
+    this.pulseMonitor.end(shard);
     this.deathCounts[shard]! += 1;
     ConnectionCounts.forget(this.connectionCounts, shard);
     HeapBudget.forget(this.heapBudget, shard);

@@ -43,7 +43,7 @@ export class ShardScaler {
   /** The number of threads that the last check wanted. */
   private wantedShards = 0;
   /** By shard: it takes part in no split before this time. */
-  private readonly restsUntilMs: number[] = [];
+  private readonly cooldownUntilMs: number[] = [];
   /** Since when the last shard in use could have been merged into another. */
   private calmSinceMs = Number.POSITIVE_INFINITY;
   /** Shards that are no longer in use but have kept slots, with the time of the next try. */
@@ -55,7 +55,7 @@ export class ShardScaler {
   }
 
   /** To be called a few times a second. */
-  look(): void {
+  check(): void {
     if (this.whenStopped !== undefined) return;
     const { placement, loadOf, clock } = this.options;
     const loads = Array.from({ length: placement.runningShards }, (_, shard) => loadOf(shard));
@@ -109,11 +109,11 @@ export class ShardScaler {
   private split(loads: readonly number[], nowMs: number): boolean {
     const { placement, sampleTraffic } = this.options;
     const { shardsInUse } = placement;
-    const rested = [...loads.keys()].filter((shard) => nowMs >= (this.restsUntilMs[shard] ?? 0));
-    rested.sort((a, b) => loads[a]! - loads[b]!);
-    const from = rested.at(-1);
+    const eligible = [...loads.keys()].filter((shard) => nowMs >= (this.cooldownUntilMs[shard] ?? 0));
+    eligible.sort((a, b) => loads[a]! - loads[b]!);
+    const from = eligible.at(-1);
     if (from === undefined || loads[from]! < scalingLimits.splitLoad) return false;
-    const to = rested.find((shard) => shard < shardsInUse && loads[shard]! < scalingLimits.spareLoad) ?? shardsInUse;
+    const to = eligible.find((shard) => shard < shardsInUse && loads[shard]! < scalingLimits.spareLoad) ?? shardsInUse;
     if (to === from || to === loads.length) return false;
     this.state = { from, to, flows: new Map(), shards: loads.length };
     for (const shard of loads.keys()) sampleTraffic(shard);
@@ -124,7 +124,7 @@ export class ShardScaler {
     const { placement, clock, logger, moveConnections } = this.options;
     const split = planSplit(flows, from, (slot) => placement.ownerOf(slot));
     if (split === undefined) {
-      this.restsUntilMs[from] = clock.monotonicMs() + scalingLimits.backoffMs;
+      this.cooldownUntilMs[from] = clock.monotonicMs() + scalingLimits.backoffMs;
       this.state = 'idle';
       return;
     }
@@ -134,7 +134,7 @@ export class ShardScaler {
     const connections = split.connections.length;
     if (connections > 0) moveConnections(from, to, split.connections);
     this.handOff(from, to, split.slots, (slots) => {
-      if (slots + connections === 0) this.restsUntilMs[from] = clock.monotonicMs() + scalingLimits.backoffMs;
+      if (slots + connections === 0) this.cooldownUntilMs[from] = clock.monotonicMs() + scalingLimits.backoffMs;
       else
         logger.info(
           { from, to, slots, connections, shardsInUse: placement.shardsInUse },
@@ -152,7 +152,7 @@ export class ShardScaler {
       this.retryUnemptied(loads, nowMs);
       return;
     }
-    if (nowMs < (this.restsUntilMs[to] ?? 0) || nowMs < (this.restsUntilMs[last] ?? 0)) return;
+    if (nowMs < (this.cooldownUntilMs[to] ?? 0) || nowMs < (this.cooldownUntilMs[last] ?? 0)) return;
     placement.shardsInUse = last;
     logger.info({ from: last, to, shardsInUse: last }, 'a shard is no longer needed');
     this.empty(last, to);
@@ -187,7 +187,7 @@ export class ShardScaler {
         handoffs.begin(from, to, slots.slice(at, end), (more) => next(end, moved + more));
         return;
       }
-      for (const shard of [from, to]) this.restsUntilMs[shard] = clock.monotonicMs() + scalingLimits.settleMs;
+      for (const shard of [from, to]) this.cooldownUntilMs[shard] = clock.monotonicMs() + scalingLimits.settleMs;
       this.state = 'idle';
       done(moved);
       this.tellIfStopped();

@@ -99,7 +99,7 @@ export class ShardThreads {
       clock: systemClock,
       logger: options.node.logger,
       handoffs: this.handoffs,
-      loadOf: (shard) => failures.watch.loadOf(shard),
+      loadOf: (shard) => failures.pulseMonitor.loadOf(shard),
       startShard: (shard) => this.pool.start(shard),
       sampleTraffic: (shard) => {
         if (this.pool.isAlive(shard)) this.pool.send(shard, { kind: 'sampleTraffic' });
@@ -152,7 +152,7 @@ export class ShardThreads {
     await listening;
     if (shards === this.options.shards) return;
     // A handoff waits for every shard, and metadata would wait with it.
-    const look = (): void => (failures.watch.isAnyLate ? undefined : this.scaler.look());
+    const look = (): void => (failures.pulseMonitor.isAnyLate ? undefined : this.scaler.check());
     this.scalerTimer = setInterval(look, limits.pulseIntervalMs).unref();
   }
 
@@ -273,7 +273,7 @@ export class ShardThreads {
         this.milestones.note('closed');
         break;
       case 'ready':
-        this.options.failures.watch.begin(shard);
+        this.options.failures.pulseMonitor.begin(shard);
         if (this.isListening) this.revive(shard);
         this.milestones.note('ready');
         break;

@@ -18,7 +18,7 @@ const topicBasedManager = 'org.apache.kafka.server.log.remote.metadata.storage.T
  * listener that would not be encrypted, or an authorizer that would not authorize.
  */
 export function unsupported(config: BrokerConfig): string[] {
-  const found = loginProblems(config);
+  const found = authenticationProblems(config);
   const { values } = config;
   const authorizer = values.text('authorizer.class.name');
   if (authorizer !== '' && authorizer !== standardAuthorizer)
@@ -44,7 +44,7 @@ function lackingGuard(key: string, value: string): string {
 }
 
 /** Settings that keep clients from authenticating to this node, or this node from authenticating to others. */
-function loginProblems(config: BrokerConfig): string[] {
+function authenticationProblems(config: BrokerConfig): string[] {
   const effective = resolveBroker(config, noDynamicConfigs);
   const found = config.listeners
     .filter(({ securityProtocol }) => usesSasl(securityProtocol))

@@ -4,7 +4,7 @@ import { retainedKey } from '../metadata/image/retained-key.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 
 /** Warns once if the metadata has access control lists that this node does not enforce. */
-export class UnusedRules {
+export class UnusedAcls {
   private readonly logger: Logger;
   private isDone: boolean;
 

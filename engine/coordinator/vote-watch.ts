@@ -4,7 +4,7 @@ import type { Logger } from '../base/logger.ts';
 import { type MissingVote, missingVote, type OwnPlace } from '../quorum/missing-vote.ts';
 import { quoted } from './first-start.ts';
 
-export interface VoteWatchOptions {
+export interface VoterMonitorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly place: () => OwnPlace & { readonly leaderId: NodeId };
@@ -14,23 +14,23 @@ export interface VoteWatchOptions {
   readonly file: string | undefined;
 }
 
-const lookIntervalMs = 1000;
+const checkIntervalMs = 1000;
 /** A node that joins by itself needs the whole log first. */
-const looksBeforeWarning = { byCommand: 5, byItself: 60 } as const;
+const checksBeforeWarning = { byCommand: 5, byItself: 60 } as const;
 
 /** Logs after the start of a controller if it has no vote, and how to give it one. */
-export class VoteWatch {
-  private readonly options: VoteWatchOptions;
+export class VoterMonitor {
+  private readonly options: VoterMonitorOptions;
   private timer: Timer | undefined;
-  private looks = 0;
+  private checks = 0;
   private isWarned = false;
 
-  constructor(options: VoteWatchOptions) {
+  constructor(options: VoterMonitorOptions) {
     this.options = options;
   }
 
   start(): void {
-    this.timer = this.options.clock.schedule(lookIntervalMs, () => {
+    this.timer = this.options.clock.schedule(checkIntervalMs, () => {
       if (!this.isSettled()) this.start();
     });
   }
@@ -49,8 +49,8 @@ export class VoteWatch {
       if (this.isWarned) logger.info({}, 'this controller has its vote');
       return true;
     }
-    this.looks += 1;
-    if (this.isWarned || this.looks < looksBeforeWarning[joins ? 'byItself' : 'byCommand']) return false;
+    this.checks += 1;
+    if (this.isWarned || this.checks < checksBeforeWarning[joins ? 'byItself' : 'byCommand']) return false;
     this.isWarned = true;
     logger.warn({}, this.adviceFor(missing, seen));
     return false;
@@ -58,7 +58,7 @@ export class VoteWatch {
 
   private adviceFor(
     { former }: MissingVote,
-    { voters, leaderId, local }: ReturnType<VoteWatchOptions['place']>,
+    { voters, leaderId, local }: ReturnType<VoterMonitorOptions['place']>,
   ): string {
     const [endpoint] = voters.find(({ id }) => id === leaderId)?.endpoints ?? [];
     const leader = endpoint === undefined ? 'HOST:PORT' : `${endpoint.host}:${endpoint.port}`;

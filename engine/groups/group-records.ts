@@ -134,7 +134,7 @@ export function decodeGroupRecord(key: Uint8Array, value: Uint8Array | null): Gr
     return { kind: 'offset', groupId: group, topic, partition, value: committed };
   }
   if (type !== groupKey) {
-    const fields = value === null ? null : behindVersion(value);
+    const fields = value === null ? null : afterVersion(value);
     return decodeConsumerRecord(type, reader, fields) ?? decodeKindRecord(type, reader, fields);
   }
   const { group } = decodeGroupMetadataKey(reader, 0);
@@ -143,7 +143,7 @@ export function decodeGroupRecord(key: Uint8Array, value: Uint8Array | null): Gr
 }
 
 /** Newer versions of these values begin with the same fields. */
-function behindVersion(value: Uint8Array): Reader {
+function afterVersion(value: Uint8Array): Reader {
   const reader = new Reader(value);
   readCoordinatorPrefix(reader);
   return reader;

@@ -91,8 +91,8 @@ function knownProtocols(
   group: ClassicGroup | undefined,
   { memberId, groupInstanceId }: JoinGroupRequest,
 ): readonly MemberProtocol[] {
-  const isAnew = memberId === '' && groupInstanceId !== null;
-  const id = isAnew ? group?.staticMemberId(groupInstanceId) : memberId;
+  const isRestartedInstance = memberId === '' && groupInstanceId !== null;
+  const id = isRestartedInstance ? group?.staticMemberId(groupInstanceId) : memberId;
   return group?.members.get(id ?? '')?.protocols ?? [];
 }
 

@@ -94,7 +94,7 @@ export class GroupMachine
   #tail: (() => void)[] | null = null;
   readonly groupsInTail = new Set<string>();
   #commitTimeoutMs = 0;
-  readonly #lateness = new Deadline(() => this.#tellOfLate());
+  readonly #lateness = new Deadline(() => this.#failTimedOutAppends());
   /** Groups that the current search for expired offsets has not reached yet. */
   #toExpire: string[] = [];
   readonly #expiry = new Deadline(() => this.#expire());
@@ -297,7 +297,7 @@ export class GroupMachine
    * Records that take too long may still be committed. Callers are told that the append failed, and the records count
    * if they are committed later.
    */
-  #tellOfLate(): void {
+  #failTimedOutAppends(): void {
     for (const [id, pending] of this.#pending) {
       if (pending.lateAtMs > this.now.monotonicMs) {
         this.deadlines.set(this.#lateness, pending.lateAtMs);

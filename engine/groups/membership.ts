@@ -10,7 +10,7 @@ import { emptyBytes, type Init } from '../protocol/types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import {
   keepSession,
-  putOut,
+  evictMember,
   rebalanceOrCompleteJoin,
   removePendingJoin,
   respondToSync,
@@ -137,7 +137,7 @@ function leave(context: GroupContext, group: ClassicGroup, { memberId, groupInst
   if (memberId === '') {
     const known = groupInstanceId === null ? undefined : group.staticMemberId(groupInstanceId);
     if (known === undefined) return errorCode.UNKNOWN_MEMBER_ID;
-    putOut(context, group, group.member(known));
+    evictMember(context, group, group.member(known));
     return 0;
   }
   if (group.pendingJoins.has(memberId)) {
@@ -146,7 +146,7 @@ function leave(context: GroupContext, group: ClassicGroup, { memberId, groupInst
   }
   const refused = group.errorOf(memberId, groupInstanceId);
   if (refused !== 0) return refused;
-  putOut(context, group, group.member(memberId));
+  evictMember(context, group, group.member(memberId));
   return 0;
 }
 

@@ -134,11 +134,11 @@ type OffsetFetchCall = Extract<GroupCall, { api: 'offsetFetch' }>;
 export function offsetFetch(context: GroupContext, call: OffsetFetchCall, waiter: Waiter): void {
   const { requests, requireStable } = call;
   if (!requireStable || !requests.some(({ groupId }) => context.offsets.isBeingWritten(groupId))) {
-    tellOffsets(context, call, waiter);
+    respondWithOffsets(context, call, waiter);
     return;
   }
   context.whenDecided((code) => {
-    if (code === 0) tellOffsets(context, call, waiter);
+    if (code === 0) respondWithOffsets(context, call, waiter);
     else {
       const refused = requests.map(({ groupId }) => ({ groupId, errorCode: errorCode.NOT_COORDINATOR }));
       context.respond(waiter, 'offsetFetch', refused);
@@ -147,12 +147,12 @@ export function offsetFetch(context: GroupContext, call: OffsetFetchCall, waiter
 }
 
 /** A request that names the same offsets again and again gets them repeated up to a limit. */
-function tellOffsets(
+function respondWithOffsets(
   context: GroupContext,
   { requests, requireStable, repeatedBytes }: OffsetFetchCall,
   waiter: Waiter,
 ): void {
-  const told = new ToldOffsets(repeatedBytes);
+  const told = new FetchedOffsets(repeatedBytes);
   const responses = requests.map((request): Init<OffsetFetchResponseGroup> => {
     const { groupId } = request;
     const served = context.batched.get(groupId);
@@ -165,7 +165,7 @@ function tellOffsets(
 }
 
 /** Collects the offsets of a response. */
-class ToldOffsets {
+class FetchedOffsets {
   readonly #told = new Set<StoredOffset>();
   #bytesLeft: number;
 
@@ -187,7 +187,7 @@ function offsetsOf(
   context: GroupContext,
   { groupId, topics }: OffsetFetchRequestGroup,
   requireStable: boolean,
-  told: ToldOffsets,
+  told: FetchedOffsets,
 ): Init<OffsetFetchResponseTopics>[] {
   const { offsets } = context;
   const isThere = context.groups.has(groupId) || context.batched.has(groupId);
@@ -197,7 +197,7 @@ function offsetsOf(
     if (requireStable && offsets.isUnstable(groupId, topic, partition)) {
       return { ...noOffset(partition), errorCode: errorCode.UNSTABLE_OFFSET_COMMIT };
     }
-    return found === undefined || isOfOther(found, topicId) ? noOffset(partition) : toldOffset(partition, found);
+    return found === undefined || isOfOther(found, topicId) ? noOffset(partition) : fetchedOffset(partition, found);
   };
   if (topics !== null) {
     return topics.map(({ name, topicId, partitionIndexes }) => {
@@ -219,7 +219,7 @@ function noOffset(partitionIndex: number): Init<OffsetFetchResponsePartitions> {
   return { partitionIndex, committedOffset: -1n, metadata: '' };
 }
 
-function toldOffset(partitionIndex: number, found: StoredOffset): Init<OffsetFetchResponsePartitions> {
+function fetchedOffset(partitionIndex: number, found: StoredOffset): Init<OffsetFetchResponsePartitions> {
   const { offset, leaderEpoch, metadata } = found;
   return { partitionIndex, committedOffset: offset, committedLeaderEpoch: leaderEpoch, metadata };
 }

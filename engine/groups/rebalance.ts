@@ -235,7 +235,7 @@ function dropPendingJoin(context: GroupContext, group: ClassicGroup, id: string)
 function sessionEnded(context: GroupContext, group: ClassicGroup, member: ClassicMember): void {
   if (group.members.get(member.id) !== member || member.isHeldByWaiting) return;
   context.logger.info({ group: group.id, member: member.id }, 'a member gave no sign of life');
-  putOut(context, group, member);
+  evictMember(context, group, member);
   if (group.state === 'Empty' || group.state === 'Dead') return;
   const silentMs = member.isNew ? newMemberTimeoutMs : member.sessionTimeoutMs;
   rebalanceOrCompleteJoin(context, group, {
@@ -245,7 +245,7 @@ function sessionEnded(context: GroupContext, group: ClassicGroup, member: Classi
 }
 
 /** Removes a member from its group. Requests that still wait in its name are refused. */
-export function putOut(context: GroupContext, group: ClassicGroup, member: ClassicMember): void {
+export function evictMember(context: GroupContext, group: ClassicGroup, member: ClassicMember): void {
   respondToJoin(context, group, member, {
     memberId: '',
     errorCode: errorCode.UNKNOWN_MEMBER_ID,

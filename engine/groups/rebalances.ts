@@ -57,7 +57,7 @@ export class Rebalances {
     if (past.length === 0) this.bytes += groupId.length;
     this.groups.delete(groupId);
     this.groups.set(groupId, past);
-    const members = { joined: nobody(), left: nobody(), timedOut: nobody() };
+    const members = { joined: noMembers(), left: noMembers(), timedOut: noMembers() };
     past.push({ atMs, protocol, epochOrGeneration, reason: '', ...members, bytes: objectBytes });
     this.bytes += objectBytes;
     this.add(groupId, changes, reason);
@@ -98,7 +98,7 @@ export class Rebalances {
   }
 }
 
-const nobody = (): Members => ({ count: 0, names: [] });
+const noMembers = (): Members => ({ count: 0, names: [] });
 
 const copyOf = ({ count, names }: NamedMembers): NamedMembers => ({ count, names: [...names] });
 

@@ -32,7 +32,7 @@ export function replaceStaticMember(
   const leaderBefore = group.leaderId;
   fence(context, group, replaced);
   const member = makeMember(context, group, newId, replaced.membership);
-  takePlace(group, replaced, member);
+  replaceMember(group, replaced, member);
   keepSession(context, member);
   updateMember(context, group, member, joining);
   if (group.state === 'Stable') {
@@ -50,7 +50,7 @@ function changeOf(before: string, now: string, remark = ''): Cause {
   return { reason: `${now} takes the place of ${before}${remark}`, joined: [now], left: [before] };
 }
 
-function takePlace(group: ClassicGroup, replaced: ClassicMember, member: ClassicMember): void {
+function replaceMember(group: ClassicGroup, replaced: ClassicMember, member: ClassicMember): void {
   member.protocols = replaced.protocols;
   member.rebalanceTimeoutMs = replaced.rebalanceTimeoutMs;
   member.sessionTimeoutMs = replaced.sessionTimeoutMs;

@@ -42,7 +42,7 @@ export interface ConsumerGroupConfig {
   /** consumer.assignment.interval.ms */
   readonly assignmentIntervalMs: number;
   /** consumer.assignor.offload.enable: another thread may compute large assignments. */
-  readonly assignsAside: boolean;
+  readonly offloadsAssignment: boolean;
   /** group.consumer.max.size */
   readonly maxSize: number;
   /** group.consumer.assignors by name; the first is the default. */

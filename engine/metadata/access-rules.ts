@@ -1,7 +1,7 @@
 import type { Uuid } from '../base/brands.ts';
 
 /** What an access control entry ("ACL") says. Its codes are in engine/security/acl-codes.ts. */
-export interface RuleContent {
+export interface AclContent {
   readonly resourceType: number;
   readonly resourceName: string;
   readonly patternType: number;
@@ -14,20 +14,20 @@ export interface RuleContent {
 }
 
 /** An access control entry as in its metadata record. */
-export interface AccessRule extends RuleContent {
+export interface StandardAcl extends AclContent {
   readonly id: Uuid;
 }
 
 /** A change of a cluster's ACLs. */
-export interface RuleChange {
+export interface AclChange {
   /** The change lists all ACLs, and replaces the earlier ones. */
   readonly all: boolean;
-  readonly set: readonly AccessRule[];
+  readonly set: readonly StandardAcl[];
   readonly removed: readonly Uuid[];
 }
 
 /** The same text for ACLs with the same content, whatever their ids. */
-export function contentOf(rule: RuleContent): string {
-  const { resourceType, patternType, operation, permissionType, resourceName, principal, host } = rule;
+export function contentOf(acl: AclContent): string {
+  const { resourceType, patternType, operation, permissionType, resourceName, principal, host } = acl;
   return JSON.stringify([resourceType, patternType, operation, permissionType, resourceName, principal, host]);
 }

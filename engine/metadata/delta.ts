@@ -1,7 +1,7 @@
 import type { DirectoryId, NodeId, Offset, PartitionRow, TopicId, TopicRow } from '../base/brands.ts';
 import type { DelegationTokenRecord } from '../protocol/generated/delegation-token-record.js';
 import type { UserScramCredentialRecord } from '../protocol/generated/user-scram-credential-record.js';
-import type { RuleChange } from './access-rules.ts';
+import type { AclChange } from './access-rules.ts';
 import type { QuotaChange } from './client-quotas.ts';
 import type { SegmentMessage } from './columns/shared-metadata.ts';
 
@@ -43,7 +43,7 @@ export interface ShardDelta {
   /** SCRAM credentials and delegation tokens that changed. */
   readonly credentials: readonly CredentialChange[];
   /** Null where unchanged. */
-  readonly accessRules: RuleChange | null;
+  readonly acls: AclChange | null;
   /** Null where unchanged. */
   readonly quotas: QuotaChange | null;
   /** Null where unchanged. */

@@ -83,7 +83,7 @@ export class ConnectionCounts {
   }
 
   /**
-   * Counts a new connection as served, or as waiting for `letIn`; otherwise returns the limit that forbids it. If
+   * Counts a new connection as served, or as waiting for `admit`; otherwise returns the limit that forbids it. If
    * clients use all their connections, there is still room for brokers: a broker that could not connect would fall out
    * of the ISR.
    */

@@ -19,7 +19,7 @@ export function encodeResponse<T>(codec: ResponseEncoder<T>, writer: Writer, res
     codec.encode(writer, response, version);
   } catch (error) {
     if (!isTooLong(error)) throw error;
-    writer.cutTo(before);
+    writer.truncateTo(before);
     codec.encode(writer, withShortMessages(response) as T, version);
   }
 }

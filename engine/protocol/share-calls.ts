@@ -39,7 +39,7 @@ interface OfMember<Item> {
 }
 
 /** What a ShareFetch may take. */
-export interface FetchTerms {
+export interface ShareFetchParams {
   readonly maxRecords: number;
   readonly batchSize: number;
   /** `record_limit` of KIP-1206: no more than `maxRecords`, even if that divides a batch. */
@@ -56,7 +56,7 @@ export interface SharePartitionFetch extends OfMember<ShareItem> {
   readonly step: 'fetch';
   /** Unique in the node. */
   readonly fetchId: number;
-  readonly terms: FetchTerms;
+  readonly params: ShareFetchParams;
 }
 
 export interface ShareDelivery extends ShareOutcome {

@@ -8,4 +8,4 @@ export type { SilentHost } from './generated/broker-heartbeat-request.js';
 export const silentHostsFeature = { name: 'millrace.silent.hosts', minSupportedVersion: 0, maxSupportedVersion: 1 };
 
 /** A node monitors no more hosts than this, and a heartbeat names no more. */
-export const maxWatchedHosts = 1000;
+export const maxMonitoredHosts = 1000;

@@ -91,7 +91,7 @@ export class Writer {
   }
 
   /** Takes back what was written after the first `sizeBytes`, all of which lie before anything that was spliced in. */
-  cutTo(sizeBytes: number): void {
+  truncateTo(sizeBytes: number): void {
     const [first] = this.#done;
     if (first === undefined) {
       this.#at = this.#segmentStart + sizeBytes;

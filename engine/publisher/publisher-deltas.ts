@@ -3,7 +3,7 @@ import { configResourceType } from '../metadata/config/codes.ts';
 import type { BrokerConfigs, ChangedResource, ConfigPair, CredentialChange, ShardDelta } from '../metadata/delta.ts';
 import type { CommittedView } from '../metadata/image/image-view.ts';
 import { isCredentialKey } from '../metadata/image/retained-key.ts';
-import { allQuotas, allRules, changedQuotas, changedRules } from '../metadata/image/retained-records.ts';
+import { allQuotas, allAcls, changedQuotas, changedAcls } from '../metadata/image/retained-records.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { clusterView } from '../metadata/queries/cluster-view.ts';
 import type { ShardRows, WrittenRows } from './publisher-columns.ts';
@@ -34,7 +34,7 @@ export function fullDeltas(parts: DeltaParts, rows: readonly ShardRows[], imageO
     brokerConfigs: brokerConfigs(parts),
     resourceConfigs,
     credentials: credentials(image, image.retained.keys()),
-    accessRules: allRules(image.retained),
+    acls: allAcls(image.retained),
     quotas: allQuotas(image.retained),
     cluster: clusterView(image, parts.clusterId, parts.kraftVersion),
   };
@@ -53,7 +53,7 @@ export function furtherDeltas(image: CommittedView, rows: readonly ShardRows[], 
     brokerConfigs: null,
     resourceConfigs: [],
     credentials: [],
-    accessRules: null,
+    acls: null,
     quotas: null,
     cluster: null,
   };
@@ -83,7 +83,7 @@ export function incrementalDeltas(parts: DeltaParts, written: WrittenRows, chang
     brokerConfigs: brokers ? brokerConfigs(parts) : null,
     resourceConfigs,
     credentials: credentials(parts.image, changes.changedRetained),
-    accessRules: changedRules(parts.image.retained, changes.changedRetained),
+    acls: changedAcls(parts.image.retained, changes.changedRetained),
     quotas: changedQuotas(parts.image.retained, changes.changedRetained),
     cluster:
       changes.brokersChanged || changes.featuresChanged || parts.kraftVersionChanged

@@ -69,7 +69,7 @@ export class DamagedLogs {
   /** Whether another broker leads, and the controller can no longer elect this replica. */
   mayReplicateAgain(row: PartitionRow): boolean {
     const { metadata, nodeId, host } = this.options;
-    const { leader, isr, replicas } = metadata.partitions.termOf(row);
+    const { leader, isr, replicas } = metadata.partitions.leaderAndIsrOf(row);
     if (leader < 0 || isr.includes(nodeId) || !replicas.includes(nodeId)) return false;
     const isReported = assignedDirectory(metadata.partitions, row, nodeId) === directoryId.lost;
     return isReported || !host.moves.areDirectoriesAssigned();

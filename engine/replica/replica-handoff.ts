@@ -149,7 +149,7 @@ export class ReplicaHandoff {
     const partition = new Partition(identity, host, metadata.runtime, inherited);
     this.tables.partitions.set(row, partition);
     replicas.sleepManager?.made(partition);
-    const term = metadata.partitions.termOf(row);
+    const term = metadata.partitions.leaderAndIsrOf(row);
     if (term.leader === nodeId) partition.lead(term);
     else partition.follow(term.leaderEpoch);
     partition.usage.lastUsedMs = replicas.nowMs;

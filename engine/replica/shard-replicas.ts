@@ -2,7 +2,7 @@ import type { DirectoryId, NodeId, PartitionRow, ThreadIndex } from '../base/bra
 import { countdown } from '../base/countdown.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
 import { noFutureLog } from '../metadata/columns/partition-runtime.ts';
-import type { PartitionTerm } from '../metadata/columns/partition-table.ts';
+import type { PartitionLeaderAndIsr } from '../metadata/columns/partition-table.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
 import { errorCode } from '../protocol/errors.ts';
@@ -243,7 +243,7 @@ export class ShardReplicas implements PartitionSource {
     const isWanted = (): boolean => this.mayOpen(row) && (this.choice.isLost(row) || this.mustOpen(row, isInitialCheck));
     const partition = this.partitions.get(row) ?? (isWanted() ? this.openForReplicas(row) : undefined);
     // Read all at once, because the row may already be written for the next image.
-    if (partition !== undefined) this.takeRole(partition, this.options.metadata.partitions.termOf(row));
+    if (partition !== undefined) this.takeRole(partition, this.options.metadata.partitions.leaderAndIsrOf(row));
   }
 
   private replicateAgainIfDamaged(row: PartitionRow): void {
@@ -264,7 +264,7 @@ export class ShardReplicas implements PartitionSource {
   wake(row: PartitionRow): void {
     const partition = this.mayOpen(row) ? this.openForReplicas(row) : undefined;
     if (partition === undefined) return;
-    const term = this.options.metadata.partitions.termOf(row);
+    const term = this.options.metadata.partitions.leaderAndIsrOf(row);
     if (term.leader !== this.options.nodeId) this.takeRole(partition, term);
   }
 
@@ -283,7 +283,7 @@ export class ShardReplicas implements PartitionSource {
     return typeof found === 'number' ? undefined : found;
   }
 
-  private takeRole(partition: Partition, term: PartitionTerm): void {
+  private takeRole(partition: Partition, term: PartitionLeaderAndIsr): void {
     const { nodeId, followers } = this.options;
     const { row } = partition.identity;
     if (term.leader === nodeId) {
@@ -418,7 +418,7 @@ export class ShardReplicas implements PartitionSource {
     // Retention or a request may open the log before recovery comes to it.
     if (this.unrecovered.delete(row)) partition.whenOpen(() => this.recovered(partition));
     this.sleepManager?.made(partition);
-    const term = metadata.partitions.termOf(row);
+    const term = metadata.partitions.leaderAndIsrOf(row);
     if (term.leader === this.options.nodeId) partition.lead(term);
     else partition.follow(term.leaderEpoch);
     this.names.run(partition.name, (release) => this.storage.open(partition, release));

@@ -9,7 +9,7 @@ export function authorizerSettings({ values }: Pick<BrokerConfig, 'values'>): Au
   if (values.text('authorizer.class.name') === '') return null;
   return {
     superUsers: new Set(superUsers(values.text('super.users'))),
-    allowsWithoutRule: values.boolean('allow.everyone.if.no.acl.found'),
+    allowsIfNoAclFound: values.boolean('allow.everyone.if.no.acl.found'),
   };
 }
 

@@ -1,16 +1,16 @@
 import { accessLimits as limits } from '../base/limits.ts';
-import type { AccessRule, RuleChange } from '../metadata/access-rules.ts';
+import type { StandardAcl, AclChange } from '../metadata/access-rules.ts';
 import type { Access, Audited } from './access.ts';
 import { type AclOperation, type AclResource, aclOperation, aclResource } from './acl-codes.ts';
 import type { Identity } from './identity.ts';
 import { principalText } from './principal.ts';
-import { type Asker, askerAt, RuleIndex } from './rule-index.ts';
+import { type Requester, requesterAt, AclIndex } from './rule-index.ts';
 
 export interface AuthorizerSettings {
   /** `User:name`. These users may do everything. */
   readonly superUsers: ReadonlySet<string>;
   /** Whether every client may use resources without ACLs. */
-  readonly allowsWithoutRule: boolean;
+  readonly allowsIfNoAclFound: boolean;
 }
 
 /** A decision, for the audit log. */
@@ -29,7 +29,7 @@ export interface AuditedDecision {
  */
 export class Authorizer {
   readonly settings: AuthorizerSettings;
-  private readonly rules = new RuleIndex();
+  private readonly acls = new AclIndex();
   private readonly audit: ((decision: AuditedDecision) => void) | undefined;
   /** By address and principal, and by the identity object of each connection. */
   private readonly clients = new Map<string, ClientAccess>();
@@ -53,14 +53,14 @@ export class Authorizer {
     return this.settings.superUsers.has(principalText(principal));
   }
 
-  rulesNow(): Iterable<AccessRule> {
-    return this.rules.values();
+  currentAcls(): Iterable<StandardAcl> {
+    return this.acls.values();
   }
 
-  apply({ all, set, removed }: RuleChange): void {
-    if (all) this.rules.clear();
-    for (const id of removed) this.rules.delete(id);
-    for (const rule of set) this.rules.set(rule);
+  apply({ all, set, removed }: AclChange): void {
+    if (all) this.acls.clear();
+    for (const id of removed) this.acls.delete(id);
+    for (const acl of set) this.acls.set(acl);
     this.loaded = true;
     this.forget();
   }
@@ -80,23 +80,23 @@ export class Authorizer {
     const known = this.clients.get(key);
     if (known !== undefined) return known;
     if (this.clients.size >= limits.clients) this.clients.clear();
-    const access = new ClientAccess(this, askerAt(principal, host));
+    const access = new ClientAccess(this, requesterAt(principal, host));
     this.clients.set(key, access);
     return access;
   }
 
   /** Decides without the kept decisions. */
-  decide(asker: Asker, operation: AclOperation, resource: AclResource, name: string): boolean {
-    const { superUsers, allowsWithoutRule } = this.settings;
-    if (superUsers.has(asker.principal)) return true;
+  decide(requester: Requester, operation: AclOperation, resource: AclResource, name: string): boolean {
+    const { superUsers, allowsIfNoAclFound } = this.settings;
+    if (superUsers.has(requester.principal)) return true;
     if (!this.loaded) return false;
-    return this.rules.decide(asker, aclOperation[operation], aclResource[resource], name) ?? allowsWithoutRule;
+    return this.acls.decide(requester, aclOperation[operation], aclResource[resource], name) ?? allowsIfNoAclFound;
   }
 
-  decideSome(asker: Asker, operation: AclOperation, resource: AclResource): boolean {
+  decideSome(requester: Requester, operation: AclOperation, resource: AclResource): boolean {
     // As in Apache Kafka, a made-up name stands for all resources without ACLs.
-    if (this.decide(asker, operation, resource, 'hardcode')) return true;
-    return this.loaded && this.rules.mayAllowSome(asker, aclOperation[operation], aclResource[resource]);
+    if (this.decide(requester, operation, resource, 'hardcode')) return true;
+    return this.loaded && this.acls.mayAllowSome(requester, aclOperation[operation], aclResource[resource]);
   }
 
   /** Caches a decision until the ACLs change, or until the cache is full. */
@@ -108,8 +108,8 @@ export class Authorizer {
     client.keep(code, name, isAllowed);
   }
 
-  record(asker: Asker, operation: AclOperation, resource: AclResource, name: string, isAllowed: boolean): void {
-    this.audit?.({ principal: asker.principal, host: asker.host, operation, resource, name, isAllowed });
+  record(requester: Requester, operation: AclOperation, resource: AclResource, name: string, isAllowed: boolean): void {
+    this.audit?.({ principal: requester.principal, host: requester.host, operation, resource, name, isAllowed });
   }
 
   private forget(): void {
@@ -123,38 +123,38 @@ export class Authorizer {
 class ClientAccess implements Access {
   readonly isFree = false;
   private readonly authorizer: Authorizer;
-  private readonly asker: Asker;
+  private readonly requester: Requester;
   /** By operation and type of resource, then by name. */
   private decisions = new Map<number, Map<string, boolean>>();
 
-  constructor(authorizer: Authorizer, asker: Asker) {
+  constructor(authorizer: Authorizer, requester: Requester) {
     this.authorizer = authorizer;
-    this.asker = asker;
+    this.requester = requester;
   }
 
   allows(operation: AclOperation, resource: AclResource, name: string, audited: Audited = 'always'): boolean {
-    const { authorizer, asker } = this;
+    const { authorizer, requester } = this;
     const code = codeOf(operation, resource);
     let isAllowed = this.decisions.get(code)?.get(name);
     if (isAllowed === undefined) {
-      isAllowed = authorizer.decide(asker, operation, resource, name);
+      isAllowed = authorizer.decide(requester, operation, resource, name);
       authorizer.keep(this, code, name, isAllowed);
     }
     if (audited === 'always' || (audited === 'ifAllowed' && isAllowed)) {
-      authorizer.record(asker, operation, resource, name, isAllowed);
+      authorizer.record(requester, operation, resource, name, isAllowed);
     }
     return isAllowed;
   }
 
   allowsSome(operation: AclOperation, resource: AclResource): boolean {
-    const { authorizer, asker } = this;
+    const { authorizer, requester } = this;
     const code = codeOf(operation, resource) | ofSome;
     let isAllowed = this.decisions.get(code)?.get('');
     if (isAllowed === undefined) {
-      isAllowed = authorizer.decideSome(asker, operation, resource);
+      isAllowed = authorizer.decideSome(requester, operation, resource);
       authorizer.keep(this, code, '', isAllowed);
     }
-    if (isAllowed) authorizer.record(asker, operation, resource, '*', isAllowed);
+    if (isAllowed) authorizer.record(requester, operation, resource, '*', isAllowed);
     return isAllowed;
   }
 

@@ -1,11 +1,11 @@
 import type { Uuid } from '../base/brands.ts';
 import { addressBytes } from '../base/host-address.ts';
-import type { AccessRule } from '../metadata/access-rules.ts';
+import type { StandardAcl } from '../metadata/access-rules.ts';
 import { aclOperation, aclPattern, aclPermission, everyUser, wildcard } from './acl-codes.ts';
 import { isInNetwork, isNetworkText, type Network, parseNetwork } from './network.ts';
 
 /** The user and the address of a client that asks for a permission. */
-export interface Asker {
+export interface Requester {
   /** `User:name` */
   readonly principal: string;
   readonly host: string;
@@ -13,17 +13,17 @@ export interface Asker {
   readonly address: Uint8Array | null;
 }
 
-export function askerAt(principal: string, host: string): Asker {
+export function requesterAt(principal: string, host: string): Requester {
   return { principal, host, address: addressBytes(host) };
 }
 
 /** ACLs by principal, each with the network that its host names; null if that is an address or the wildcard. */
-type Rules = Map<string, Map<AccessRule, Network | null>>;
+type AclsByPrincipal = Map<string, Map<StandardAcl, Network | null>>;
 
 /** The ACLs for one type of resource. */
-class RulesOfType {
-  readonly literal = new Map<string, Rules>();
-  readonly prefixed = new Map<string, Rules>();
+class AclsOfType {
+  readonly literal = new Map<string, AclsByPrincipal>();
+  readonly prefixed = new Map<string, AclsByPrincipal>();
   /** The number of prefixes of each length. A lookup tries only lengths that exist. */
   readonly prefixLengths = new Map<number, number>();
 }
@@ -38,67 +38,67 @@ const alsoAllowedBy: Readonly<Record<number, ReadonlySet<number>>> = {
  * Finds ACLs by resource. A decision takes one lookup for each length of prefix in the ACLs, however many ACLs there
  * are.
  */
-export class RuleIndex {
-  private readonly rules = new Map<Uuid, AccessRule>();
-  private readonly types = new Map<number, RulesOfType>();
+export class AclIndex {
+  private readonly acls = new Map<Uuid, StandardAcl>();
+  private readonly types = new Map<number, AclsOfType>();
 
   get size(): number {
-    return this.rules.size;
+    return this.acls.size;
   }
 
-  values(): IterableIterator<AccessRule> {
-    return this.rules.values();
+  values(): IterableIterator<StandardAcl> {
+    return this.acls.values();
   }
 
-  set(rule: AccessRule): void {
-    this.delete(rule.id);
-    this.rules.set(rule.id, rule);
-    const type = this.types.get(rule.resourceType) ?? new RulesOfType();
-    this.types.set(rule.resourceType, type);
-    const patterns = patternsOf(type, rule);
-    let byPrincipal = patterns.get(rule.resourceName);
+  set(acl: StandardAcl): void {
+    this.delete(acl.id);
+    this.acls.set(acl.id, acl);
+    const type = this.types.get(acl.resourceType) ?? new AclsOfType();
+    this.types.set(acl.resourceType, type);
+    const patterns = patternsOf(type, acl);
+    let byPrincipal = patterns.get(acl.resourceName);
     if (byPrincipal === undefined) {
       byPrincipal = new Map();
-      patterns.set(rule.resourceName, byPrincipal);
-      if (patterns === type.prefixed) countLength(type, rule.resourceName.length, 1);
+      patterns.set(acl.resourceName, byPrincipal);
+      if (patterns === type.prefixed) countLength(type, acl.resourceName.length, 1);
     }
-    const known = byPrincipal.get(rule.principal) ?? new Map<AccessRule, Network | null>();
-    byPrincipal.set(rule.principal, known.set(rule, networkOf(rule)));
+    const known = byPrincipal.get(acl.principal) ?? new Map<StandardAcl, Network | null>();
+    byPrincipal.set(acl.principal, known.set(acl, networkOf(acl)));
   }
 
   delete(id: Uuid): void {
-    const rule = this.rules.get(id);
-    if (rule === undefined) return;
-    this.rules.delete(id);
-    const type = this.types.get(rule.resourceType)!;
-    const patterns = patternsOf(type, rule);
-    const byPrincipal = patterns.get(rule.resourceName)!;
-    const same = byPrincipal.get(rule.principal)!;
-    same.delete(rule);
+    const acl = this.acls.get(id);
+    if (acl === undefined) return;
+    this.acls.delete(id);
+    const type = this.types.get(acl.resourceType)!;
+    const patterns = patternsOf(type, acl);
+    const byPrincipal = patterns.get(acl.resourceName)!;
+    const same = byPrincipal.get(acl.principal)!;
+    same.delete(acl);
     if (same.size > 0) return;
-    byPrincipal.delete(rule.principal);
+    byPrincipal.delete(acl.principal);
     if (byPrincipal.size > 0) return;
-    patterns.delete(rule.resourceName);
-    if (patterns === type.prefixed) countLength(type, rule.resourceName.length, -1);
+    patterns.delete(acl.resourceName);
+    if (patterns === type.prefixed) countLength(type, acl.resourceName.length, -1);
   }
 
   clear(): void {
-    this.rules.clear();
+    this.acls.clear();
     this.types.clear();
   }
 
   /** Null if there is no ACL for the resource, for any user. */
-  decide(asker: Asker, operation: number, resourceType: number, name: string): boolean | null {
+  decide(requester: Requester, operation: number, resourceType: number, name: string): boolean | null {
     const type = this.types.get(resourceType);
     if (type === undefined) return null;
     let verdict: boolean | null = null;
-    const look = (found: Rules | undefined): boolean => {
+    const look = (found: AclsByPrincipal | undefined): boolean => {
       if (found === undefined) return true;
       verdict ??= false;
-      const response = verdictOf(found, asker, operation);
-      if (response !== null) verdict = response;
+      const decision = verdictOf(found, requester, operation);
+      if (decision !== null) verdict = decision;
       // A deny ACL takes precedence over all allow ACLs.
-      return response !== false;
+      return decision !== false;
     };
     if (!look(type.literal.get(name)) || !look(type.literal.get(wildcard))) return false;
     for (const length of type.prefixLengths.keys()) {
@@ -108,11 +108,11 @@ export class RuleIndex {
   }
 
   /** Whether the ACLs may allow the operation on some resource of the type. */
-  mayAllowSome(asker: Asker, operation: number, resourceType: number): boolean {
+  mayAllowSome(requester: Requester, operation: number, resourceType: number): boolean {
     const type = this.types.get(resourceType);
     if (type === undefined) return false;
-    const about = (patterns: ReadonlyMap<string, Rules>, permission: number): Set<string> =>
-      namesWith(patterns, asker, operation, permission);
+    const about = (patterns: ReadonlyMap<string, AclsByPrincipal>, permission: number): Set<string> =>
+      namesWith(patterns, requester, operation, permission);
     const denied = about(type.literal, aclPermission.deny);
     if (denied.has(wildcard)) return false;
     const allowed = about(type.literal, aclPermission.allow);
@@ -129,23 +129,23 @@ export class RuleIndex {
   }
 }
 
-function patternsOf(type: RulesOfType, { patternType }: AccessRule): Map<string, Rules> {
+function patternsOf(type: AclsOfType, { patternType }: StandardAcl): Map<string, AclsByPrincipal> {
   return patternType === aclPattern.prefixed ? type.prefixed : type.literal;
 }
 
-function countLength({ prefixLengths }: RulesOfType, length: number, by: number): void {
+function countLength({ prefixLengths }: AclsOfType, length: number, by: number): void {
   const count = (prefixLengths.get(length) ?? 0) + by;
   if (count === 0) prefixLengths.delete(length);
   else prefixLengths.set(length, count);
 }
 
 /** False if an ACL denies the operation; null if no ACL applies. */
-function verdictOf(found: Rules, asker: Asker, operation: number): boolean | null {
+function verdictOf(found: AclsByPrincipal, requester: Requester, operation: number): boolean | null {
   let isAllowed = false;
-  for (const rule of rulesFor(found, asker)) {
-    if (rule.permissionType === aclPermission.deny) {
-      if (rule.operation === operation || rule.operation === aclOperation.All) return false;
-    } else isAllowed ||= allows(rule.operation, operation);
+  for (const acl of aclsFor(found, requester)) {
+    if (acl.permissionType === aclPermission.deny) {
+      if (acl.operation === operation || acl.operation === aclOperation.All) return false;
+    } else isAllowed ||= allows(acl.operation, operation);
   }
   return isAllowed ? true : null;
 }
@@ -154,33 +154,33 @@ function allows(allowed: number, operation: number): boolean {
   return allowed === operation || allowed === aclOperation.All || (alsoAllowedBy[operation]?.has(allowed) ?? false);
 }
 
-function* rulesFor(found: Rules, { principal, host, address }: Asker): Generator<AccessRule, void, undefined> {
+function* aclsFor(found: AclsByPrincipal, { principal, host, address }: Requester): Generator<StandardAcl, void, undefined> {
   for (const user of principal === everyUser ? [everyUser] : [principal, everyUser]) {
-    for (const [rule, network] of found.get(user) ?? []) {
+    for (const [acl, network] of found.get(user) ?? []) {
       const isIn = network !== null && address !== null && isInNetwork(network, address);
-      if (isIn || rule.host === wildcard || rule.host === host) yield rule;
+      if (isIn || acl.host === wildcard || acl.host === host) yield acl;
     }
   }
 }
 
 /** As in Apache Kafka, an ACL with an invalid network matches no client. */
-function networkOf({ host }: AccessRule): Network | null {
+function networkOf({ host }: StandardAcl): Network | null {
   const network = isNetworkText(host) ? parseNetwork(host) : null;
   return typeof network === 'string' ? null : network;
 }
 
 /** The resource names of ACLs with this permission for exactly this operation, or for all. */
 function namesWith(
-  patterns: ReadonlyMap<string, Rules>,
-  asker: Asker,
+  patterns: ReadonlyMap<string, AclsByPrincipal>,
+  requester: Requester,
   operation: number,
   permission: number,
 ): Set<string> {
   const names = new Set<string>();
   for (const [name, found] of patterns) {
-    for (const rule of rulesFor(found, asker)) {
-      const isMeant = rule.operation === operation || rule.operation === aclOperation.All;
-      if (isMeant && rule.permissionType === permission) names.add(name);
+    for (const acl of aclsFor(found, requester)) {
+      const isMeant = acl.operation === operation || acl.operation === aclOperation.All;
+      if (isMeant && acl.permissionType === permission) names.add(name);
     }
   }
   return names;

@@ -23,8 +23,8 @@ export class ShardAccess {
     this.quotas = new Quotas(new QuotaCells(start.quotaCells, sharedMs, savedMs), lookUp);
   }
 
-  apply({ accessRules, quotas }: ShardDelta): void {
-    if (accessRules !== null) this.authorizer?.apply(accessRules);
+  apply({ acls, quotas }: ShardDelta): void {
+    if (acls !== null) this.authorizer?.apply(acls);
     if (quotas !== null) this.quotas.apply(quotas);
   }
 

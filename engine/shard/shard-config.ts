@@ -3,7 +3,7 @@ import { compressionCodec } from '../base/codec.ts';
 import { addressBytes, type HostLookup } from '../base/host-address.ts';
 import { restoreKey } from '../base/restore.ts';
 import { SchemaIds } from '../base/schema-ids.ts';
-import { ListenersTerms } from '../connections/listener-terms.ts';
+import { ListenerSettingsCache } from '../connections/listener-terms.ts';
 import type { SchemaCheck } from '../log/validation/validation-types.ts';
 import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
 import { type BrokerConfig, parseBrokerConfig, parseConnectionOverrides } from '../metadata/config/broker-config.ts';
@@ -32,7 +32,7 @@ const codecOf: Readonly<Record<TopicConfig['compressionType'], number | null>> =
 export class ShardConfig {
   readonly fixed: BrokerConfig;
   effective: EffectiveBrokerConfig;
-  readonly listeners = new ListenersTerms(() => this.effective);
+  readonly listeners = new ListenerSettingsCache(() => this.effective);
   /** `max.connections.per.ip.overrides` by address; for hosts also by name. */
   perIpOverrides: ReadonlyMap<string, number>;
   private readonly topics: TopicDirectory;

@@ -10,7 +10,7 @@ import type { Request } from '../broker/request.ts';
 import type { BrokerServices } from '../broker/services.ts';
 import type { ShareServices } from '../broker/share/share-services.ts';
 import type { TrafficSample } from '../broker/traffic-sample.ts';
-import type { WatchServices } from '../broker/watch.ts';
+import type { MonitoringServices } from '../broker/watch.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import type { Metrics } from '../metrics/metrics.ts';
@@ -49,7 +49,7 @@ export interface ServiceParts {
   readonly calls: BrokerCalls | undefined;
   readonly shareState: BrokerServices['shareState'];
   readonly credentials: CredentialTable;
-  readonly watch: WatchServices;
+  readonly monitoring: MonitoringServices;
   cluster(): ClusterView;
   /** The ids of the log directories, by index; undefined if one is not known. */
   directoryIds(): readonly (DirectoryId | undefined)[];
@@ -83,7 +83,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     longResponses: new LongResponses(environment.clock),
     lostClients: new LostClients(parts.start.knownClients),
     metrics: parts.metrics,
-    watch: parts.watch,
+    monitoring: parts.monitoring,
     cluster: () => parts.cluster(),
     config: () => config.effective,
     topicOverrides: (row) => environment.decodeOverrides(metadata.topics.configOf(row)),
@@ -147,12 +147,12 @@ function callsOfController(
 
 function requestsToOwners({
   requests,
-}: ServiceParts): Pick<BrokerServices, 'askPartition' | 'askCalls' | 'askGroups' | 'askTransactions' | 'writeMarkers'> {
+}: ServiceParts): Pick<BrokerServices, 'askPartition' | 'askWakeList' | 'askGroups' | 'askTransactions' | 'writeMarkers'> {
   return {
     askPartition: (owner, request, onResponse) => {
       requests.ask(owner, request, onResponse);
     },
-    askCalls: (shard, request, onResponse) => requests.ask(shard, request, onResponse),
+    askWakeList: (shard, request, onResponse) => requests.ask(shard, request, onResponse),
     askGroups: (owner, request, onResponse) => requests.ask(owner, request, onResponse),
     askTransactions: (owner, request, onResponse) => {
       requests.ask(owner, request, onResponse);

@@ -16,7 +16,7 @@ export interface ShardStats {
   /** Connections for which there is no room yet. */
   readonly waitingConnections: number;
   /** Requests that have started and have no response yet. */
-  readonly requestsUnderWay: number;
+  readonly requestsInFlight: number;
   /** Fetches of connections here, and parts of other threads' fetches. */
   readonly fetchCalls: number;
   readonly fetchGuests: number;
@@ -60,7 +60,7 @@ export function countStats({ mesh, fetch, connections, waiters, heapBudget, repl
     })),
     connections: connections.size,
     waitingConnections: connections.waitingCount,
-    requestsUnderWay: connections.requestsUnderWay,
+    requestsInFlight: connections.requestsInFlight,
     fetchCalls: calls,
     fetchGuests: peerFetches,
     waiting: waiters.size,

@@ -54,7 +54,7 @@ import { countStats, type ShardStats } from './shard-stats.ts';
 import { ShardShares } from './share/shard-shares.ts';
 import type { ShardShareState } from './share-state/shard-share-state.ts';
 import type { ShardTransactions } from './transactions/shard-transactions.ts';
-import { ShardWatch } from './watch/shard-watch.ts';
+import { ShardMonitor } from './watch/shard-watch.ts';
 
 /** One shard: its connections, its partitions and its end of the rings, driven by turns of the event loop. */
 export class Shard {
@@ -82,7 +82,7 @@ export class Shard {
   readonly groupTopics: ShardTopics;
   readonly transactions: ShardTransactions;
   readonly shareState: ShardShareState;
-  readonly watch: ShardWatch;
+  readonly monitoring: ShardMonitor;
   readonly requests: ShardRequests;
   readonly shares: ShardShares;
   readonly tier: ShardTier | undefined;
@@ -157,7 +157,7 @@ export class Shard {
     this.fetchSessions = new FetchSessionCache(sessionLimits, environment.random, self, start.shards);
     this.requests = new ShardRequests(this.mesh, requestHandler(this, this.produceRouter, environment.sharedMs));
     this.forwarder = new Forwarder(this.mesh, start.shards);
-    this.watch = new ShardWatch(this, start, environment, () => this.cluster);
+    this.monitoring = new ShardMonitor(this, start, environment, () => this.cluster);
     this.shares = this.createShares();
     this.handoffs = this.createHandoffs();
     this.connections = this.createConnections(ingress, requestTurn);
@@ -201,7 +201,7 @@ export class Shard {
     const { replicas, connections, waiters, heapBudget } = this;
     recordShardGauges(this.metrics, this.mesh, {
       openPartitions: replicas.liveCount,
-      requestsUnderWay: connections.requestsUnderWay,
+      requestsUnderWay: connections.requestsInFlight,
       waiting: waiters.size,
       fetchCalls: this.fetch.counts().calls,
       fetchSessions: this.fetchSessions.size,
@@ -263,7 +263,7 @@ export class Shard {
     this.transactions.close();
     this.shares.close();
     this.shareState.close();
-    this.watch.close();
+    this.monitoring.close();
     this.replication.fetchers?.close();
     const unrecovered = [...this.maintenance.unrecoveredDirectories];
     this.slices.run(this.replicas.close((failed) => done(new Set([...failed, ...unrecovered]))));
@@ -388,7 +388,7 @@ export class Shard {
       trafficSample: this.handoffs.sample,
       calls: this.transactions.calls,
       shareState: this.shareState.client,
-      watch: this.watch,
+      monitoring: this.monitoring,
       shares: this.shares.services,
       credentials,
       cluster: () => this.cluster,

@@ -52,7 +52,7 @@ export class TransactionMachine implements Machine {
   private nextAppend = 1;
   private readonly deadlines = new Deadlines();
   private readonly timeouts = new Deadline(() => this.abortTimedOut());
-  private readonly patience = new Deadline(() => this.refuseLate());
+  private readonly waitDeadline = new Deadline(() => this.refuseLate());
   private readonly expiry = new Deadline(() => this.expireIds());
   private toExpire: Iterator<TransactionEntry> | null = null;
   private readonly open = new Set<TransactionEntry>();
@@ -242,8 +242,8 @@ export class TransactionMachine implements Machine {
     }
     entry.waiting.push({ call, waiter, untilMs });
     this.blocked.add(entry);
-    if (this.patience.atMs === Number.POSITIVE_INFINITY) {
-      this.deadlines.set(this.patience, this.now.monotonicMs + limits.lookAgainMs);
+    if (this.waitDeadline.atMs === Number.POSITIVE_INFINITY) {
+      this.deadlines.set(this.waitDeadline, this.now.monotonicMs + limits.lookAgainMs);
     }
   }
 
@@ -273,7 +273,7 @@ export class TransactionMachine implements Machine {
       }
       if (entry.waiting.length === 0) this.blocked.delete(entry);
     }
-    if (this.blocked.size > 0) this.deadlines.set(this.patience, nowMs + limits.lookAgainMs);
+    if (this.blocked.size > 0) this.deadlines.set(this.waitDeadline, nowMs + limits.lookAgainMs);
   }
 
   private conclude(call: WaitableCall, waiter: Waiter, code: number, transaction: Transaction | null): void {

@@ -7,7 +7,7 @@ import {
   aclResource,
   constantOf,
 } from '../../engine/security/acl-codes.ts';
-import type { RuleContent } from '../../engine/security/rule-filter.ts';
+import type { AclContent } from '../../engine/security/rule-filter.ts';
 import { HttpError } from '../http/http-error.ts';
 
 /** Names of codes in the form of the HTTP API: TRANSACTIONAL_ID for TransactionalId. */
@@ -39,7 +39,7 @@ export function codeOfName(kind: keyof typeof aclNames, name: unknown): number {
 }
 
 /** A permission as the HTTP API shows it. */
-export function namedRule(rule: RuleContent) {
+export function namedRule(rule: AclContent) {
   return {
     resource_type: nameOfCode('resource_type', rule.resourceType),
     resource_name: rule.resourceName,

@@ -145,7 +145,7 @@ test('with queued.max.requests in progress the others wait, and all get response
     isDone = true;
   });
   while (!isDone) {
-    for (const { requestsUnderWay } of await node.stats()) max = Math.max(max, requestsUnderWay);
+    for (const { requestsInFlight } of await node.stats()) max = Math.max(max, requestsInFlight);
     await sleep(1);
   }
   await responded;

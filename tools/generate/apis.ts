@@ -1,7 +1,7 @@
 /** docs/reference/apis.md from the tables of APIs. Run it to write the page; with --check it only tells whether that is needed. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Api, lackOfCheck } from '../../engine/broker/api.ts';
+import { type Api, missingAuthorization } from '../../engine/broker/api.ts';
 import { brokerApis, telemetryApis } from '../../engine/broker/handlers/table.ts';
 import { privateApis } from '../../engine/broker/private-apis/table.ts';
 import { decidedApis } from '../../engine/controller/api-calls.ts';
@@ -32,7 +32,7 @@ export function apisWithoutCheck(): string[] {
   const found: string[] = [];
   const complain = (key: number, lack: string): number => found.push(`${apiRow(key)?.name ?? key} ${lack}`);
   for (const api of [...brokerApis, ...controllerApis]) {
-    const lack = lackOfCheck(api);
+    const lack = missingAuthorization(api);
     if (lack !== null) complain(api.key, lack);
     else if (api.authorize === 'atController' && !served.has(api.key)) {
       complain(api.key, 'is left to the controller, which does not have it: add it to engine/controller/api-calls.ts');

@@ -4,7 +4,7 @@
  */
 import type { EntityLimits } from '../../../client/quotas.ts';
 import type { SegmentEpoch } from '../../../engine/base/segment-store.ts';
-import type { RuleContent } from '../../../engine/security/rule-filter.ts';
+import type { AclContent } from '../../../engine/security/rule-filter.ts';
 
 export interface Manifest {
   /** `20261225T211300123Z-1a2b3c`: ids sort by time. */
@@ -169,7 +169,7 @@ export interface GroupOffset extends Commit {
 
 export interface AccessPart {
   /** Null: the cluster has no authorizer, or the backup is of some topics only. */
-  readonly acls: readonly RuleContent[] | null;
+  readonly acls: readonly AclContent[] | null;
   readonly users: readonly UserCredential[];
   readonly quotas: readonly EntityLimits[];
 }

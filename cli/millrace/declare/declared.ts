@@ -1,6 +1,6 @@
 /** What files say that a cluster should have, whichever format they are in. */
 import type { EntityNames } from '../../../client/quotas.ts';
-import { contentOf, type RuleContent } from '../../../engine/metadata/access-rules.ts';
+import { contentOf, type AclContent } from '../../../engine/metadata/access-rules.ts';
 import {
   type AclOperation,
   type AclResource,
@@ -99,14 +99,14 @@ export class Declared {
   readonly quotas = new Named<DeclaredQuota>();
   readonly users = new Named<DeclaredUser>();
   /** By their content. */
-  readonly rules = new Map<string, RuleContent>();
+  readonly rules = new Map<string, AclContent>();
 
   addComplete(kind: Kind): void {
     this.kinds.add(kind);
     this.complete.add(kind);
   }
 
-  addRule(rule: RuleContent): void {
+  addRule(rule: AclContent): void {
     this.kinds.add('acls');
     this.rules.set(contentOf(rule), rule);
     if (this.rules.size > maxRules) throw new CommandError(`the files make more than ${maxRules} ACLs`);

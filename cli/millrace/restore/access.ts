@@ -5,11 +5,11 @@ import { refuseError } from '../../../client/errors.ts';
 import { allQuotas, changeQuotas, type EntityLimits } from '../../../client/quotas.ts';
 import { describeCredentials } from '../../../client/scram-credentials.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { RuleContent } from '../../../engine/security/rule-filter.ts';
+import type { AclContent } from '../../../engine/security/rule-filter.ts';
 import type { AccessPart, UserCredential } from '../backup/manifest.ts';
 
 export interface PlannedAccess {
-  readonly acls: readonly RuleContent[];
+  readonly acls: readonly AclContent[];
   readonly users: readonly UserCredential[];
   readonly quotas: readonly EntityLimits[];
 }
@@ -23,7 +23,7 @@ export function* inPieces<T>(items: readonly T[], size = changesPerRequest): Gen
   for (let from = 0; from < items.length; from += size) yield items.slice(from, from + size);
 }
 
-const ruleKey = (rule: RuleContent): string => {
+const ruleKey = (rule: AclContent): string => {
   const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = rule;
   return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permissionType]);
 };

@@ -19,12 +19,12 @@ import { ProduceResponseWriter } from '../../protocol/views/produce-response-wri
 import type { Access } from '../../security/access.ts';
 import { Admissions } from '../admissions.ts';
 import type { ApiHandler, ListenerContext } from '../api.ts';
-import { whyNotLed } from '../ask-owners.ts';
+import { notLeaderError } from '../ask-owners.ts';
 import { LeaderHints } from '../leader-hints.ts';
 import { ProduceCall } from '../ports.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { errorOf, type Participant, takePart } from '../take-part.ts';
+import { errorOf, type TransactionParticipant, verifyTransaction } from '../take-part.ts';
 import { throttle } from '../throttle.ts';
 
 /**
@@ -93,7 +93,7 @@ export function produceHandler(api: ApiRow, { services }: ListenerContext<Broker
       const produce = new ServedProduce(request, services, view.acks, view.timeoutMs);
       produce.plan(!hasForeignTransaction(request));
       if (produce.isInTransaction) {
-        produce.takePart(admissions);
+        produce.verifyTransaction(admissions);
         return true;
       }
       if (produce.count > 0) return services.produce.start(produce, resume);
@@ -176,7 +176,7 @@ class ServedProduce extends ProduceCall {
     } else if (partitions.leader(row) !== services.nodeId) {
       result.row = row;
       result.topicGeneration = topics.generationOf(topicRow);
-      result.errorCode = whyNotLed(services, row);
+      result.errorCode = notLeaderError(services, row);
     } else {
       result.row = row;
       const shard = services.placement.shardOf(topics.nameHashOf(topicRow), view.partition);
@@ -202,7 +202,7 @@ class ServedProduce extends ProduceCall {
   }
 
   /** Verifies the partitions with the transaction coordinator, and appends the batches that pass. */
-  takePart(admissions: Admissions): void {
+  verifyTransaction(admissions: Admissions): void {
     const { services, request, bytes, transactional } = this;
     const { topics } = services;
     const first = transactional[0]!.from;
@@ -223,14 +223,14 @@ class ServedProduce extends ProduceCall {
       return { topic: topics.nameOf(topicRow), partitions: [partition] };
     });
     admissions.asked(participant);
-    takePart(services, request, participant, partitions, (codes, verifiedAtMs) => {
+    verifyTransaction(services, request, participant, partitions, (codes, verifiedAtMs) => {
       admissions.onResponse(participant, results, codes, verifiedAtMs);
       this.enterVerified(participant, codes, verifiedAtMs);
     });
   }
 
   /** `codes`: the coordinator's error code for each batch of the transaction. */
-  private enterVerified(participant: Participant, codes: readonly number[], verifiedAtMs: number): void {
+  private enterVerified(participant: TransactionParticipant, codes: readonly number[], verifiedAtMs: number): void {
     const { request, services, bytes, transactional } = this;
     const { producerId, epoch, adds } = participant;
     const knowsAbortable = request.version >= abortableSince;
@@ -291,7 +291,7 @@ class ServedProduce extends ProduceCall {
     const { request, services, results, acks } = this;
     const { exchange } = request;
     for (const result of results) count(services, result);
-    services.watch?.traffic?.countProduce(request, results, this.words);
+    services.monitoring?.traffic?.countProduce(request, results, this.words);
     const throttleMs = throttle(services.quotas, request, 'producer_byte_rate', this.requestBytes);
     if (acks === 0) {
       // With acks=0 there is no response: the client learns of a failure because its connection is closed.
@@ -304,13 +304,13 @@ class ServedProduce extends ProduceCall {
       let next = 0;
       for (const { nameStart, nameBytes, partitionCount } of this.topics) {
         responseWriter.topic(this.names, nameStart, nameBytes, partitionCount);
-        for (const end = next + partitionCount; next < end; next++) this.respondToPartition(results[next]!);
+        for (const end = next + partitionCount; next < end; next++) this.writePartitionResponse(results[next]!);
       }
       responseWriter.end(throttleMs, this.hints?.endpoints ?? noErrors);
     });
   }
 
-  private respondToPartition(result: PartitionResult): void {
+  private writePartitionResponse(result: PartitionResult): void {
     const { request, services } = this;
     const { row, errorCode: code } = result;
     services.metrics.countError(request.api.key, code);
@@ -323,7 +323,7 @@ class ServedProduce extends ProduceCall {
       code,
       result.baseOffset,
       result.logAppendTimeMs,
-      code !== 0 && !tellsLogStart(result, detail) ? -1 : Math.max(services.runtime.logStartOffset(row), 0),
+      code !== 0 && !includesLogStart(result, detail) ? -1 : Math.max(services.runtime.logStartOffset(row), 0),
       detail?.recordErrors ?? noErrors,
       detail?.message ?? null,
       leader?.id ?? -1,
@@ -368,7 +368,7 @@ function transactionalIdOf(bytes: Uint8Array): string {
 }
 
 /** The response has the log start offset if the log rejected the batch, but not if the batch never reached the log. */
-function tellsLogStart({ entry, errorCode: code }: PartitionResult, detail: ProduceDetail | undefined): boolean {
+function includesLogStart({ entry, errorCode: code }: PartitionResult, detail: ProduceDetail | undefined): boolean {
   if (entry === -1) return false;
   const beforeLog = code === errorCode.INVALID_RECORD && (detail?.recordErrors.length ?? 0) === 0;
   return !beforeLog && !withoutLogStart.has(code);

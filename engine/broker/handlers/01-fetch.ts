@@ -3,7 +3,7 @@ import type { ApiRow } from '../../protocol/api-table.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { clusterName } from '../../security/acl-codes.ts';
 import type { ApiHandler, ListenerContext } from '../api.ts';
-import { whyNotLed } from '../ask-owners.ts';
+import { notLeaderError } from '../ask-owners.ts';
 import type { FetchPartition } from '../fetch-sessions.ts';
 import { FetchTarget } from '../ports.ts';
 import type { Request } from '../request.ts';
@@ -144,7 +144,7 @@ function targetOf(
   const mayServe =
     partitions.leader(row) === services.nodeId ||
     (!reader.onlyOfLeaders && partitions.replicas(row).includes(services.nodeId));
-  if (!mayServe) return whyNotLed(services, row, partition.currentLeaderEpoch);
+  if (!mayServe) return notLeaderError(services, row, partition.currentLeaderEpoch);
   const target = new FetchTarget(
     services.placement.shardOf(topics.nameHashOf(topicRow), partition.partition),
     row,

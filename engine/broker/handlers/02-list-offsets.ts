@@ -3,7 +3,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { ListOffsetsPartition, ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import type { ListOffsetsPartitionResponse } from '../../protocol/generated/list-offsets-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
+import { askOwners, type OwnerItem, locatePartition } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { ListOffsetsItem, ListOffsetsResult } from '../partition-questions.ts';
 
@@ -22,7 +22,7 @@ import type { ListOffsetsItem, ListOffsetsResult } from '../partition-questions.
 const isolation = { readUncommitted: 0, readCommitted: 1 } as const;
 
 /** The first version with each special value. */
-const placesSince: ReadonlyMap<bigint, number> = new Map([
+const specialTimestampsSince: ReadonlyMap<bigint, number> = new Map([
   [-1n, 0],
   [-2n, 0],
   [-3n, 7],
@@ -46,7 +46,7 @@ export const handleListOffsets: HandlerOf<'ListOffsets'> = (request, context, se
     for (const [index, asked] of partitions) {
       const code = isolationIsKnown ? checkTimestamp(asked, context.version) : errorCode.UNKNOWN_SERVER_ERROR;
       const reader = { onlyOfLeader, currentLeaderEpoch: asked?.currentLeaderEpoch };
-      const place = code === 0 ? placeOf(services, topicRow, index, reader) : code;
+      const place = code === 0 ? locatePartition(services, topicRow, index, reader) : code;
       if (typeof place === 'number') {
         responded.set(index, { partitionIndex: index, errorCode: place });
         continue;
@@ -94,7 +94,7 @@ function withoutRepetition(request: ListOffsetsRequest): Map<string, Map<number,
 function checkTimestamp(asked: ListOffsetsPartition | null, version: number): number {
   if (asked === null) return errorCode.INVALID_REQUEST;
   if (asked.timestamp >= 0n) return 0;
-  const since = placesSince.get(asked.timestamp);
+  const since = specialTimestampsSince.get(asked.timestamp);
   return since !== undefined && version >= since ? 0 : errorCode.UNSUPPORTED_VERSION;
 }
 

@@ -22,7 +22,7 @@ const topicNames = [offsetsTopic, transactionTopic, shareStateTopic];
 const topicOfType = [coordinatorTopics.group, coordinatorTopics.transaction, coordinatorTopics.share];
 const severalSince = 4;
 const sharesSince = 6;
-const nobody = { nodeId: -1, host: '', port: -1 } as const;
+const noNode = { nodeId: -1, host: '', port: -1 } as const;
 
 export const handleFindCoordinator: HandlerOf<'FindCoordinator'> = (request, context, services, respond) => {
   const reply = (): void => respond(responseOf(request, context, services));
@@ -60,7 +60,7 @@ function responseOf(
   const [found] = coordinators as [Init<Coordinator>];
   // A request for several groups comes from an admin tool, and not from a member that waits for its group.
   if (coordinators.length === 1 && found.nodeId === services.nodeId)
-    services.lostClients?.toldToCome(context, services);
+    services.lostClients?.directedHere(context, services);
   if (context.version >= severalSince) return { coordinators };
   const { nodeId, host, port, errorCode: code = 0 } = found;
   const message = code === 0 ? 'NONE' : found.errorMessage || errorMessage(code);
@@ -70,7 +70,7 @@ function responseOf(
 function coordinatorOf(key: string, type: number, context: Request, services: BrokerServices): Init<Coordinator> {
   if (!isValid(key, type, context.version)) {
     const code = errorCode.INVALID_REQUEST;
-    return { key, ...nobody, errorCode: code, errorMessage: type === keyType.share ? '' : errorMessage(code) };
+    return { key, ...noNode, errorCode: code, errorMessage: type === keyType.share ? '' : errorMessage(code) };
   }
   const { topics, partitions } = services;
   const topicRow = topics.findByNameString(topicNames[type]!);
@@ -85,6 +85,6 @@ function coordinatorOf(key: string, type: number, context: Request, services: Br
 function reachedAt(key: string, leader: NodeId, context: Request, services: BrokerServices): Init<Coordinator> {
   const broker = services.cluster().brokers.find(({ id, fenced }) => id === leader && !fenced);
   const endpoint = broker === undefined ? undefined : endpointOf(broker, context.identity.listenerName);
-  if (endpoint === undefined) return { key, ...nobody, errorCode: errorCode.COORDINATOR_NOT_AVAILABLE };
+  if (endpoint === undefined) return { key, ...noNode, errorCode: errorCode.COORDINATOR_NOT_AVAILABLE };
   return { key, nodeId: leader, host: endpoint.host, port: endpoint.port };
 }

@@ -2,7 +2,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { SaslHandshakeRequest } from '../../protocol/generated/sasl-handshake-request.js';
 import type { SaslHandshakeResponse } from '../../protocol/generated/sasl-handshake-response.js';
 import type { Respond } from '../answer.ts';
-import { Authentication, type AuthenticationServices, refuseLate } from '../log-in.ts';
+import { Authentication, type AuthenticationServices, failAfterDelay } from '../log-in.ts';
 import type { Request } from '../request.ts';
 
 /**
@@ -24,7 +24,7 @@ export function handleSaslHandshake(
   const listener = services.sasl.of(peer.identity.listenerName);
   const { mechanisms } = listener;
   const refuse = (code: number, why: string): void => {
-    refuseLate(services, listener, peer.identity, exchange, why, () => respond({ errorCode: code, mechanisms }));
+    failAfterDelay(services, listener, peer.identity, exchange, why, () => respond({ errorCode: code, mechanisms }));
   };
   if (authentication?.isRunning === true) {
     refuse(errorCode.ILLEGAL_SASL_STATE, 'a second SaslHandshake arrived before authentication was complete');

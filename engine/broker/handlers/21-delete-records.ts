@@ -2,7 +2,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { DeleteRecordsRequest } from '../../protocol/generated/delete-records-request.js';
 import type { DeleteRecordsPartitionResult } from '../../protocol/generated/delete-records-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
+import { askOwners, type OwnerItem, locatePartition } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { DeleteRecordsItem, DeleteRecordsResult } from '../partition-questions.ts';
 import type { BrokerServices } from '../services.ts';
@@ -25,7 +25,7 @@ export const handleDeleteRecords: HandlerOf<'DeleteRecords'> = (request, context
     responses.set(name, responded);
     const topicRow = services.topics.findByNameString(name);
     for (const [partitionIndex, offset] of offsets) {
-      const place = placeOf(services, topicRow, partitionIndex);
+      const place = locatePartition(services, topicRow, partitionIndex);
       const code = typeof place === 'number' ? place : internalCode(services, topicRow);
       responded.set(partitionIndex, { partitionIndex, errorCode: code, lowWatermark: noOffset });
       if (typeof place === 'number' || code !== 0) continue;

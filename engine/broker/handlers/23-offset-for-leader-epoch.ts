@@ -1,7 +1,7 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { EpochEndOffset } from '../../protocol/generated/offset-for-leader-epoch-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
+import { askOwners, type OwnerItem, locatePartition } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { EpochEndItem, EpochEndResponse } from '../partition-questions.ts';
 
@@ -16,7 +16,7 @@ export const handleOffsetForLeaderEpoch: HandlerOf<'OffsetForLeaderEpoch'> = (re
     const topicRow = services.topics.findByNameString(topic);
     const partitions: Init<EpochEndOffset>[] = [];
     for (const { partition, currentLeaderEpoch, leaderEpoch } of asked) {
-      const place = placeOf(services, topicRow, partition, { currentLeaderEpoch });
+      const place = locatePartition(services, topicRow, partition, { currentLeaderEpoch });
       const at = partitions.length;
       partitions.push({ partition, errorCode: typeof place === 'number' ? place : 0 });
       if (typeof place === 'number') continue;

@@ -1,7 +1,7 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import { countdown } from '../../base/countdown.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import { placeOf } from '../ask-owners.ts';
+import { locatePartition } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { MarkerItem } from '../transaction-questions.ts';
 
@@ -23,7 +23,7 @@ export const handleWriteTxnMarkers: HandlerOf<'WriteTxnMarkers'> = (request, _co
       name,
       partitions: partitionIndexes.map((partitionIndex) => {
         const result = { partitionIndex, errorCode: 0 };
-        const place = placeOf(services, services.topics.findByNameString(name), partitionIndex);
+        const place = locatePartition(services, services.topics.findByNameString(name), partitionIndex);
         if (typeof place === 'number') {
           result.errorCode = place;
           return result;

@@ -6,7 +6,7 @@ import type { Init } from '../../protocol/types.ts';
 import { groupPartitionCount } from '../ask-groups.ts';
 import { offsetsTopic } from '../group-questions.ts';
 import type { HandlerOf } from '../handler.ts';
-import { errorOf, takePart } from '../take-part.ts';
+import { errorOf, verifyTransaction } from '../take-part.ts';
 import { commitOffsets } from './08-offset-commit.ts';
 
 /**
@@ -39,7 +39,7 @@ export const handleTxnOffsetCommit: HandlerOf<'TxnOffsetCommit'> = (request, con
   }
   const participant = { transactionalId, producerId, epoch, adds: context.version >= addsSince };
   const partitions = [partitionOfGroup(groupId, count)];
-  takePart(services, context, participant, [{ topic: offsetsTopic, partitions }], ([code = 0], verifiedAtMs) => {
+  verifyTransaction(services, context, participant, [{ topic: offsetsTopic, partitions }], ([code = 0], verifiedAtMs) => {
     if (code !== 0) {
       const refused = errorOf(code, participant, context.version >= abortableSince);
       respond(everywhere(refused === errorCode.NOT_ENOUGH_REPLICAS ? errorCode.COORDINATOR_LOAD_IN_PROGRESS : refused));

@@ -1,5 +1,5 @@
 import { limits } from '../../base/limits.ts';
-import type { AccessRule } from '../../metadata/access-rules.ts';
+import type { StandardAcl } from '../../metadata/access-rules.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { DescribeAclsRequest } from '../../protocol/generated/describe-acls-request.js';
 import type { DescribeAclsResource, DescribeAclsResponse } from '../../protocol/generated/describe-acls-response.js';
@@ -7,7 +7,7 @@ import { inParts } from '../../protocol/message-in-parts.ts';
 import { ProtocolError } from '../../protocol/protocol-error.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
-import { hasKnownPattern, matches, type RuleFilter } from '../../security/rule-filter.ts';
+import { hasKnownPattern, matches, type AclBindingFilter } from '../../security/rule-filter.ts';
 import type { Handle } from '../api.ts';
 
 interface WithAuthorizer {
@@ -26,17 +26,17 @@ export function handleDescribeAcls(
     }
     if (!hasKnownPattern(request))
       throw new ProtocolError('out-of-range', 'an ACL filter has an unknown pattern type');
-    const resources = describeRules(authorizer.rulesNow(), request);
+    const resources = describeAcls(authorizer.currentAcls(), request);
     respond((lists) => ({ resources: lists.of(inParts(resources, limits.describedAtOnce)) }));
   };
 }
 
 /** The matching ACLs, grouped by resource as DescribeAcls returns them. */
-function describeRules(rules: Iterable<AccessRule>, filter: RuleFilter): Init<DescribeAclsResource>[] {
+function describeAcls(acls: Iterable<StandardAcl>, filter: AclBindingFilter): Init<DescribeAclsResource>[] {
   const resources = new Map<string, { resource: Init<DescribeAclsResource>; acls: object[] }>();
-  for (const rule of rules) {
-    if (!matches(filter, rule)) continue;
-    const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = rule;
+  for (const acl of acls) {
+    if (!matches(filter, acl)) continue;
+    const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;
     const key = `${resourceType} ${patternType} ${resourceName}`;
     let known = resources.get(key);
     if (known === undefined) {

@@ -15,11 +15,11 @@ import type {
 import type { ListsInParts } from '../../protocol/message-in-parts.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { Respond } from '../answer.ts';
-import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
+import { askOwners, type OwnerItem, locatePartition } from '../ask-owners.ts';
 import type { LogSizeResponse, PartitionItem } from '../partition-questions.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices, LogDirectoryView } from '../services.ts';
-import { UnmadeLogs } from '../unmade-logs.ts';
+import { UncreatedLogs } from '../unmade-logs.ts';
 
 /**
  * DescribeLogDirs, versions 1 to 5: the node's log directories and the logs in each of them. The size of the volume
@@ -87,7 +87,7 @@ function* unmeasured(
       1 +
       forEachReplica(topicRow, asked, services, (partition, row) => {
         if (runtime.logDirectory(row) < 0 || runtime.sizeBytes(row) !== unknownSize) return;
-        const place = placeOf(services, topicRow, partition);
+        const place = locatePartition(services, topicRow, partition);
         if (typeof place === 'number') return;
         const { owner, topicGeneration } = place;
         items.push({ owner, item: { row, topicGeneration }, onResponse: () => {} });
@@ -133,7 +133,7 @@ function* topicsIn(
   directories: readonly LogDirectoryView[],
 ): Generator<Topic[], Topic[], undefined> {
   const { topics, runtime } = services;
-  const unmade = new UnmadeLogs(services, directories);
+  const uncreated = new UncreatedLogs(services, directories);
   let part: Topic[] = [];
   let looks = 0;
   for (const topicRow of topicsAsked(asked, services)) {
@@ -147,7 +147,7 @@ function* topicsIn(
       forEachReplica(topicRow, asked, services, (partition, row) => {
         const found = runtime.logDirectory(row);
         if (found === directory) add(partition, runtime.sizeBytes(row), 0, false);
-        else if (found === -1 && unmade.directoryOf(topicRow, partition, row) === directory) {
+        else if (found === -1 && uncreated.directoryOf(topicRow, partition, row) === directory) {
           add(partition, 0, 0, false);
         }
         if (runtime.futureDirectory(row) !== directory) return;

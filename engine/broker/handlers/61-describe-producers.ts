@@ -4,7 +4,7 @@ import { topicNameProblem } from '../../metadata/topic-names.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import type { PartitionResponse, ProducerState } from '../../protocol/generated/describe-producers-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { askOwners, type OwnerItem, type PartitionPlace, placeOf } from '../ask-owners.ts';
+import { askOwners, type OwnerItem, type PartitionLocation, locatePartition } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { ProducerDescription, ProducersItem, ProducersResponse } from '../partition-questions.ts';
 import type { Request } from '../request.ts';
@@ -22,7 +22,7 @@ interface Described {
 }
 
 interface Asked {
-  readonly place: PartitionPlace;
+  readonly place: PartitionLocation;
   readonly into: Described;
 }
 
@@ -35,7 +35,7 @@ export const handleDescribeProducers: HandlerOf<'DescribeProducers'> = (request,
     const partitions = partitionIndexes.map((partitionIndex): Init<PartitionResponse> => {
       const into: Described = { partitionIndex, errorCode: 0, errorMessage: null, activeProducers: [] };
       if (problem !== null) return Object.assign(into, problem);
-      const place = placeOf(services, topicRow, partitionIndex);
+      const place = locatePartition(services, topicRow, partitionIndex);
       const known = typeof place === 'number' ? undefined : asked.get(place.row);
       if (typeof place === 'number') into.errorCode = place;
       else if (known === undefined) asked.set(place.row, { place, into });

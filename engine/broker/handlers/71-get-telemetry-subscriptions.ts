@@ -11,8 +11,8 @@ import type { BrokerServices } from '../services.ts';
 export function handleGetTelemetrySubscriptions(
   { clientInstanceId }: GetTelemetrySubscriptionsRequest,
   context: Request,
-  { watch }: BrokerServices,
+  { monitoring }: BrokerServices,
   respond: Respond<GetTelemetrySubscriptionsResponse>,
 ): void {
-  respond(watch!.telemetry!.subscribe(clientInstanceId, context));
+  respond(monitoring!.telemetry!.subscribe(clientInstanceId, context));
 }

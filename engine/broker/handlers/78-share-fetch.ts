@@ -3,15 +3,15 @@ import { partitionKey } from '../../base/partition-key.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ShareFetchRequest } from '../../protocol/generated/share-fetch-request.js';
 import type { PartitionData, ShareFetchResponse } from '../../protocol/generated/share-fetch-response.js';
-import { type FetchTerms, type ShareDelivery, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
+import { type ShareFetchParams, type ShareDelivery, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
 import { emptyBytes, type Init } from '../../protocol/types.ts';
 import type { Respond } from '../answer.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { type Gathered, Gathering, lockedIn } from '../share/gathering.ts';
+import { type Gathered, DelayedShareFetch, lockedIn } from '../share/gathering.ts';
 import { openSession } from '../share/open-session.ts';
-import { endSession, giveBack, type Placed, sharePlace } from '../share/share-owners.ts';
+import { endSession, giveBack, type Placed, locateSharePartition } from '../share/share-owners.ts';
 import {
   type Acknowledged,
   acknowledge,
@@ -103,7 +103,7 @@ function serve(call: Call, session: MemberSession): void {
 function update({ request, services }: Call, session: MemberSession): boolean {
   for (const { topicId, partitions } of request.topics) {
     for (const { partitionIndex: partition } of partitions) {
-      const isLed = (): boolean => typeof sharePlace(services, { topicId, partition }) !== 'number';
+      const isLed = (): boolean => typeof locateSharePartition(services, { topicId, partition }) !== 'number';
       if (!services.shares.sessions.addPartition(session, topicId, partition, isLed)) return false;
     }
   }
@@ -112,7 +112,7 @@ function update({ request, services }: Call, session: MemberSession): boolean {
     for (const partition of partitions) {
       const known = session.partitions.get(partitionKey(topicId, partition));
       if (known !== undefined)
-        services.shares.sessions.forget(session, known, typeof sharePlace(services, known) !== 'number');
+        services.shares.sessions.forget(session, known, typeof locateSharePartition(services, known) !== 'number');
     }
   }
   return true;
@@ -125,25 +125,25 @@ function fetch(call: Call, session: MemberSession, done: (gathered: Gathered) =>
   const placed: Placed<SessionPartition>[] = [];
   for (const about of request.isRenewAck ? [] : session.partitions.values()) {
     if (about.isForgotten) continue;
-    const place = sharePlace(services, about, access);
+    const place = locateSharePartition(services, about, access);
     if (typeof place === 'number') refused.set(about, { ...nothing, errorCode: place });
     else placed.push({ place, about });
   }
-  const terms = termsOf(call);
-  if (placed.length === 0 || terms.maxRecords <= 0 || request.maxBytes <= 0) {
+  const params = paramsOf(call);
+  if (placed.length === 0 || params.maxRecords <= 0 || request.maxBytes <= 0) {
     done(refused);
     return;
   }
   // Each fetch begins at another partition, so that a full one does not keep the others waiting.
   const first = request.shareSessionEpoch % placed.length;
   const inTurn = first === 0 ? placed : [...placed.slice(first), ...placed.slice(0, first)];
-  new Gathering(services, session, inTurn, terms, (gathered) => {
+  new DelayedShareFetch(services, session, inTurn, params, (gathered) => {
     for (const [about, delivery] of refused) gathered.set(about, delivery);
     done(gathered);
   }).begin();
 }
 
-function termsOf({ request, context, services }: Call): FetchTerms {
+function paramsOf({ request, context, services }: Call): ShareFetchParams {
   const { quotas } = services;
   const ofQuota = quotas.has('consumer_byte_rate')
     ? quotas.burst('consumer_byte_rate', context.quotaClient)
@@ -201,16 +201,16 @@ function reply(call: Call, session: MemberSession, acknowledged: Map<string, Ack
   let bytes = 0;
   const hasFetched = request.shareSessionEpoch !== shareEpoch.close && request.maxRecords > 0 && request.maxBytes > 0;
   for (const [key, about] of session.partitions) {
-    const delivery = gathered.get(about) ?? (hasFetched && about.mustTell && !about.isForgotten ? nothing : undefined);
+    const delivery = gathered.get(about) ?? (hasFetched && about.mustInclude && !about.isForgotten ? nothing : undefined);
     if (delivery === undefined) continue;
-    about.mustTell = delivery.errorCode !== 0;
+    about.mustInclude = delivery.errorCode !== 0;
     add(about, delivery, acknowledged.get(key)?.outcome);
     acknowledged.delete(key);
     bytes += delivery.records.length;
     count(services, about, delivery);
   }
   for (const about of acknowledged.values()) add(about, nothing, about.outcome);
-  services.watch?.traffic?.countShareFetch(context, gathered, services.topics);
+  services.monitoring?.traffic?.countShareFetch(context, gathered, services.topics);
   const throttleTimeMs = throttle(services.quotas, context, 'consumer_byte_rate', bytes);
   respond(made.response(services.shares.lockMsOf(session.groupId), throttleTimeMs));
 }

@@ -34,7 +34,7 @@ export const handleStreamsGroupHeartbeat: HandlerOf<'StreamsGroupHeartbeat'> = (
     const trouble = createStreamsTopics(services, context, missing, 2 * response.heartbeatIntervalMs!);
     const status = response.status!.map((each) =>
       each.statusCode === statusCode.missingInternalTopics
-        ? { ...each, statusDetail: cut(each.statusDetail + trouble) }
+        ? { ...each, statusDetail: truncate(each.statusDetail + trouble) }
         : each,
     );
     respond({ ...response, status });
@@ -43,12 +43,12 @@ export const handleStreamsGroupHeartbeat: HandlerOf<'StreamsGroupHeartbeat'> = (
 
 /** A message that lists a client's topics must still fit in a response. */
 const longestText = 8000;
-const cut = (text: string): string => text.slice(0, longestText);
+const truncate = (text: string): string => text.slice(0, longestText);
 
 function namesFault(names: readonly string[]): string | null {
   const reserved = names.filter((name) => internalTopics.has(name));
   if (reserved.length > 0)
     return `Use of Kafka internal topics ${reserved.join(',')} in a Kafka Streams topology is prohibited.`;
   const invalid = names.filter((name) => topicNameProblem(name) !== null);
-  return invalid.length === 0 ? null : `Topic names ${cut(invalid.join(','))} are not valid topic names.`;
+  return invalid.length === 0 ? null : `Topic names ${truncate(invalid.join(','))} are not valid topic names.`;
 }

@@ -57,14 +57,14 @@ export function sendResponse(
   responseWriter.end(hints?.endpoints ?? []);
   services.metrics.countError(request.api.key, 0);
   for (const target of targets) if (target !== undefined) count(services, target, context.reader);
-  services.watch?.traffic?.countFetch(request, targets);
+  services.monitoring?.traffic?.countFetch(request, targets);
   noteHome(request, context, targets);
   if (services.trafficSample.isRecording) services.trafficSample.noteFetch(request.peer.id, targets);
   const fetched = targets.filter((target): target is FetchTarget => target?.records !== undefined);
   for (const target of fetched) {
-    const { lengthBytes, lent } = target.records!;
+    const { lengthBytes, fileRegion } = target.records!;
     if (lengthBytes < splicedFromBytes) services.metrics.add('copiedFetchBytes', lengthBytes);
-    lent?.whenTruncated(() => request.exchange.abort('the log was truncated while its records were being sent'));
+    fileRegion?.whenTruncated(() => request.exchange.abort('the log was truncated while its records were being sent'));
   }
   const parts = responseWriter.parts();
   request.respondToBody(parts, releasesOf(parts, fetched));

@@ -387,7 +387,7 @@ export const telemetryApis: readonly Api<BrokerServices>[] = [
 /** The handlers of a shard. */
 export function brokerHandlers(services: BrokerServices): ApiHandler[] {
   return handlersOf(
-    services.watch?.telemetry === undefined ? brokerApis : [...brokerApis, ...telemetryApis],
+    services.monitoring?.telemetry === undefined ? brokerApis : [...brokerApis, ...telemetryApis],
     namedRow,
     services,
     {

@@ -11,14 +11,14 @@ import type { HandlerOf } from '../handler.ts';
 export function withUnreadTimestamps(handle: HandlerOf<'ListOffsets'>): HandlerOf<'ListOffsets'> {
   return (request, context, services, respond) => {
     const asked = offsetsAsked(request);
-    if (asked === null || services.watch === undefined) {
+    if (asked === null || services.monitoring === undefined) {
       handle(request, context, services, respond);
       return;
     }
     const positions = asked.flatMap(({ name: topic, partitions }) =>
       partitions.flatMap(({ partition, offsets }) => offsets.map((offset) => ({ topic, partition, offset }))),
     );
-    services.watch.unreadHere(positions, (unread) => {
+    services.monitoring.unreadHere(positions, (unread) => {
       const left = unread.values();
       const topics = asked.map(({ name, partitions }) => ({
         name,

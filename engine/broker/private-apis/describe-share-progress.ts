@@ -3,7 +3,7 @@ import type { PartitionData } from '../../protocol/generated/share-acknowledge-r
 import type { ShareProgress } from '../../protocol/share-progress.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { HandlerOf } from '../handler.ts';
-import { askShareOwners, itemOf, type Placed, sharePlace } from '../share/share-owners.ts';
+import { askShareOwners, itemOf, type Placed, locateSharePartition } from '../share/share-owners.ts';
 import { groupError, namedPartitions, ShareResponse } from '../share/share-request.ts';
 import type { PartitionById } from '../share/share-sessions.ts';
 
@@ -22,7 +22,7 @@ export const handleDescribeShareProgress: HandlerOf<'ShareAcknowledge'> = (reque
   };
   const placed: Placed<PartitionById>[] = [];
   for (const about of namedPartitions(request).values()) {
-    const place = sharePlace(services, about, context.access, 'Describe');
+    const place = locateSharePartition(services, about, context.access, 'Describe');
     if (typeof place === 'number') add(about, place);
     else placed.push({ place, about });
   }

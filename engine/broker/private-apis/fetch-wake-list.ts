@@ -7,7 +7,7 @@ import {
   noCursor,
   type WakeListPartition,
 } from '../../protocol/wake-list.ts';
-import { askOwners, type OwnerItem, placeOf } from '../ask-owners.ts';
+import { askOwners, type OwnerItem, locatePartition } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { JoinItem, TimedWakeListPage, WakeListQuery } from '../partition-questions.ts';
 import type { Request } from '../request.ts';
@@ -61,7 +61,7 @@ function wait(
   peer.hurry = () => giveUpAfter(0);
   for (const [shard, request] of requests.entries()) {
     if (isOver) return;
-    const asked = services.askCalls(shard, request, (moved) => {
+    const asked = services.askWakeList(shard, request, (moved) => {
       if (isOver) return;
       // A shard that has died is asked again by the next request.
       if (moved === undefined) giveUpAfter(sleepLimits.minListenMs);
@@ -88,7 +88,7 @@ function read(
     respond({ ...nothing, pages: pages.sort((a, b) => a.readAtMs - b.readAtMs) }),
   );
   for (const [shard, request] of requests.entries()) {
-    services.askCalls(shard, { ...request, step: 'read' }, (page) => {
+    services.askWakeList(shard, { ...request, step: 'read' }, (page) => {
       if (typeof page === 'object') pages.push(page);
       oneDone();
     });
@@ -106,7 +106,7 @@ function join(
   const rejectedJoins: WakeListPartition[] = [];
   // A follower asks again for those that are left out.
   for (const { topicId, partition, leaderEpoch } of joins.slice(0, sleepLimits.joinsPerRequest)) {
-    const place = placeOf(services, services.topics.findByIdUuid(topicId), partition);
+    const place = locatePartition(services, services.topics.findByIdUuid(topicId), partition);
     if (typeof place === 'number') continue;
     const { owner, row, topicGeneration } = place;
     const onResponse = (isTaken: boolean | undefined): void => {

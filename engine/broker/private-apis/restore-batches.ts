@@ -1,14 +1,14 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { RestoreBatchesResponse } from '../../protocol/generated/write-txn-markers-response.js';
 import { restoreError } from '../../protocol/restore-error.ts';
-import { askOwners, placeOf } from '../ask-owners.ts';
+import { askOwners, locatePartition } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { RestoreItem } from '../partition-questions.ts';
 
 /** RestoreBatches: appends batches from a backup to a partition that this broker leads (docs/decisions/0047). */
 export const handleRestoreBatches: HandlerOf<'WriteTxnMarkers'> = (request, context, services, respond) => {
   const step = request.restoreBatches!;
-  const place = placeOf(services, services.topics.findByNameString(step.topic), step.partition);
+  const place = locatePartition(services, services.topics.findByNameString(step.topic), step.partition);
   if (typeof place === 'number') {
     respond({ restoreResult: restoreError(place) });
     return;

@@ -1,6 +1,6 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import { acquiredCount, type FetchTerms, type ShareDelivery } from '../../protocol/share-calls.ts';
+import { acquiredCount, type ShareFetchParams, type ShareDelivery } from '../../protocol/share-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { BrokerServices } from '../services.ts';
 import { byOwner, giveBack, itemOf, type Placed } from './share-owners.ts';
@@ -29,7 +29,7 @@ export function lockedIn(gathered: Gathered): Locked[] {
  * together, so they are first polled one at a time. If none has records, the fetch waits on all of them. The first
  * response wins, and the records in later ones are released.
  */
-export class Gathering {
+export class DelayedShareFetch {
   private readonly services: BrokerServices;
   private readonly session: MemberSession;
   private readonly parts: readonly Part[];
@@ -37,20 +37,20 @@ export class Gathering {
   private readonly gathered: Gathered = new Map();
   /** The requests in flight. */
   private readonly open: { readonly owner: ThreadIndex; readonly fetchId: number }[] = [];
-  private terms: FetchTerms;
+  private params: ShareFetchParams;
   private isOver = false;
 
   constructor(
     services: BrokerServices,
     session: MemberSession,
     partitions: readonly Placed<SessionPartition>[],
-    terms: FetchTerms,
+    params: ShareFetchParams,
     done: (gathered: Gathered) => void,
   ) {
     this.services = services;
     this.session = session;
     this.parts = [...byOwner(partitions)];
-    this.terms = { ...terms, minBytes: Math.ceil(terms.minBytes / this.parts.length) };
+    this.params = { ...params, minBytes: Math.ceil(params.minBytes / this.parts.length) };
     this.done = done;
   }
 
@@ -63,9 +63,9 @@ export class Gathering {
 
   private askInTurn(index: number): void {
     const part = this.parts[index];
-    if (part !== undefined && this.terms.maxRecords > 0 && this.terms.maxBytes > 0) {
-      this.ask(part, { ...this.terms, waitMs: 0 }, () => this.askInTurn(index + 1));
-    } else if (this.gathered.size > 0 || this.terms.waitMs <= 0) this.finish();
+    if (part !== undefined && this.params.maxRecords > 0 && this.params.maxBytes > 0) {
+      this.ask(part, { ...this.params, waitMs: 0 }, () => this.askInTurn(index + 1));
+    } else if (this.gathered.size > 0 || this.params.waitMs <= 0) this.finish();
     else this.waitAtAll();
   }
 
@@ -73,12 +73,12 @@ export class Gathering {
     let left = this.parts.length;
     const onResponse = (): void => {
       left -= 1;
-      if (left === 0 || this.gathered.size > 0 || this.terms.minBytes <= 0) this.finish();
+      if (left === 0 || this.gathered.size > 0 || this.params.minBytes <= 0) this.finish();
     };
-    for (const part of this.parts) if (!this.isOver) this.ask(part, this.terms, onResponse);
+    for (const part of this.parts) if (!this.isOver) this.ask(part, this.params, onResponse);
   }
 
-  private ask([owner, placed]: Part, terms: FetchTerms, onResponse: () => void): void {
+  private ask([owner, placed]: Part, params: ShareFetchParams, onResponse: () => void): void {
     const { shares, shard, shards } = this.services;
     const { groupId, memberId } = this.session;
     const asked = { owner, fetchId: shares.sessions.nextFetchId(shard, shards) };
@@ -86,7 +86,7 @@ export class Gathering {
     this.open.push(asked);
     shares.ask(
       owner,
-      { kind: 'share', step: 'fetch', fetchId: asked.fetchId, groupId, memberId, items, terms },
+      { kind: 'share', step: 'fetch', fetchId: asked.fetchId, groupId, memberId, items, params },
       (response) => {
         this.open.splice(this.open.indexOf(asked), 1);
         const deliveries = response ?? placed.map((_, index) => ({ ...ofDeadShard, index }));
@@ -104,9 +104,9 @@ export class Gathering {
 
   private subtract({ acquired, records }: ShareDelivery): void {
     if (acquired.length === 0) return;
-    const maxRecords = this.terms.maxRecords - acquiredCount(acquired);
-    const maxBytes = this.terms.maxBytes - records.length;
-    this.terms = { ...this.terms, maxRecords, maxBytes, minBytes: 1, takesOneBatch: false };
+    const maxRecords = this.params.maxRecords - acquiredCount(acquired);
+    const maxBytes = this.params.maxBytes - records.length;
+    this.params = { ...this.params, maxRecords, maxBytes, minBytes: 1, takesOneBatch: false };
   }
 
   private finish(): void {

@@ -4,27 +4,27 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { ShareItem, SharePartitionRequest, ShareResponses } from '../../protocol/share-calls.ts';
 import type { Access } from '../../security/access.ts';
 import type { AclOperation } from '../../security/acl-codes.ts';
-import { type PartitionPlace, placeOf } from '../ask-owners.ts';
+import { type PartitionLocation, locatePartition } from '../ask-owners.ts';
 import type { BrokerServices } from '../services.ts';
 import type { Locked, MemberSession, PartitionById } from './share-sessions.ts';
 
 /** The place of a partition, or the error code that a share request for it gets. */
-export function sharePlace(
+export function locateSharePartition(
   services: BrokerServices,
   { topicId, partition }: PartitionById,
   access?: Access,
   operation: AclOperation = 'Read',
-): PartitionPlace | number {
+): PartitionLocation | number {
   const { topics } = services;
   const topicRow = topics.findByIdUuid(topicId);
   if (topicRow < 0) return errorCode.UNKNOWN_TOPIC_ID;
   const isRefused = access?.isFree === false && !access.allows(operation, 'Topic', topics.nameOf(topicRow));
-  return isRefused ? errorCode.TOPIC_AUTHORIZATION_FAILED : placeOf(services, topicRow, partition);
+  return isRefused ? errorCode.TOPIC_AUTHORIZATION_FAILED : locatePartition(services, topicRow, partition);
 }
 
 /** An item for one partition that this node leads. */
 export interface Placed<About> {
-  readonly place: PartitionPlace;
+  readonly place: PartitionLocation;
   readonly about: About;
 }
 
@@ -60,13 +60,13 @@ export function askShareOwners<About, Request extends ShareItemsRequest>(
 /** Partitions that this node no longer leads have no locks here. */
 function stillLed<About extends PartitionById>(services: BrokerServices, all: Iterable<About>): Placed<About>[] {
   return [...all].flatMap((about) => {
-    const place = sharePlace(services, about);
+    const place = locateSharePartition(services, about);
     return typeof place === 'number' ? [] : [{ place, about }];
   });
 }
 
 /** The result is ignored: if a release fails, the leader retries it or has lost its locks anyway. */
-const unheeded = (): void => {};
+const ignoreResult = (): void => {};
 
 /** Releases records that never reached their member. */
 export function giveBack(
@@ -78,11 +78,11 @@ export function giveBack(
     const items = some.map((one) => ({ ...itemOf(one), acquired: one.about.acquired }));
     return { kind: 'share', step: 'giveBack', groupId, memberId, items };
   };
-  askShareOwners(services, stillLed(services, locked), request, unheeded, unheeded);
+  askShareOwners(services, stillLed(services, locked), request, ignoreResult, ignoreResult);
 }
 
 /** Ends a session and releases its member's records. `done` when that is stored. */
-export function endSession(services: BrokerServices, session: MemberSession, done = unheeded): void {
+export function endSession(services: BrokerServices, session: MemberSession, done = ignoreResult): void {
   const { groupId, memberId, partitions, isOver } = session;
   services.shares.sessions.remove(session);
   // A session that was replaced has left its locks to its successor.
@@ -90,5 +90,5 @@ export function endSession(services: BrokerServices, session: MemberSession, don
   const request = (some: readonly Placed<unknown>[]): ShareItemsRequest => {
     return { kind: 'share', step: 'leave', groupId, memberId, items: some.map(itemOf) };
   };
-  askShareOwners(services, led, request, unheeded, done);
+  askShareOwners(services, led, request, ignoreResult, done);
 }

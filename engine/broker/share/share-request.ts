@@ -14,7 +14,7 @@ import { servesShareGroups, shareGroupIdFault } from '../group-protocols.ts';
 import { LeaderHints } from '../leader-hints.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { askShareOwners, itemOf, type Placed, sharePlace } from './share-owners.ts';
+import { askShareOwners, itemOf, type Placed, locateSharePartition } from './share-owners.ts';
 import { type MemberSession, type PartitionById, shareEpoch } from './share-sessions.ts';
 
 /** The length of a UUID as text. */
@@ -103,7 +103,7 @@ export function acknowledge(
   const highestType = version >= renewalsSince && request.isRenewAck ? acknowledgeType.renew : acknowledgeType.reject;
   const placed: Placed<Acknowledged>[] = [];
   for (const about of named) {
-    const place = sharePlace(services, about, access);
+    const place = locateSharePartition(services, about, access);
     const isInvalid = place !== errorCode.UNKNOWN_TOPIC_ID && !areWellFormed(about.batches, highestType);
     if (isInvalid) about.outcome = { errorCode: errorCode.INVALID_REQUEST, errorMessage: null };
     else if (typeof place === 'number') about.outcome = { errorCode: place, errorMessage: null };

@@ -19,7 +19,7 @@ export interface PartitionById {
 
 export interface SessionPartition extends PartitionById {
   /** The next response includes it even without records. */
-  mustTell: boolean;
+  mustInclude: boolean;
   /** It is not fetched any more, but the member may still hold locks there. */
   isForgotten: boolean;
 }
@@ -103,7 +103,7 @@ export class ShareSessions {
       if (this.partitionCount >= (isLed() ? maxPartitions : maxForAnyPartition)) return false;
       this.partitionCount += 1;
     }
-    session.partitions.set(key, { topicId, partition, mustTell: true, isForgotten: false });
+    session.partitions.set(key, { topicId, partition, mustInclude: true, isForgotten: false });
     return true;
   }
 

@@ -95,12 +95,12 @@ export class BrokerRegistration {
    * What the last heartbeat said, or the one under way: whether the broker may serve, how many directories failed, and
    * which take no new replicas.
    */
-  #saidReady = false;
-  #saidOffline = 0;
-  #saidCordoned: readonly DirectoryId[] = [];
-  #saidSilent: readonly NodeId[] = [];
+  #reportedReady = false;
+  #reportedOffline = 0;
+  #reportedCordoned: readonly DirectoryId[] = [];
+  #reportedSilent: readonly NodeId[] = [];
   /** The error of the last failed registration, so that retries do not log it again. */
-  #saidError = 0;
+  #reportedError = 0;
   /** The controller no longer knows the epoch. */
   #isStale = false;
   #registrationLimit: Timer | null = null;
@@ -256,7 +256,7 @@ export class BrokerRegistration {
       this.#registrationLimit?.cancel();
       this.#epoch = Number(response.brokerEpoch);
       this.#isStale = false;
-      this.#saidError = 0;
+      this.#reportedError = 0;
       if (this.#phase === 'registering') this.#phase = 'running';
       this.#options.registered?.();
       this.#heartbeat();
@@ -266,8 +266,8 @@ export class BrokerRegistration {
       this.#refused(errorName(code) ?? String(code));
       return;
     }
-    if (code !== this.#saidError) logger.info({ error: errorName(code) }, this.#waitsFor(code));
-    this.#saidError = code;
+    if (code !== this.#reportedError) logger.info({ error: errorName(code) }, this.#waitsFor(code));
+    this.#reportedError = code;
     this.#later(registrationRetryMs, () => this.#registerBroker());
   }
 
@@ -297,19 +297,19 @@ export class BrokerRegistration {
     const { nodeId, imageOffset, cordonedLogDirs } = this.#options;
     const isLeaving = this.#phase === 'leaving';
     const offlineLogDirs = this.#options.offlineLogDirs();
-    this.#saidReady = this.#isReady;
-    this.#saidOffline = offlineLogDirs.length;
-    this.#saidCordoned = cordonedLogDirs();
+    this.#reportedReady = this.#isReady;
+    this.#reportedOffline = offlineLogDirs.length;
+    this.#reportedCordoned = cordonedLogDirs();
     const silentHosts = this.#options.silentHosts?.() ?? [];
-    this.#saidSilent = silentHosts.map(({ id }) => id);
+    this.#reportedSilent = silentHosts.map(({ id }) => id);
     return {
       brokerId: nodeId,
       brokerEpoch: BigInt(this.#epoch),
       currentMetadataOffset: BigInt(imageOffset()),
-      wantFence: !this.#saidReady && !isLeaving,
+      wantFence: !this.#reportedReady && !isLeaving,
       wantShutDown: isLeaving,
       ...(version >= offlineSince ? { offlineLogDirs } : {}),
-      ...(version >= cordonedSince ? { cordonedLogDirs: this.#saidCordoned } : {}),
+      ...(version >= cordonedSince ? { cordonedLogDirs: this.#reportedCordoned } : {}),
       ...(silentHosts.length > 0 ? { silentHosts } : {}),
     };
   }
@@ -346,22 +346,22 @@ export class BrokerRegistration {
     const isAwaited = response.isFenced === this.#isReady;
     if (this.#hasNews()) this.#heartbeatIn(0);
     else if (isAwaited) this.#heartbeatIn(Math.min(eagerIntervalMs, heartbeatIntervalMs));
-    else if (this.#saidSilent.length > 0) this.#heartbeatIn(Math.min(witnessIntervalMs, heartbeatIntervalMs));
+    else if (this.#reportedSilent.length > 0) this.#heartbeatIn(Math.min(witnessIntervalMs, heartbeatIntervalMs));
     else this.#heartbeatIn(heartbeatIntervalMs);
   }
 
   #hasNews(): boolean {
-    const hasFailures = this.#options.offlineLogDirs().length > this.#saidOffline;
-    return this.#isReady !== this.#saidReady || hasFailures || this.#hasNewCordons() || this.#hasNewSilence();
+    const hasFailures = this.#options.offlineLogDirs().length > this.#reportedOffline;
+    return this.#isReady !== this.#reportedReady || hasFailures || this.#hasNewCordons() || this.#hasNewSilence();
   }
 
   #hasNewSilence(): boolean {
     const ids = this.#options.silentHosts?.().map(({ id }) => id) ?? [];
-    return !sameList(ids, this.#saidSilent);
+    return !sameList(ids, this.#reportedSilent);
   }
 
   #hasNewCordons(): boolean {
-    return !sameList(this.#options.cordonedLogDirs(), this.#saidCordoned);
+    return !sameList(this.#options.cordonedLogDirs(), this.#reportedCordoned);
   }
 
   #becameStale(reason: string): void {

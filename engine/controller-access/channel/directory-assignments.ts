@@ -68,23 +68,23 @@ export class DirectoryAssignments {
   }
 
   /** The log of this row could not be opened, and clients wait for another leader. */
-  lookSoon(row: PartitionRow): void {
+  scanSoon(row: PartitionRow): void {
     this.urgent.add(row);
   }
 
   private later(): void {
     if (this.isClosed) return;
     this.timer = this.options.clock.schedule(limits.intervalMs, () => {
-      const found = this.look();
+      const found = this.scan();
       if (found.size === 0) this.later();
-      else this.tell(found);
+      else this.sendAssignments(found);
     });
   }
 
   /**
    * Continues where the last look ended, and visits a limited number of rows, so that other work does not wait long.
    */
-  private look(): Assignments {
+  private scan(): Assignments {
     const { partitions } = this.options.metadata;
     const found: Assignments = new Map();
     if (!this.options.areAssigned()) return found;
@@ -149,7 +149,7 @@ export class DirectoryAssignments {
     return runtime.logDirectory(row) === -1 ? directoryIds.find((id) => id !== undefined) : this.placeOf(row);
   }
 
-  private tell(found: Assignments): void {
+  private sendAssignments(found: Assignments): void {
     const { nodeId, brokerEpoch, send, logger } = this.options;
     const directories = [...found].map(([id, topics]) => ({
       id,

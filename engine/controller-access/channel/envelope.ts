@@ -63,9 +63,9 @@ export function openEnvelopeResponse(bytes: Uint8Array, apiKey: number, version:
       return { errorCode: response.errorCode || errorCode.UNKNOWN_SERVER_ERROR, body: null };
     }
     const reader = new Reader(response.responseData);
-    const respondedId = reader.int32();
+    const responseCorrelationId = reader.int32();
     if (apiRow(apiKey)!.responseHeaderVersion(version) === 1) reader.skipTags();
-    if (respondedId !== correlationId) return { errorCode: errorCode.UNKNOWN_SERVER_ERROR, body: null };
+    if (responseCorrelationId !== correlationId) return { errorCode: errorCode.UNKNOWN_SERVER_ERROR, body: null };
     return { errorCode: errorCode.NONE, body: response.responseData.slice(reader.position) };
   } catch (error) {
     if (error instanceof ProtocolError) return { errorCode: errorCode.UNKNOWN_SERVER_ERROR, body: null };

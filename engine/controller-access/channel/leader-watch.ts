@@ -1,7 +1,7 @@
 import type { MetadataListener } from '../../quorum/metadata-log.ts';
 
 /** Reports when the quorum has a new leader. It ignores the records. */
-export class LeaderWatch implements MetadataListener {
+export class LeaderChangeListener implements MetadataListener {
   readonly isInTransaction = false;
   readonly #changed: () => void;
 

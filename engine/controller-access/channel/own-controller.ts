@@ -20,7 +20,7 @@ export interface OwnControllerParts {
 /** Asks the controller and the quorum of this process directly, as its listener would. */
 export function ownController(parts: OwnControllerParts): OwnController {
   const { controller, quorum, logger, authorizer, changeVoters } = parts;
-  const respondedBy = (response: Promise<Uint8Array | null>, respond: RespondWithBody): void => {
+  const respondWith = (response: Promise<Uint8Array | null>, respond: RespondWithBody): void => {
     response.then(respond, (error: unknown) => {
       logger.error({ err: error }, 'a request to the quorum failed');
       respond(null);
@@ -36,9 +36,9 @@ export function ownController(parts: OwnControllerParts): OwnController {
       }
       const isTrusted = authorizer === undefined || context.isOwnBroker === true;
       const error = isTrusted ? null : quorumError(authorizer.accessOf(context.identity), key, version);
-      if (error !== null) respondedBy(error, respond);
-      else if (key === apiKey.DescribeQuorum) respondedBy(describeQuorumApi(quorum, version, body), respond);
-      else respondedBy(changeVoters!(key, version, body), respond);
+      if (error !== null) respondWith(error, respond);
+      else if (key === apiKey.DescribeQuorum) respondWith(describeQuorumApi(quorum, version, body), respond);
+      else respondWith(changeVoters!(key, version, body), respond);
     },
   };
 }

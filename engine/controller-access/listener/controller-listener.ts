@@ -3,7 +3,7 @@ import { controllerListenerLimits } from '../../base/limits.ts';
 import type { Transport, TransportEvents } from '../../base/transport.ts';
 import { Dispatcher } from '../../broker/dispatch.ts';
 import { Connections } from '../../connections/connections.ts';
-import { ListenersTerms } from '../../connections/listener-terms.ts';
+import { ListenerSettingsCache } from '../../connections/listener-terms.ts';
 import { noDynamicConfigs, resolveBroker } from '../../metadata/config/resolve.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import { ConnectionCounts } from '../../net/connection-counts.ts';
@@ -31,7 +31,7 @@ export class ControllerListener {
   readonly memory: HeapIngress;
   private readonly options: ControllerListenerOptions;
   private readonly connections: Connections;
-  private readonly listeners: ListenersTerms;
+  private readonly listeners: ListenerSettingsCache;
   private isTurnDue = false;
 
   constructor(options: ControllerListenerOptions) {
@@ -39,7 +39,7 @@ export class ControllerListener {
     const { services, clock } = options;
     const { values, maxConnectionsPerIpOverrides } = services.config;
     const effective = resolveBroker(services.config, noDynamicConfigs);
-    this.listeners = new ListenersTerms(() => effective);
+    this.listeners = new ListenerSettingsCache(() => effective);
     const requestTurn = (): void => this.requestTurn();
     this.memory = new HeapIngress(values.number('queued.max.request.bytes'), requestTurn);
     this.connections = new Connections({

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../base/brands.ts';
-import { contentOf, type RuleContent } from '../../metadata/access-rules.ts';
+import { contentOf, type AclContent } from '../../metadata/access-rules.ts';
 import { recordKey } from '../../metadata/metadata-record.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { metadataVersionFeature, metadataVersionName } from '../../protocol/features.ts';
@@ -10,7 +10,7 @@ import type { Init } from '../../protocol/types.ts';
 import { randomUuid } from '../../protocol/uuid.ts';
 import { aclResource, clusterName } from '../../security/acl-codes.ts';
 import { isNetworkText, parseNetwork } from '../../security/network.ts';
-import { ruleProblem } from '../../security/rule-filter.ts';
+import { aclProblem } from '../../security/rule-filter.ts';
 import { type ApiError, apiError, noError } from '../api-error.ts';
 import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { controllerLimits } from '../limits.ts';
@@ -31,11 +31,11 @@ export function createAcls(context: DecisionContext, request: CreateAclsRequest)
   const records: MetadataRecord[] = [];
   const made = new Set<string>();
   const results = request.creations.map((creation): ApiError => {
-    const rule = ruleOf(creation);
-    const error = errorOf(rule, image.featureLevel(metadataVersionFeature));
+    const acl = aclOf(creation);
+    const error = errorOf(acl, image.featureLevel(metadataVersionFeature));
     if (error !== null) return error;
-    const content = contentOf(rule);
-    if (!made.has(content) && image.ruleId(content) === undefined) records.push(ruleRecord(randomUuid(random), rule));
+    const content = contentOf(acl);
+    if (!made.has(content) && image.aclId(content) === undefined) records.push(aclRecord(randomUuid(random), acl));
     made.add(content);
     return noError;
   });
@@ -45,29 +45,29 @@ export function createAcls(context: DecisionContext, request: CreateAclsRequest)
   return { records, atomic: true, response: { throttleTimeMs: 0, results } };
 }
 
-function ruleOf({ resourcePatternType: patternType, ...creation }: AclCreation): RuleContent {
+function aclOf({ resourcePatternType: patternType, ...creation }: AclCreation): AclContent {
   const { resourceType, resourceName, principal, host, operation, permissionType } = creation;
   return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
 }
 
-function errorOf(rule: RuleContent, metadataVersion: number): ApiError | null {
-  if (rule.resourceType === aclResource.Cluster && rule.resourceName !== clusterName) {
+function errorOf(acl: AclContent, metadataVersion: number): ApiError | null {
+  if (acl.resourceType === aclResource.Cluster && acl.resourceName !== clusterName) {
     return apiError(errorCode.INVALID_REQUEST, `The only valid name for the CLUSTER resource is ${clusterName}`);
   }
-  const problem = ruleProblem(rule);
+  const problem = aclProblem(acl);
   if (problem !== null) return apiError(errorCode.INVALID_REQUEST, problem);
-  if (!isNetworkText(rule.host)) return null;
+  if (!isNetworkText(acl.host)) return null;
   if (metadataVersion < networksSince) {
     const why = `CIDR-based ACL host patterns require metadata version ${metadataVersionName(networksSince)} or higher.`;
     return apiError(errorCode.UNSUPPORTED_VERSION, why);
   }
-  const network = parseNetwork(rule.host);
+  const network = parseNetwork(acl.host);
   if (typeof network !== 'string') return null;
-  return apiError(errorCode.INVALID_REQUEST, `Invalid CIDR notation '${rule.host}': ${network}`);
+  return apiError(errorCode.INVALID_REQUEST, `Invalid CIDR notation '${acl.host}': ${network}`);
 }
 
-function ruleRecord(id: Uuid, rule: RuleContent): MetadataRecord {
-  return { apiKey: recordKey.accessControlEntry, version: 0, message: { id, ...rule } };
+function aclRecord(id: Uuid, acl: AclContent): MetadataRecord {
+  return { apiKey: recordKey.accessControlEntry, version: 0, message: { id, ...acl } };
 }
 
 export function refuseCreateAcls({ creations }: CreateAclsRequest, code: number, message: string | null): Response {

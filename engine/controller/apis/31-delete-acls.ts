@@ -1,13 +1,13 @@
 import type { Uuid } from '../../base/brands.ts';
-import { type AccessRule, contentOf } from '../../metadata/access-rules.ts';
+import { type StandardAcl, contentOf } from '../../metadata/access-rules.ts';
 import type { WrittenView } from '../../metadata/image/image-view.ts';
-import { accessRulesIn } from '../../metadata/image/retained-records.ts';
+import { aclsIn } from '../../metadata/image/retained-records.ts';
 import { recordKey } from '../../metadata/metadata-record.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { DeleteAclsRequest } from '../../protocol/generated/delete-acls-request.js';
 import type { DeleteAclsFilterResult, DeleteAclsResponse } from '../../protocol/generated/delete-acls-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { isKnownFilter, matches, onlyMatch, type RuleFilter } from '../../security/rule-filter.ts';
+import { isKnownFilter, matches, onlyMatch, type AclBindingFilter } from '../../security/rule-filter.ts';
 import { apiError } from '../api-error.ts';
 import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { controllerLimits } from '../limits.ts';
@@ -25,9 +25,9 @@ export function deleteAcls(context: DecisionContext, request: DeleteAclsRequest)
   const filterResults = request.filters.map((filter): Init<DeleteAclsFilterResult> => {
     if (!isKnownFilter(filter)) return { ...apiError(errorCode.INVALID_REQUEST, 'Unknown filter.'), matchingAcls: [] };
     const matchingAcls = [];
-    for (const rule of matchingRules(image, filter)) {
-      removed.add(rule.id);
-      const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = rule;
+    for (const acl of matchingRules(image, filter)) {
+      removed.add(acl.id);
+      const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;
       const said = { resourceType, resourceName, patternType, principal, host, operation, permissionType };
       matchingAcls.push({ errorCode: 0, errorMessage: null, ...said });
     }
@@ -45,13 +45,13 @@ export function deleteAcls(context: DecisionContext, request: DeleteAclsRequest)
 }
 
 /** `kafka-acls.sh --remove` describes each ACL in full. Such a filter finds its ACL without a search. */
-function* matchingRules(image: WrittenView, filter: RuleFilter): Generator<AccessRule, void, undefined> {
+function* matchingRules(image: WrittenView, filter: AclBindingFilter): Generator<StandardAcl, void, undefined> {
   const only = onlyMatch(filter);
   if (only === null) {
-    for (const rule of accessRulesIn(image.allRetained())) if (matches(filter, rule)) yield rule;
+    for (const acl of aclsIn(image.allRetained())) if (matches(filter, acl)) yield acl;
     return;
   }
-  const id = image.ruleId(contentOf(only));
+  const id = image.aclId(contentOf(only));
   if (id !== undefined) yield { id, ...only };
 }
 

@@ -5,7 +5,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import { metadataVersionFeature } from '../../protocol/features.ts';
 import type { BrokerHeartbeatRequest } from '../../protocol/generated/broker-heartbeat-request.js';
 import type { BrokerHeartbeatResponse } from '../../protocol/generated/broker-heartbeat-response.js';
-import { maxWatchedHosts } from '../../protocol/silent-hosts.ts';
+import { maxMonitoredHosts } from '../../protocol/silent-hosts.ts';
 import type { Init } from '../../protocol/types.ts';
 import { beginControlledShutdown, fenceBroker, registrationChange, unfenceBroker } from '../broker-lifecycle.ts';
 import type { BrokerContact } from '../broker-sessions.ts';
@@ -23,7 +23,7 @@ type BrokerMode = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now'
 export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbeatRequest): Decision<Response> {
   const broker = currentBroker(context, request);
   const { silentHosts = [] } = request;
-  if (broker === undefined || silentHosts === null || silentHosts.length > maxWatchedHosts) {
+  if (broker === undefined || silentHosts === null || silentHosts.length > maxMonitoredHosts) {
     const code = broker === undefined ? errorCode.STALE_BROKER_EPOCH : errorCode.INVALID_REQUEST;
     return respond({ throttleTimeMs: 0, errorCode: code, isCaughtUp: false, isFenced: true });
   }

@@ -106,7 +106,7 @@ function join(
   const downgrades = replaced !== undefined && mayDowngrade(context, served, [replaced], group.members.size);
   const before = memberBefore(served, memberId, instanceId, isNew);
   if (isRejection(before)) return before.errorCode;
-  const told = toldMetadata(before, request, caller, subscription);
+  const told = requestedMetadata(before, request, caller, subscription);
   served.caller = caller;
   const change = changeSubscription(context, served, before, told, null);
   if (isRejection(change)) return change.errorCode;
@@ -134,7 +134,7 @@ function memberBefore(served: ServedGroup, memberId: string, instanceId: string 
   return isNew ? joinAsInstance(served, memberId, instanceId, true) : claimedMember(served, memberId, instanceId);
 }
 
-function toldMetadata(
+function requestedMetadata(
   before: ConsumerMember,
   { groupInstanceId, rebalanceTimeoutMs, sessionTimeoutMs, protocols }: JoinGroupRequest,
   { clientId, clientHost }: GroupCaller,

@@ -61,7 +61,7 @@ function beat(
   const id = request.memberId === '' ? context.newMemberId() : request.memberId;
   const member = findMember(served, { ...request, memberId: id });
   if (isRejection(member)) return member;
-  const told = toldMetadata(member, request, caller.clientId, caller.clientHost);
+  const told = requestedMetadata(member, request, caller.clientId, caller.clientHost);
   served.caller = caller;
   const change = changeSubscription(context, served, member, told, patternFault);
   if (isRejection(change)) return change;
@@ -105,7 +105,7 @@ function fullness(
 }
 
 /** The member with the fields of the request. Fields that the request leaves out stay as they are. */
-function toldMetadata(
+function requestedMetadata(
   member: ConsumerMember,
   request: ConsumerGroupHeartbeatRequest,
   clientId: string,

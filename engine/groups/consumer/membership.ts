@@ -90,11 +90,11 @@ export function joinAsInstance(
 function epochError(member: ConsumerMember, { memberEpoch, topicPartitions }: Claim): Rejection | null {
   const { epoch, previousEpoch, assigned } = member;
   if (memberEpoch === 0 || memberEpoch === epoch) return null;
-  const isBehind = memberEpoch < epoch;
-  const mayBeBehind = memberEpoch === previousEpoch && topicPartitions !== null && holdsAll(assigned, topicPartitions);
-  if (isBehind && mayBeBehind) return null;
+  const hasOlderEpoch = memberEpoch < epoch;
+  const mayUsePreviousEpoch = memberEpoch === previousEpoch && topicPartitions !== null && holdsAll(assigned, topicPartitions);
+  if (hasOlderEpoch && mayUsePreviousEpoch) return null;
   const reason =
-    `The consumer group member has a ${isBehind ? 'smaller' : 'greater'} member epoch (${memberEpoch}) than the one ` +
+    `The consumer group member has a ${hasOlderEpoch ? 'smaller' : 'greater'} member epoch (${memberEpoch}) than the one ` +
     `known by the group coordinator (${epoch}). The member must abandon all its partitions and rejoin.`;
   return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
 }

@@ -58,7 +58,7 @@ export function updateTargets(context: GroupContext, served: ServedGroup): void 
   const { group } = served;
   const assignor = preferredAssignor(context, group);
   const task = taskOf(group, context.topics);
-  if (context.consumerConfig(group.id).assignsAside && sizeOf(task) > groupLimits.assignedAtOnce) {
+  if (context.consumerConfig(group.id).offloadsAssignment && sizeOf(task) > groupLimits.assignedAtOnce) {
     served.assigning = { assignor, task, epoch: group.epoch };
     context.send({ kind: 'assign', groupId: group.id, job: served.assigning });
   } else {

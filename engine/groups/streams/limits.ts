@@ -13,7 +13,7 @@ export const streamsLimits = {
   descriptionPauseMs: 30_000,
   longestDescriptionPauseMs: 3_600_000,
   /** A task moves without a warm replica if the lag of that replica has not shrunk for this long. */
-  warmUpPatienceMs: 600_000,
+  warmUpTimeoutMs: 600_000,
   /** Approximate memory of a member, a target or a topic of a topology, and of one task in them. */
   objectBytes: 400,
   taskBytes: 100,

@@ -32,7 +32,7 @@ export function findMember(
   }
   const before = instanceId === null ? undefined : group.memberOfInstance(instanceId);
   if (before !== undefined) {
-    if (before.epoch === restartingEpoch) return takePlace(served, before, memberId);
+    if (before.epoch === restartingEpoch) return replaceMember(served, before, memberId);
     if (before.id !== memberId) return unreleasedInstance(memberId, before);
   }
   const known = group.members.get(memberId);
@@ -46,7 +46,7 @@ export function findMember(
 }
 
 /** A static member comes back from a restart, and gets all that it had. */
-function takePlace(served: ServedStreams, before: StreamsMember, id: string): StreamsMember | Rejection {
+function replaceMember(served: ServedStreams, before: StreamsMember, id: string): StreamsMember | Rejection {
   if (id !== before.id && served.group.members.has(id))
     return errorOf(errorCode.INVALID_REQUEST, `Member ${id} is in the group, and cannot take the place of another.`);
   const member = { ...before, id, epoch: 0, previousEpoch: 0 };
@@ -64,8 +64,8 @@ function epochError({ epoch, previousEpoch, assigned }: StreamsMember, request: 
   const { memberEpoch } = request;
   if (memberEpoch === epoch) return null;
   const owned = ownedBy(request);
-  const mayBeBehind = memberEpoch === previousEpoch && memberEpoch < epoch && owned !== null;
-  if (mayBeBehind && eachTask(owned).every(([task, role]) => assigned.get(task) === role)) return null;
+  const mayUsePreviousEpoch = memberEpoch === previousEpoch && memberEpoch < epoch && owned !== null;
+  if (mayUsePreviousEpoch && eachTask(owned).every(([task, role]) => assigned.get(task) === role)) return null;
   const reason =
     `The streams group member has a ${memberEpoch < epoch ? 'smaller' : 'greater'} member epoch (${memberEpoch}) than ` +
     `the one known by the group coordinator (${epoch}). The member must abandon all its partitions and rejoin.`;

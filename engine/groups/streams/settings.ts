@@ -13,7 +13,7 @@ export interface StreamsSettings {
   /** Client tags that every member should have. */
   readonly tags: readonly string[];
   /** Another thread may compute large assignments. */
-  readonly assignsAside: boolean;
+  readonly offloadsAssignment: boolean;
   readonly maxSize: number;
   /** Whether members are asked for a description of their topology. */
   readonly keepsDescriptions: boolean;
@@ -39,7 +39,7 @@ export function settingsOf(context: GroupContext, groupId: string): StreamsSetti
     tags: text('rack.aware.assignment.tags')
       .split(',')
       .flatMap((tag) => tag.trim() || []),
-    assignsAside: text('assignor.offload.enable').toLowerCase() === 'true',
+    offloadsAssignment: text('assignor.offload.enable').toLowerCase() === 'true',
     maxSize: broker.number('group.streams.max.size'),
     keepsDescriptions: broker.get('group.streams.topology.description.plugin.class') !== null,
   };

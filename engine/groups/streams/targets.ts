@@ -74,7 +74,7 @@ export function updateTargets(context: GroupContext, served: ServedStreams, sett
     standbyReplicas: settings.standbyReplicas,
   };
   const { epoch } = group.head;
-  if (settings.assignsAside && sizeOf(input) > groupLimits.assignedAtOnce) {
+  if (settings.offloadsAssignment && sizeOf(input) > groupLimits.assignedAtOnce) {
     served.assigning = { input, epoch, instances: new Map(members.map(({ id, instanceId }) => [instanceId, id])) };
     context.send({ kind: 'assignTasks', groupId: group.id, job: served.assigning });
   } else writeTargets(context, served, epoch, assignTasks(input));

@@ -63,7 +63,7 @@ export class Stage {
       const known = last?.progress.get(task);
       if (known?.processId === to.processId) this.progress.set(task, known);
       const isWarm = processes.get(to.processId)!.some((thread) => this.isWarm(thread, task, facts));
-      return !isWarm && !this.isOverdue(task, facts) && !this.isAtRest(task, facts) && facts.isLarge(task);
+      return !isWarm && !this.isOverdue(task, facts) && !this.hasStoppedAdvancing(task, facts) && facts.isLarge(task);
     });
     // Warm-up tasks that are already running keep their slots.
     const hasBegun = ({ task, to }: Move): number => Number(group.isOnProcess(task, 'warmup', to.processId));
@@ -109,7 +109,7 @@ export class Stage {
       const offset = this.group.reportOf(member.id).offsets.get(task) ?? unknownOffset;
       if (offset !== progress.place?.offset)
         progress.place = offset === unknownOffset ? null : { offset, sinceMs: facts.nowMs };
-      if (this.isAtRest(task, facts)) return `task ${task} has nothing more to restore`;
+      if (this.hasStoppedAdvancing(task, facts)) return `task ${task} has nothing more to restore`;
       if (this.isOverdue(task, facts) || !this.group.reportOf(member.id).canWarmUp)
         return `task ${task} does not warm up`;
     }
@@ -138,13 +138,13 @@ export class Stage {
    * changelog only when it fetches records, so a task whose local state was already complete never reports a lag while
    * the changelog is idle. A task that is still restoring reports a different offset each time.
    */
-  private isAtRest(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {
+  private hasStoppedAdvancing(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {
     const { minLag, place } = this.progress.get(task) ?? {};
     return minLag === null && nowMs - (place?.sinceMs ?? nowMs) >= 2 * settings.taskOffsetIntervalMs;
   }
 
   private isOverdue(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {
-    const patienceMs = Math.max(streamsLimits.warmUpPatienceMs, 3 * settings.taskOffsetIntervalMs);
+    const patienceMs = Math.max(streamsLimits.warmUpTimeoutMs, 3 * settings.taskOffsetIntervalMs);
     return nowMs - (this.progress.get(task)?.atMs ?? nowMs) >= patienceMs;
   }
 }

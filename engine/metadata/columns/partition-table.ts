@@ -5,7 +5,7 @@ import { SharedTable, type TableDescription } from '../../ring/shared-columns.ts
 import { headWord, partitionColumn, rowWords } from './layout.ts';
 
 /** The values of a partition's state that must belong together. */
-export interface PartitionTerm {
+export interface PartitionLeaderAndIsr {
   /** -1: no leader. */
   readonly leader: NodeId;
   readonly leaderEpoch: LeaderEpoch;
@@ -88,7 +88,7 @@ export class PartitionTable {
     return this.moment;
   }
 
-  termOf(row: PartitionRow): PartitionTerm {
+  leaderAndIsrOf(row: PartitionRow): PartitionLeaderAndIsr {
     const words = this.wordsOf(row);
     return {
       leader: words[partitionColumn.leader],

@@ -24,7 +24,7 @@ export class ImageState {
   /** Records kept as they are, by what they are the latest of: quotas, ACLs, credentials, tokens. */
   readonly retained: VersionedMap<string, MetadataRecord>;
   /** Ids of ACLs by their content. */
-  readonly ruleIds: VersionedMap<string, Uuid>;
+  readonly aclIds: VersionedMap<string, Uuid>;
 
   constructor() {
     const { log, changes } = this;
@@ -39,7 +39,7 @@ export class ImageState {
     this.features = new VersionedMap(log, () => changes.featuresChanged());
     this.producerIds = new VersionedMap(log, quiet);
     this.retained = new VersionedMap(log, (key) => changes.retainedChanged(key));
-    this.ruleIds = new VersionedMap(log, quiet);
+    this.aclIds = new VersionedMap(log, quiet);
   }
 }
 

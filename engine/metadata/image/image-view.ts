@@ -109,8 +109,8 @@ export class WrittenView {
   }
 
   /** The ACL with this content (`contentOf`). */
-  ruleId(content: string): Uuid | undefined {
-    return this.#state.ruleIds.get(content);
+  aclId(content: string): Uuid | undefined {
+    return this.#state.aclIds.get(content);
   }
 }
 

@@ -18,16 +18,16 @@ export function replayRetained(state: ImageState, record: MetadataRecord): boole
   const message = record.message as never;
   switch (record.apiKey) {
     case recordKey.accessControlEntry: {
-      const rule = message as AccessControlEntryRecord;
-      state.retained.set(retainedKey.acl(rule.id), record);
-      state.ruleIds.set(contentOf(rule), rule.id);
+      const acl = message as AccessControlEntryRecord;
+      state.retained.set(retainedKey.acl(acl.id), record);
+      state.aclIds.set(contentOf(acl), acl.id);
       return true;
     }
     case recordKey.removeAccessControlEntry: {
       const key = retainedKey.acl((message as RemoveAccessControlEntryRecord).id);
-      const rule = state.retained.get(key)?.message as AccessControlEntryRecord | undefined;
+      const acl = state.retained.get(key)?.message as AccessControlEntryRecord | undefined;
       state.retained.delete(key);
-      if (rule !== undefined) state.ruleIds.delete(contentOf(rule));
+      if (acl !== undefined) state.aclIds.delete(contentOf(acl));
       return true;
     }
     case recordKey.userScramCredential:

@@ -1,16 +1,16 @@
 import type { ClientQuotaRecord } from '../../protocol/generated/client-quota-record.js';
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
-import type { AccessRule, RuleChange } from '../access-rules.ts';
+import type { StandardAcl, AclChange } from '../access-rules.ts';
 import { type ClientQuota, entityOf, type QuotaChange, type QuotaEntity } from '../client-quotas.ts';
 import { retainedKey } from './retained-key.ts';
 
 /** Prefixes of the keys of ACLs and quotas, among the records that the image keeps as they are. */
-const kind = { rule: retainedKey.acl(''), quota: 'quota:' } as const;
+const kind = { acl: retainedKey.acl(''), quota: 'quota:' } as const;
 
 type Retained = Iterable<readonly [key: string, record: MetadataRecord]>;
 
-export function* accessRulesIn(retained: Retained): Generator<AccessRule, void, undefined> {
-  for (const [key, { message }] of retained) if (key.startsWith(kind.rule)) yield message as AccessRule;
+export function* aclsIn(retained: Retained): Generator<StandardAcl, void, undefined> {
+  for (const [key, { message }] of retained) if (key.startsWith(kind.acl)) yield message as StandardAcl;
 }
 
 function* quotasIn(retained: Retained): Generator<ClientQuota, void, undefined> {
@@ -30,20 +30,20 @@ export function quotaKey({ entity, key }: Omit<ClientQuota, 'value'>): string {
 type Committed = ReadonlyMap<string, MetadataRecord>;
 
 /** Null: no ACL changed. */
-export function changedRules(retained: Committed, changed: ReadonlySet<string>): RuleChange | null {
-  const set: AccessRule[] = [];
+export function changedAcls(retained: Committed, changed: ReadonlySet<string>): AclChange | null {
+  const set: StandardAcl[] = [];
   const removed: string[] = [];
   for (const key of changed) {
-    if (!key.startsWith(kind.rule)) continue;
+    if (!key.startsWith(kind.acl)) continue;
     const record = retained.get(key);
-    if (record === undefined) removed.push(key.slice(kind.rule.length));
-    else set.push(record.message as AccessRule);
+    if (record === undefined) removed.push(key.slice(kind.acl.length));
+    else set.push(record.message as StandardAcl);
   }
   return set.length + removed.length === 0 ? null : { all: false, set, removed };
 }
 
-export function allRules(retained: Committed): RuleChange {
-  return { all: true, set: [...accessRulesIn(retained)], removed: [] };
+export function allAcls(retained: Committed): AclChange {
+  return { all: true, set: [...aclsIn(retained)], removed: [] };
 }
 
 /** Null: no quota changed. */

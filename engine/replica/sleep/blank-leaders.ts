@@ -34,7 +34,7 @@ export class EmptyReplicaJoins {
   join(row: PartitionRow, leaderEpoch: number, follower: NodeId, brokerEpoch: number): void {
     const { topics, partitions } = this.metadata;
     const { nodeId, brokers, lagTimeMaxMs } = this.host.replication;
-    const term = partitions.termOf(row);
+    const term = partitions.leaderAndIsrOf(row);
     this.check(row);
     if (term.leader !== nodeId || term.leaderEpoch !== leaderEpoch || this.joining.has(row)) return;
     // The number is limited, because other ISR changes queue behind these at the controller.

@@ -74,7 +74,7 @@ export class SleepingFollowers {
   /** Whether a follower that fetches may stop. */
   maySleep(partition: Partition): boolean {
     const { row } = partition.identity;
-    const term = this.replicas.metadata.partitions.termOf(row);
+    const term = this.replicas.metadata.partitions.leaderAndIsrOf(row);
     if (term.leaderEpoch !== partition.leaderEpoch || !term.isr.includes(this.nodeId)) return false;
     if (!partition.sleepState.isCaughtUpAsFollower) return false;
     this.endTurn(row);

@@ -76,15 +76,15 @@ export const checkFindCoordinator: Check<FindCoordinatorRequest, FindCoordinator
     }
     return access.allows('ClusterAction', 'Cluster', clusterName) ? 0 : clusterRefused;
   };
-  const nobody = { nodeId: -1, host: '', port: -1 };
+  const noNode = { nodeId: -1, host: '', port: -1 };
   if (version < severalSince) {
     const code = codeFor(request.key);
-    return code === 0 ? { request } : { response: { ...nobody, errorCode: code, errorMessage: errorMessage(code) } };
+    return code === 0 ? { request } : { response: { ...noNode, errorCode: code, errorMessage: errorMessage(code) } };
   }
   const codes = new Map(request.coordinatorKeys.map((key) => [key, codeFor(key)]));
   const errorOf = (key: string): Init<Coordinator> | null => {
     const code = codes.get(key) ?? 0;
-    return code === 0 ? null : { key, ...nobody, errorCode: code };
+    return code === 0 ? null : { key, ...noNode, errorCode: code };
   };
   const complete = ({ coordinators = [], ...rest }: Init<FindCoordinatorResponse>) => ({
     ...rest,

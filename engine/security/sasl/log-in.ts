@@ -24,7 +24,7 @@ const maxMessages = 10;
  * it lasts as long as the connection. Throws SaslRejection, and what `ask` throws.
  */
 export async function authenticate(ask: AskBroker, client: SaslClient): Promise<number> {
-  await shakeHands(ask, client.mechanism);
+  await handshake(ask, client.mechanism);
   let message: Uint8Array | null = client.first();
   for (let count = 0; message !== null; count++) {
     if (count === maxMessages) throw new SaslRejection('authentication takes too many messages');
@@ -41,7 +41,7 @@ export async function authenticate(ask: AskBroker, client: SaslClient): Promise<
   return Number.POSITIVE_INFINITY;
 }
 
-async function shakeHands(ask: AskBroker, mechanism: string): Promise<void> {
+async function handshake(ask: AskBroker, mechanism: string): Promise<void> {
   const writer = new Writer();
   encodeSaslHandshakeRequest(writer, { mechanism }, handshakeVersion);
   const body = await ask(apiKey.SaslHandshake, handshakeVersion, writer.toBytes());

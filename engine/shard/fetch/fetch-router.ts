@@ -263,7 +263,7 @@ export class FetchRouter implements FetchPort {
     const lengthBytes = words[at + fetchEntry.length]!;
     if (chunk === fileRegionChunk) {
       const region = part.link === undefined ? part.local!.fileRegionFor(at) : this.fileRegions.openPeerRegion(part.link, words, at);
-      target.records = { lengthBytes, where: region, lent: region, release: () => region.release() };
+      target.records = { lengthBytes, where: region, fileRegion: region, release: () => region.release() };
     } else if (chunk === oversizeChunk) {
       target.records = { lengthBytes, where: part.oversize!, release: () => {} };
     } else {

@@ -5,7 +5,7 @@ import { assignTasks } from '../../groups/streams/sticky.ts';
 import type { GroupMessage, GroupResult } from '../../groups/types.ts';
 import type { GroupCaller } from '../../protocol/group-calls.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
-import { askerAt } from '../../security/rule-index.ts';
+import { requesterAt } from '../../security/rule-index.ts';
 import type { ShardEnvironment } from '../shard-start.ts';
 import type { ShardTopics } from './shard-topics.ts';
 import { topicsOfPatterns } from './topics-of-patterns.ts';
@@ -46,6 +46,6 @@ export function groupWork(
 
 function visibleTo(caller: GroupCaller | null, authorizer: Authorizer | undefined): (topic: string) => boolean {
   if (authorizer === undefined) return () => true;
-  const asker = askerAt(caller?.principal ?? '', caller?.clientHost.slice(1) ?? '');
+  const asker = requesterAt(caller?.principal ?? '', caller?.clientHost.slice(1) ?? '');
   return (topic) => authorizer.decide(asker, 'Describe', 'Topic', topic);
 }

@@ -39,21 +39,21 @@ interface Call {
 }
 
 /** The calls of one share partition. Only the first is in flight, which keeps their order through retries. */
-interface Line {
+interface CallQueue {
   readonly id: string;
   readonly calls: Call[];
   isSent: boolean;
   pauseMs: number;
 }
 
-const patienceMs = 30_000;
-const firstPauseMs = 10;
-const longestPauseMs = 500;
+const retryTimeoutMs = 30_000;
+const initialBackoffMs = 10;
+const maxBackoffMs = 500;
 /** Limits for one request to another broker, and for one write that is made of several. */
 const stepsPerRequest = 1000;
 const batchesPerWrite = 2000;
 
-const passing: ReadonlySet<number> = new Set([
+const retriableErrors: ReadonlySet<number> = new Set([
   errorCode.COORDINATOR_LOAD_IN_PROGRESS,
   errorCode.COORDINATOR_NOT_AVAILABLE,
   errorCode.NOT_COORDINATOR,
@@ -64,13 +64,13 @@ const unavailable = stateResult(errorCode.COORDINATOR_NOT_AVAILABLE);
 /** A shard's client of the share coordinators. Steps of one turn are batched. */
 export class StateClient implements ShareStateService {
   private readonly options: StateClientOptions;
-  private readonly lines = new Map<string, Line>();
-  private ready: Line[] = [];
+  private readonly queues = new Map<string, CallQueue>();
+  private ready: CallQueue[] = [];
   /**
    * Requests to other brokers that are in flight, by broker, operation and group, with the queues that wait for the
    * next request. Apache Kafka handles the requests of a connection one after the other, so small ones would queue up.
    */
-  private readonly requests = new Map<string, Line[]>();
+  private readonly requests = new Map<string, CallQueue[]>();
   private isClosed = false;
 
   constructor(options: StateClientOptions) {
@@ -108,93 +108,93 @@ export class StateClient implements ShareStateService {
 
   private add(step: StateStep, done: Done): void {
     const id = shareKeyText(step.key);
-    let line = this.lines.get(id);
-    if (line === undefined) {
-      this.lines.set(id, (line = { id, calls: [], isSent: false, pauseMs: firstPauseMs }));
-      this.send(line);
+    let queue = this.queues.get(id);
+    if (queue === undefined) {
+      this.queues.set(id, (queue = { id, calls: [], isSent: false, pauseMs: initialBackoffMs }));
+      this.send(queue);
     }
-    const last = line.calls.length > (line.isSent ? 1 : 0) ? line.calls.at(-1) : undefined;
-    const both = last === undefined ? null : together(last.step, step);
+    const last = queue.calls.length > (queue.isSent ? 1 : 0) ? queue.calls.at(-1) : undefined;
+    const both = last === undefined ? null : mergeWrites(last.step, step);
     if (last === undefined || both === null) {
-      line.calls.push({ step, callers: [done], giveUpAtMs: this.options.clock.monotonicMs() + patienceMs });
+      queue.calls.push({ step, callers: [done], giveUpAtMs: this.options.clock.monotonicMs() + retryTimeoutMs });
     } else {
       last.step = both;
       last.callers.push(done);
     }
   }
 
-  private send(line: Line): void {
-    if (this.ready.push(line) === 1) this.options.defer(() => this.flush());
+  private send(queue: CallQueue): void {
+    if (this.ready.push(queue) === 1) this.options.defer(() => this.flush());
   }
 
   private flush(): void {
     const { nodeId, coordinatorOf, createTopic, askHere } = this.options;
-    const lines = this.ready;
+    const queues = this.ready;
     this.ready = [];
-    for (const [node, some] of Map.groupBy(lines, (line) => (this.isClosed ? -1 : coordinatorOf(stepOf(line).key)))) {
+    for (const [node, some] of Map.groupBy(queues, (queue) => (this.isClosed ? -1 : coordinatorOf(stepOf(queue).key)))) {
       if (node === null) createTopic();
-      if (node === null || node < 0) for (const line of some) this.onResponse(line, unavailable);
-      else if (node === nodeId) askHere(take(some), (results) => this.hasRespondedToAll(some, results));
+      if (node === null || node < 0) for (const queue of some) this.onResponse(queue, unavailable);
+      else if (node === nodeId) askHere(take(some), (results) => this.hasAllResponses(some, results));
       else
-        for (const [name, same] of Map.groupBy(some, (line) => requestName(node, line))) this.request(node, name, same);
+        for (const [name, same] of Map.groupBy(some, (queue) => requestName(node, queue))) this.request(node, name, same);
     }
   }
 
-  private request(node: NodeId, name: string, lines: Line[]): void {
+  private request(node: NodeId, name: string, queues: CallQueue[]): void {
     const next = this.requests.get(name);
     if (next !== undefined) {
-      for (const line of lines) next.push(line);
+      for (const queue of queues) next.push(queue);
       return;
     }
-    const later = lines.splice(stepsPerRequest);
+    const later = queues.splice(stepsPerRequest);
     this.requests.set(name, later);
-    this.options.askBroker(node, take(lines), (results) => {
+    this.options.askBroker(node, take(queues), (results) => {
       this.requests.delete(name);
-      for (const line of later) this.send(line);
-      this.hasRespondedToAll(lines, results);
+      for (const queue of later) this.send(queue);
+      this.hasAllResponses(queues, results);
     });
   }
 
-  private hasRespondedToAll(lines: readonly Line[], results: readonly StateResult[]): void {
-    for (const [index, line] of lines.entries()) this.onResponse(line, results[index]!);
+  private hasAllResponses(queues: readonly CallQueue[], results: readonly StateResult[]): void {
+    for (const [index, queue] of queues.entries()) this.onResponse(queue, results[index]!);
   }
 
-  private onResponse(line: Line, result: StateResult): void {
+  private onResponse(queue: CallQueue, result: StateResult): void {
     const { clock, exists } = this.options;
-    const { step, callers, giveUpAtMs } = line.calls[0]!;
-    line.isSent = false;
+    const { step, callers, giveUpAtMs } = queue.calls[0]!;
+    queue.isSent = false;
     // The coordinator may not have heard of a new topic yet.
     const isRetriable =
-      passing.has(result.errorCode) || (result.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION && exists(step.key));
+      retriableErrors.has(result.errorCode) || (result.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION && exists(step.key));
     if (isRetriable && !this.isClosed && clock.monotonicMs() < giveUpAtMs) {
-      clock.schedule(line.pauseMs, () => this.send(line));
-      line.pauseMs = Math.min(2 * line.pauseMs, longestPauseMs);
+      clock.schedule(queue.pauseMs, () => this.send(queue));
+      queue.pauseMs = Math.min(2 * queue.pauseMs, maxBackoffMs);
       return;
     }
-    line.pauseMs = firstPauseMs;
-    line.calls.shift();
-    if (line.calls.length === 0) this.lines.delete(line.id);
-    else this.send(line);
+    queue.pauseMs = initialBackoffMs;
+    queue.calls.shift();
+    if (queue.calls.length === 0) this.queues.delete(queue.id);
+    else this.send(queue);
     for (const done of callers) done(isRetriable ? unavailable : result);
   }
 }
 
-function stepOf({ calls }: Line): StateStep {
+function stepOf({ calls }: CallQueue): StateStep {
   return calls[0]!.step;
 }
 
-function take(lines: readonly Line[]): StateStep[] {
-  for (const line of lines) line.isSent = true;
-  return lines.map(stepOf);
+function take(queues: readonly CallQueue[]): StateStep[] {
+  for (const queue of queues) queue.isSent = true;
+  return queues.map(stepOf);
 }
 
-function requestName(node: NodeId, line: Line): string {
-  const { op, key } = stepOf(line);
+function requestName(node: NodeId, queue: CallQueue): string {
+  const { op, key } = stepOf(queue);
   return `${node} ${op} ${key.groupId}`;
 }
 
 /** Merges two writes into one; null if they cannot be merged. */
-function together(first: StateStep, second: StateStep): StateStep | null {
+function mergeWrites(first: StateStep, second: StateStep): StateStep | null {
   if (first.op !== 'write' || second.op !== 'write') return null;
   const [a, b] = [first.change, second.change];
   if (a.stateEpoch !== b.stateEpoch || a.leaderEpoch !== b.leaderEpoch) return null;

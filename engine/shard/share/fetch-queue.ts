@@ -1,4 +1,4 @@
-import type { Seat } from './waiting-fetch.ts';
+import type { FetchQueueEntry } from './waiting-fetch.ts';
 
 /**
  * The fetches that wait for one share partition, ordered by when their member was last served. A member keeps its
@@ -6,10 +6,10 @@ import type { Seat } from './waiting-fetch.ts';
  */
 export class FetchQueue {
   /** In ascending order of their tickets. */
-  readonly seats: Seat[] = [];
+  readonly entries: FetchQueueEntry[] = [];
   private readonly tickets = new Map<string, number>();
   private nextTicket = 0;
-  private asking: Seat[] = [];
+  private asking: FetchQueueEntry[] = [];
 
   /** The number of members that have fetched and not left. */
   get memberCount(): number {
@@ -24,22 +24,22 @@ export class FetchQueue {
     if (!this.has(memberId)) this.toEnd(memberId);
   }
 
-  add(seat: Seat): void {
-    this.asking.push(seat);
-    if (seat.ticket !== -1) return;
-    const { seats } = this;
-    const { memberId } = seat.fetch;
+  add(entry: FetchQueueEntry): void {
+    this.asking.push(entry);
+    if (entry.ticket !== -1) return;
+    const { entries } = this;
+    const { memberId } = entry.fetch;
     this.join(memberId);
-    seat.ticket = this.tickets.get(memberId)!;
-    let index = seats.length;
-    while (index > 0 && seats[index - 1]!.ticket > seat.ticket) index -= 1;
-    seats.splice(index, 0, seat);
+    entry.ticket = this.tickets.get(memberId)!;
+    let index = entries.length;
+    while (index > 0 && entries[index - 1]!.ticket > entry.ticket) index -= 1;
+    entries.splice(index, 0, entry);
   }
 
-  remove(seat: Seat): void {
-    if (seat.ticket === -1) return;
-    seat.ticket = -1;
-    this.seats.splice(this.seats.indexOf(seat), 1);
+  remove(entry: FetchQueueEntry): void {
+    if (entry.ticket === -1) return;
+    entry.ticket = -1;
+    this.entries.splice(this.entries.indexOf(entry), 1);
   }
 
   toEnd(memberId: string): void {
@@ -48,7 +48,7 @@ export class FetchQueue {
 
   leave(memberId: string): void {
     this.tickets.delete(memberId);
-    for (const { fetch } of this.seats.filter((seat) => seat.fetch.memberId === memberId)) fetch.finish();
+    for (const { fetch } of this.entries.filter((entry) => entry.fetch.memberId === memberId)) fetch.finish();
   }
 
   forgetMembers(): void {
@@ -57,8 +57,8 @@ export class FetchQueue {
 
   /** Tells the fetches that were added since the last call, or all fetches, that no more records are available now. */
   settle(isOpen: boolean, isForAll = false): void {
-    const seats = isForAll ? [...this.seats] : this.asking;
+    const entries = isForAll ? [...this.entries] : this.asking;
     if (this.asking.length > 0) this.asking = [];
-    for (const seat of seats) if (seat.ticket !== -1) seat.settle(isOpen);
+    for (const entry of entries) if (entry.ticket !== -1) entry.settle(isOpen);
   }
 }

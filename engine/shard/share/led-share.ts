@@ -15,9 +15,9 @@ import { DeadLetterSender, type SenderHost } from './dead-letter-sender.ts';
 import { FetchQueue } from './fetch-queue.ts';
 import type { ReadAheads } from './read-ahead.ts';
 import { shareReadError } from './read-page.ts';
-import { RecordDealer } from './record-dealer.ts';
+import { RecordDispatcher } from './record-dealer.ts';
 import { coordinatorRetryMs, outcomeForMember, StoredState } from './stored-state.ts';
-import type { FetchSource, Seat } from './waiting-fetch.ts';
+import type { FetchSource, FetchQueueEntry } from './waiting-fetch.ts';
 
 /** Without a fetch for so long, the bytes that were read ahead are dropped. */
 const keepsBytesMs = 5_000;
@@ -41,13 +41,13 @@ export interface ShareHost extends SenderHost {
   countAcknowledged(type: number, count: number): void;
   count(what: 'shareLockTimeouts' | 'shareDeadLetters' | 'shareFailedDeadLetterWrites', count: number): void;
   /** The share partition has ended and can be removed. */
-  ended(share: LedShare): void;
+  ended(share: SharePartitionLeader): void;
 }
 
 interface Loaded {
   readonly records: SharePartition;
   readonly state: StoredState;
-  readonly dealer: RecordDealer;
+  readonly dispatcher: RecordDispatcher;
   readonly letters: DeadLetterSender;
 }
 
@@ -63,7 +63,7 @@ interface Loaded {
  * - Records are acquired only while it is serving and the stored state is known to be current.
  * - An acknowledgement succeeds only when the share coordinator has stored it.
  */
-export class LedShare implements FetchSource {
+export class SharePartitionLeader implements FetchSource {
   readonly key: ShareKey;
   readonly partition: Partition;
   private readonly host: ShareHost;
@@ -71,7 +71,7 @@ export class LedShare implements FetchSource {
   private readonly settings = (): ShareSettings => this.host.settingsOf(this.key.groupId);
   private earlier: SharePartition | undefined;
   private loaded: Loaded | undefined;
-  private watch: FetchWaiter | undefined;
+  private waiter: FetchWaiter | undefined;
   private leaderEpoch = -1;
   private timer: Timer | undefined;
   private timerMs = Number.POSITIVE_INFINITY;
@@ -95,7 +95,7 @@ export class LedShare implements FetchSource {
     this.partition.whenOpen(() => {
       this.leaderEpoch = this.partition.leaderEpoch;
       if (!this.stillLeads()) return;
-      this.watch = this.partition.waiters.begin(() => this.work());
+      this.waiter = this.partition.waiters.begin(() => this.work());
       this.load();
     });
   }
@@ -124,21 +124,21 @@ export class LedShare implements FetchSource {
     this.queue.join(memberId);
   }
 
-  offer(seat: Seat): void {
+  offer(entry: FetchQueueEntry): void {
     if (this.outcome !== undefined) {
-      seat.fail(this.outcome);
+      entry.fail(this.outcome);
       return;
     }
-    this.queue.add(seat);
+    this.queue.add(entry);
     this.work();
   }
 
-  withdraw(seat: Seat): void {
-    this.queue.remove(seat);
+  withdraw(entry: FetchQueueEntry): void {
+    this.queue.remove(entry);
   }
 
   readableBytes(): number {
-    return this.outcome === undefined ? (this.loaded?.dealer.readableBytes() ?? 0) : 0;
+    return this.outcome === undefined ? (this.loaded?.dispatcher.readableBytes() ?? 0) : 0;
   }
 
   acknowledge(memberId: string, batches: readonly Acknowledgement[], done: (outcome: ShareOutcome) => void): void {
@@ -172,10 +172,10 @@ export class LedShare implements FetchSource {
   /** Called about once a second. It also notices changes of the configuration and of the log's start. */
   tick(nowMs: number): void {
     const { loaded, queue } = this;
-    const idleMs = queue.seats.length > 0 ? 0 : nowMs - this.lastFetchMs;
+    const idleMs = queue.entries.length > 0 ? 0 : nowMs - this.lastFetchMs;
     if (idleMs > keepsMembersMs) queue.forgetMembers();
     if (idleMs > trustsStateMs && loaded !== undefined) loaded.state.isInDoubt = true;
-    if (idleMs > keepsBytesMs) loaded?.dealer.ahead.clear();
+    if (idleMs > keepsBytesMs) loaded?.dispatcher.ahead.clear();
     this.work();
     if (this.isSpent) this.end(notLoaded);
   }
@@ -185,12 +185,12 @@ export class LedShare implements FetchSource {
     if (this.outcome !== undefined) return;
     this.outcome = outcome;
     this.host.ended(this);
-    this.watch?.end();
+    this.waiter?.end();
     this.timer?.cancel();
-    this.loaded?.dealer.close();
+    this.loaded?.dispatcher.close();
     this.loaded?.letters.close();
     this.loaded?.state.close(outcome);
-    for (const seat of [...this.queue.seats]) seat.fail(outcome);
+    for (const entry of [...this.queue.entries]) entry.fail(outcome);
   }
 
   /**
@@ -271,9 +271,9 @@ export class LedShare implements FetchSource {
       leaderEpoch: () => this.leaderEpoch,
       refused: (outcome) => this.refused(outcome),
     });
-    const dealer = new RecordDealer({ partition, records, queue, aheads, clock, settings, resume });
+    const dispatcher = new RecordDispatcher({ partition, records, queue, aheads, clock, settings, resume });
     const letters = new DeadLetterSender({ groupId: key.groupId, partition, records, host, settings, resume });
-    this.loaded = { records, state, dealer, letters };
+    this.loaded = { records, state, dispatcher, letters };
     state.store(() => {
       this.isOpening = false;
       this.work(true);
@@ -286,7 +286,7 @@ export class LedShare implements FetchSource {
     if (this.isWorking) return;
     this.isWorking = true;
     try {
-      while (this.hasWork && (this.watch === undefined || this.stillLeads())) {
+      while (this.hasWork && (this.waiter === undefined || this.stillLeads())) {
         this.hasWork = false;
         this.step(settlesAll);
       }
@@ -301,11 +301,11 @@ export class LedShare implements FetchSource {
       queue.settle(false);
       return;
     }
-    const { records, state, dealer, letters } = loaded;
+    const { records, state, dispatcher, letters } = loaded;
     const isCheckLate = state.isInDoubt && this.host.clock.monotonicMs() - state.checkingSinceMs > waitsForCheckMs;
     if (state.isFailing || isCheckLate) queue.settle(false);
-    else if (state.isInDoubt && queue.seats.length > 0) state.check();
-    else if (dealer.deal()) queue.settle(records.nextOffset() >= 0, settlesAll);
+    else if (state.isInDoubt && queue.entries.length > 0) state.check();
+    else if (dispatcher.dispatch()) queue.settle(records.nextOffset() >= 0, settlesAll);
     if (this.outcome !== undefined) return;
     letters.send();
     state.store();

@@ -6,7 +6,7 @@ import type { SharePartition } from '../../share/share-partition.ts';
 import type { FetchQueue } from './fetch-queue.ts';
 import { ReadAhead, type ReadAheads } from './read-ahead.ts';
 import { type Page, readPage, waitsForTier } from './read-page.ts';
-import type { Seat } from './waiting-fetch.ts';
+import type { FetchQueueEntry } from './waiting-fetch.ts';
 
 const minReadBytes = 256 * 1024;
 const tierPageBytes = 1024 * 1024;
@@ -15,7 +15,7 @@ const maxBytesAfterReturned = 1024 * 1024;
 /** After so many reads without a pause, other work has its turn. */
 const readsAtOnce = 16;
 
-export interface DealerOptions {
+export interface RecordDispatcherOptions {
   readonly partition: Partition;
   readonly records: SharePartition;
   readonly queue: FetchQueue;
@@ -31,16 +31,16 @@ export interface DealerOptions {
  * serving or waiting for its one read, until it is closed. Records are acquired only from the bytes that it has read,
  * so every acquired record can be sent.
  */
-export class RecordDealer {
+export class RecordDispatcher {
   readonly ahead: ReadAhead;
-  private readonly options: DealerOptions;
+  private readonly options: RecordDispatcherOptions;
   private isReading = false;
   private isClosed = false;
   private readsCommitted = false;
   /** A read brought nothing. The same read is not tried again. */
   private emptyRead = { from: -1, bound: -1 };
 
-  constructor(options: DealerOptions) {
+  constructor(options: RecordDispatcherOptions) {
     this.options = options;
     this.ahead = new ReadAhead(options.aheads);
   }
@@ -54,20 +54,20 @@ export class RecordDealer {
   }
 
   /** Serves fetches in their order. False: it waits for a read, and calls `resume` after it. */
-  deal(): boolean {
+  dispatch(): boolean {
     const { records, queue, partition, clock } = this.options;
     const { logStartOffset } = partition.log;
     records.hasDelayedRecords = partition.delays !== null;
     if (logStartOffset > records.startOffset) records.skip(records.startOffset, logStartOffset);
-    for (let index = 0, reads = 0; !this.isReading && index < queue.seats.length; ) {
-      const seat = queue.seats[index]!;
+    for (let index = 0, reads = 0; !this.isReading && index < queue.entries.length; ) {
+      const entry = queue.entries[index]!;
       const from = records.nextOffset();
       const bound = this.bound();
       if (from < 0 || from >= bound) break;
-      if (!seat.fetch.wants()) index += 1;
-      else if (!this.mustRead(seat, from, bound) || this.waitsForTier(from)) {
-        index = this.serve(seat, from) ? 0 : index + 1;
-      } else if (++reads <= readsAtOnce) this.read(seat, from, bound);
+      if (!entry.fetch.wants()) index += 1;
+      else if (!this.mustRead(entry, from, bound) || this.waitsForTier(from)) {
+        index = this.serve(entry, from) ? 0 : index + 1;
+      } else if (++reads <= readsAtOnce) this.read(entry, from, bound);
       else {
         this.isReading = true;
         clock.schedule(0, () => this.readEnded());
@@ -89,7 +89,7 @@ export class RecordDealer {
     return readsCommitted ? partition.log.lastStableOffset : partition.log.highWatermark;
   }
 
-  private mustRead({ fetch }: Seat, from: number, bound: number): boolean {
+  private mustRead({ fetch }: FetchQueueEntry, from: number, bound: number): boolean {
     const { ahead, emptyRead } = this;
     const { endOffset } = this.options.records;
     if (emptyRead.bound === bound && emptyRead.from === (ahead.has(from) ? ahead.upTo : from)) return false;
@@ -105,16 +105,16 @@ export class RecordDealer {
     return waitsForTier(this.options.partition, from, tierPageBytes, this.readsCommitted);
   }
 
-  private wantedCount({ leftRecords }: Seat['fetch']): number {
+  private wantedCount({ leftRecords }: FetchQueueEntry['fetch']): number {
     return Math.min(leftRecords, this.options.settings().maxLocks);
   }
 
-  private read(seat: Seat, needed: number, bound: number): void {
+  private read(entry: FetchQueueEntry, needed: number, bound: number): void {
     assert(!this.isReading, 'share partition: only one read of the log may be in flight');
     const { ahead } = this;
     const { partition, settings, aheads } = this.options;
     const from = ahead.has(needed) ? ahead.upTo : needed;
-    const guessBytes = Math.min(Math.ceil(ahead.recordBytes * this.wantedCount(seat.fetch)), seat.fetch.leftBytes);
+    const guessBytes = Math.min(Math.ceil(ahead.recordBytes * this.wantedCount(entry.fetch)), entry.fetch.leftBytes);
     const { readsCommitted } = this;
     const maxBytes = Math.max(minReadBytes, guessBytes);
     let hasReturned = false;
@@ -131,7 +131,7 @@ export class RecordDealer {
 
   private take(page: Page | number, needed: number, bound: number): void {
     if (typeof page === 'number') {
-      for (const seat of [...this.options.queue.seats]) seat.fail({ errorCode: page, errorMessage: null });
+      for (const entry of [...this.options.queue.entries]) entry.fail({ errorCode: page, errorMessage: null });
     } else if (page.upTo > page.from) this.ahead.add(page, needed);
     // An empty read of tiered records is tried again, because they may arrive while the bound stays the same.
     else if (page.from >= this.options.partition.log.localLogStartOffset) this.emptyRead = { from: page.from, bound };
@@ -143,7 +143,7 @@ export class RecordDealer {
   }
 
   /** False: nothing changed, because not even one batch fits into the rest of this fetch. */
-  private serve(seat: Seat, from: number): boolean {
+  private serve(entry: FetchQueueEntry, from: number): boolean {
     const { ahead } = this;
     const { records, queue, clock } = this.options;
     if (!ahead.has(from)) return false;
@@ -152,13 +152,13 @@ export class RecordDealer {
       records.skip(from, visible);
       return true;
     }
-    const { memberId, terms, leftRecords, leftBytes, takesOneBatch } = seat.fetch;
+    const { memberId, params, leftRecords, leftBytes, takesOneBatch } = entry.fetch;
     const upTo = ahead.endWithin(from, leftBytes, takesOneBatch);
-    const demand = { memberId, maxRecords: leftRecords, batchSize: terms.batchSize, isStrict: terms.isStrict, upTo };
+    const demand = { memberId, maxRecords: leftRecords, batchSize: params.batchSize, isStrict: params.isStrict, upTo };
     const acquired = records.acquire(demand, ahead.batches, clock.monotonicMs());
     if (acquired.length === 0) return records.nextOffset() !== from;
     queue.toEnd(memberId);
-    seat.deliver(ahead.bytesOf(acquired), acquired);
+    entry.deliver(ahead.bytesOf(acquired), acquired);
     return true;
   }
 }

@@ -23,10 +23,10 @@ import { createInternalTopic } from '../controller/topic-creation.ts';
 import type { ShardRequests } from '../partitions/questions.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import { DeadLetterWriter } from './dead-letter-writer.ts';
-import { LedShare, notLoaded, type ShareHost } from './led-share.ts';
+import { SharePartitionLeader, notLoaded, type ShareHost } from './led-share.ts';
 import { ReadAheads } from './read-ahead.ts';
 import { type SettingsSources, ShareSettingsTable } from './share-settings.ts';
-import { refusedDelivery, Seat, WaitingFetch } from './waiting-fetch.ts';
+import { refusedDelivery, FetchQueueEntry, WaitingFetch } from './waiting-fetch.ts';
 
 /** By the number of the type. Gaps are not counted. */
 const acknowledgementCounters = [null, 'shareAccepts', 'shareReleases', 'shareRejects', 'shareRenewals'] as const;
@@ -53,7 +53,7 @@ export class ShardShares {
   /** Connections of their own, so that dead letters that wait for replicas hold up no other request. */
   private readonly calls: BrokerCalls | undefined;
   /** By group and row. */
-  private readonly groups = new Map<string, Map<number, LedShare>>();
+  private readonly groups = new Map<string, Map<number, SharePartitionLeader>>();
   private readonly fetches = new FreshMap<number, WaitingFetch>();
 
   constructor(options: ShardSharesOptions) {
@@ -141,43 +141,43 @@ export class ShardShares {
     return { shareSessions: size, shareSessionPartitions: partitionCount, shareFetches: this.fetches.size };
   }
 
-  private all(): LedShare[] {
+  private all(): SharePartitionLeader[] {
     return [...this.groups.values()].flatMap((shares) => [...shares.values()]);
   }
 
-  private find(groupId: string, { row, topicGeneration }: ShareItem): LedShare | undefined {
+  private find(groupId: string, { row, topicGeneration }: ShareItem): SharePartitionLeader | undefined {
     const share = this.groups.get(groupId)?.get(row);
     return share?.partition.identity.topicGeneration === topicGeneration ? share : undefined;
   }
 
-  private remove({ key, partition }: LedShare): void {
+  private remove({ key, partition }: SharePartitionLeader): void {
     const shares = this.groups.get(key.groupId);
     shares?.delete(partition.identity.row);
     if (shares?.size === 0) this.groups.delete(key.groupId);
   }
 
   /** Finds or creates a share partition. If it has had no members for a while, its state is loaded again. */
-  private open(groupId: string, item: ShareItem): LedShare | number {
+  private open(groupId: string, item: ShareItem): SharePartitionLeader | number {
     const partition = this.replicas.find(item.row, item.topicGeneration);
     if (typeof partition === 'number') return partition;
     const known = this.groups.get(groupId)?.get(item.row);
     if (known?.partition === partition && !known.isAbandoned) return known;
     known?.end(notLoaded);
-    const share = new LedShare(
+    const share = new SharePartitionLeader(
       groupId,
       partition,
       this.host,
       known?.partition === partition ? known.records : undefined,
     );
-    const shares = this.groups.get(groupId) ?? new Map<number, LedShare>();
+    const shares = this.groups.get(groupId) ?? new Map<number, SharePartitionLeader>();
     this.groups.set(groupId, shares.set(item.row, share));
     share.start();
     return share;
   }
 
   private fetch(request: SharePartitionFetch, respond: (deliveries: ShareResponses['fetch']) => void): () => void {
-    const { fetchId, groupId, memberId, items, terms } = request;
-    const fetch = new WaitingFetch(memberId, terms, this.clock, (deliveries) => {
+    const { fetchId, groupId, memberId, items, params } = request;
+    const fetch = new WaitingFetch(memberId, params, this.clock, (deliveries) => {
       this.fetches.delete(fetchId);
       respond(deliveries);
     });
@@ -191,7 +191,7 @@ export class ShardShares {
       if (typeof share === 'number') fetch.add(refusedDelivery(index, isHandedOff(share, item.row) ? 0 : share));
       else {
         share.join(memberId, nowMs);
-        fetch.seats.push(new Seat(fetch, share, index));
+        fetch.entries.push(new FetchQueueEntry(fetch, share, index));
       }
     });
     fetch.begin();
@@ -201,7 +201,7 @@ export class ShardShares {
   private each<Item extends ShareItem>(
     { groupId, items }: { readonly groupId: string; readonly items: readonly Item[] },
     respond: (outcomes: readonly ShareOutcome[]) => void,
-    act: (share: LedShare, item: Item, done: (outcome: ShareOutcome) => void) => void,
+    act: (share: SharePartitionLeader, item: Item, done: (outcome: ShareOutcome) => void) => void,
   ): void {
     const outcomes: ShareOutcome[] = new Array(items.length);
     const oneDone = countdown(items.length, () => respond(outcomes));

@@ -55,7 +55,7 @@ function knownAfter(before: number, state: Pick<StateRead, 'startOffset' | 'stat
   return { startOffset: state.startOffset, batchesEnd };
 }
 
-type Told = (outcome: ShareOutcome) => void;
+type StoreCallback = (outcome: ShareOutcome) => void;
 
 /**
  * Writes the changes of one share partition to the share coordinator.
@@ -80,8 +80,8 @@ export class StoredState {
   private readonly options: StoredStateOptions;
   private known: Known;
   /** Null while no write or check is in flight. */
-  private waitingForThis: Told[] | null = null;
-  private waitingForNext: Told[] = [];
+  private waitingForThis: StoreCallback[] | null = null;
+  private waitingForNext: StoreCallback[] = [];
   private retry: Timer | undefined;
   private isClosed = false;
 
@@ -97,11 +97,11 @@ export class StoredState {
   /**
    * Stores what has changed. `onStored` is called when everything that changed until now is stored, or with an error.
    */
-  store(told?: Told): void {
-    if (told !== undefined) {
-      if (this.options.records.hasChanges) this.waitingForNext.push(told);
-      else if (this.waitingForThis !== null) this.waitingForThis.push(told);
-      else told(succeeded);
+  store(onStored?: StoreCallback): void {
+    if (onStored !== undefined) {
+      if (this.options.records.hasChanges) this.waitingForNext.push(onStored);
+      else if (this.waitingForThis !== null) this.waitingForThis.push(onStored);
+      else onStored(succeeded);
     }
     if (!this.mayAsk || !this.options.records.hasChanges) return;
     if (this.isInDoubt) this.check();
@@ -130,7 +130,7 @@ export class StoredState {
   close(outcome: ShareOutcome): void {
     this.isClosed = true;
     this.retry?.cancel();
-    for (const told of [...(this.waitingForThis ?? []).splice(0), ...this.waitingForNext.splice(0)]) told(outcome);
+    for (const onStored of [...(this.waitingForThis ?? []).splice(0), ...this.waitingForNext.splice(0)]) onStored(outcome);
   }
 
   private get mayAsk(): boolean {
@@ -180,7 +180,7 @@ export class StoredState {
         this.store();
       });
     } else records.stored();
-    for (const told of waiting) told(outcome);
+    for (const onStored of waiting) onStored(outcome);
     if (!this.isFailing) written();
   }
 }

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import {
   type Acquired,
   acquiredCount,
-  type FetchTerms,
+  type ShareFetchParams,
   type ShareDelivery,
   type ShareOutcome,
 } from '../../protocol/share-calls.ts';
@@ -11,14 +11,14 @@ import { emptyBytes } from '../../protocol/types.ts';
 
 /** A partition, as the fetches that wait for it see it. */
 export interface FetchSource {
-  /** Queues the fetch, and calls `Seat.settle` once it has been given all that is available now. */
-  offer(seat: Seat): void;
-  withdraw(seat: Seat): void;
+  /** Queues the fetch, and calls `FetchQueueEntry.settle` once it has been given all that is available now. */
+  offer(entry: FetchQueueEntry): void;
+  withdraw(entry: FetchQueueEntry): void;
   readableBytes(): number;
 }
 
 /** The entry of one fetch in the queue of one partition. */
-export class Seat {
+export class FetchQueueEntry {
   readonly fetch: WaitingFetch;
   readonly source: FetchSource;
   private readonly index: number;
@@ -85,8 +85,8 @@ export function refusedDelivery(index: number, errorCode: number, errorMessage: 
  */
 export class WaitingFetch {
   readonly memberId: string;
-  readonly terms: FetchTerms;
-  readonly seats: Seat[] = [];
+  readonly params: ShareFetchParams;
+  readonly entries: FetchQueueEntry[] = [];
   leftRecords: number;
   leftBytes: number;
   takesOneBatch: boolean;
@@ -104,24 +104,24 @@ export class WaitingFetch {
 
   constructor(
     memberId: string,
-    terms: FetchTerms,
+    params: ShareFetchParams,
     clock: Clock,
     respond: (deliveries: readonly ShareDelivery[]) => void,
   ) {
     this.memberId = memberId;
-    this.terms = terms;
+    this.params = params;
     this.clock = clock;
     this.respond = respond;
-    this.leftRecords = terms.maxRecords;
-    this.leftBytes = terms.maxBytes;
-    this.takesOneBatch = terms.takesOneBatch;
-    this.isDue = terms.waitMs <= 0;
-    this.isReady = terms.minBytes <= 1;
+    this.leftRecords = params.maxRecords;
+    this.leftBytes = params.maxBytes;
+    this.takesOneBatch = params.takesOneBatch;
+    this.isDue = params.waitMs <= 0;
+    this.isReady = params.minBytes <= 1;
   }
 
   begin(): void {
     this.askAll();
-    if (!this.isOver && !this.isDue) this.timer = this.clock.schedule(this.terms.waitMs, () => this.timeUp());
+    if (!this.isOver && !this.isDue) this.timer = this.clock.schedule(this.params.waitMs, () => this.timeUp());
   }
 
   get isFull(): boolean {
@@ -131,8 +131,8 @@ export class WaitingFetch {
   /** Whether it takes records now. */
   wants(): boolean {
     if (!this.isReady) {
-      const readable = this.seats.reduce((sum, { source }) => sum + source.readableBytes(), 0);
-      this.isReady = readable >= this.terms.minBytes;
+      const readable = this.entries.reduce((sum, { source }) => sum + source.readableBytes(), 0);
+      this.isReady = readable >= this.params.minBytes;
       this.mustAskAgain = this.isReady;
     }
     return this.isReady && !this.isFull;
@@ -147,7 +147,7 @@ export class WaitingFetch {
   }
 
   settled(isOpen: boolean): void {
-    if (isOpen && this.terms.minBytes <= 0) this.isDue = true;
+    if (isOpen && this.params.minBytes <= 0) this.isDue = true;
     if (this.askedCount > 0 || !this.isDue) return;
     if (this.mustAskAgain) this.askAll();
     else this.finish();
@@ -158,7 +158,7 @@ export class WaitingFetch {
     if (this.isOver) return;
     this.isOver = true;
     this.timer?.cancel();
-    for (const seat of this.seats) seat.source.withdraw(seat);
+    for (const entry of this.entries) entry.source.withdraw(entry);
     this.respond(this.deliveries);
   }
 
@@ -172,7 +172,7 @@ export class WaitingFetch {
   private askAll(): void {
     this.mustAskAgain = false;
     this.askedCount += 1;
-    for (const seat of this.seats) if (!this.isOver && !this.isFull) seat.ask();
+    for (const entry of this.entries) if (!this.isOver && !this.isFull) entry.ask();
     this.askedCount -= 1;
     this.settled(false);
   }

@@ -58,7 +58,7 @@ const watermarkWaitMs = 500;
 /** How often the loader polls the high watermark while waiting for it. */
 const watermarkPollMs = 10;
 /** The number of records between two checks of the clock. */
-const recordsPerLook = 64;
+const recordsPerClockCheck = 64;
 
 /** Reads a partition from its beginning into a machine, in slices between which the shard does other work. */
 export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachine<Call, Reply, Rec, Message>> {
@@ -72,7 +72,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   private waitsUntilMs = 0;
   private isStopped = false;
   /** Maintenance does not close a partition that has a waiter, however long the load takes. */
-  private watch: FetchWaiter | undefined;
+  private waiter: FetchWaiter | undefined;
   private readonly cursor = new RecordCursor();
 
   constructor(
@@ -86,7 +86,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   }
 
   start(): void {
-    this.watch = this.partition.waiters.begin(() => {});
+    this.waiter = this.partition.waiters.begin(() => {});
     this.partition.whenOpen(() => {
       if (!this.canContinue()) return;
       const { log } = this.partition;
@@ -100,8 +100,8 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   /** After this `done` is not called. */
   stop(): void {
     this.isStopped = true;
-    this.watch?.end();
-    this.watch = undefined;
+    this.waiter?.end();
+    this.waiter = undefined;
   }
 
   private canContinue(): boolean {
@@ -261,7 +261,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
       const key = cursor.copyKey();
       const record = key === null ? null : this.decode(key, cursor.copyValue(), cursor.offset);
       if (record !== null) machine.replay(record, cursor.offset, producerId);
-      if (cursor.index % recordsPerLook === 0) yield;
+      if (cursor.index % recordsPerClockCheck === 0) yield;
     }
     if (cursor.fault !== null) this.warn(cursor.fault, cursor.offset);
   }

@@ -41,7 +41,7 @@ const longestSleepMs = 24 * 60 * 60 * 1000;
 /** A batch with one committed offset fits. */
 const batchBytes = 256;
 /** The waiter of calls that need no response. */
-const nobody = 0;
+const noWaiter = 0;
 const batchMemory = new BlockMemory();
 
 const losses: ReadonlySet<number> = new Set([
@@ -68,7 +68,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   private isSettling = false;
   private isOver = false;
   private timer: Timer | undefined;
-  private tailWatch: FetchWaiter | undefined;
+  private tailWaiter: FetchWaiter | undefined;
   /** Ends when the batches that are being compressed are appended: they keep their order. */
   private compressing: Promise<void> = Promise.resolve();
   private wakesAtMs = Number.POSITIVE_INFINITY;
@@ -83,7 +83,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
       isOver: () => this.isOver,
       prune: (offset) => this.prune(offset),
       call: (call) => {
-        if (!this.isOver) this.take((now) => this.machine.call(call, nobody, now));
+        if (!this.isOver) this.take((now) => this.machine.call(call, noWaiter, now));
       },
     };
   }
@@ -106,10 +106,10 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     if (this.isOver) return;
     const look = (): void => {
       if (partition.readError(this.options.leaderEpoch) !== 0 || partition.log.highWatermark < endOffset) return;
-      this.tailWatch?.end();
+      this.tailWaiter?.end();
       this.take((now) => this.machine.tailCommitted(now));
     };
-    this.tailWatch = partition.waiters.begin(look);
+    this.tailWaiter = partition.waiters.begin(look);
     look();
   }
 
@@ -144,7 +144,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     // Some calls may wait for the results of messages.
     this.refuseWaiters();
     this.timer?.cancel();
-    this.tailWatch?.end();
+    this.tailWaiter?.end();
   }
 
   /** An append of the machine has ended; `tag` is its number. */

@@ -40,19 +40,19 @@ interface Open {
 export class HangingTransactions {
   private readonly options: HangingTransactionsOptions;
   private open = new Map<string, Open>();
-  private nextLookMs: number;
+  private nextCheckMs: number;
   private isSearching = false;
 
   constructor(options: HangingTransactionsOptions) {
     this.options = options;
-    this.nextLookMs = options.clock.monotonicMs() + limits.hangingCheckIntervalMs;
+    this.nextCheckMs = options.clock.monotonicMs() + limits.hangingCheckIntervalMs;
   }
 
   tick(): void {
     const nowMs = this.options.clock.monotonicMs();
-    if (nowMs < this.nextLookMs || this.isSearching) return;
-    this.nextLookMs = nowMs + limits.hangingCheckIntervalMs;
-    this.look(nowMs);
+    if (nowMs < this.nextCheckMs || this.isSearching) return;
+    this.nextCheckMs = nowMs + limits.hangingCheckIntervalMs;
+    this.scan(nowMs);
     const beforeMs = nowMs - this.options.longestMs() - limits.hangingMarginMs;
     const late = [...this.open.values()].filter(({ sinceMs }) => sinceMs <= beforeMs).slice(0, limits.hangingAtOnce);
     if (late.length === 0) return;
@@ -65,7 +65,7 @@ export class HangingTransactions {
   }
 
   /** Notes the open transactions, and forgets those that have ended. */
-  private look(nowMs: number): void {
+  private scan(nowMs: number): void {
     const open = new Map<string, Open>();
     for (const partition of this.options.replicas.live()) {
       if (!isLed(partition) || !partition.log.hasOpenTransaction) continue;

@@ -7,16 +7,16 @@ import { positionsPerRequest, type ReadPosition, type Unread } from '../../proto
 import type { UnreadResponse } from './local-unread.ts';
 
 /** A group whose positions are read only if there is room for them. */
-export interface WatchedGroup extends Omit<GroupPositions, 'partitions'> {
+export interface MonitoredGroup extends Omit<GroupPositions, 'partitions'> {
   readonly count: number;
   positions(): GroupPosition[];
 }
 
-export interface LagFinderOptions {
+export interface ConsumerLagFinderOptions {
   readonly clock: Clock;
   readonly slices: Slices;
   readonly maxPositions: number;
-  groups(): Iterable<WatchedGroup>;
+  groups(): Iterable<MonitoredGroup>;
   /** Negative: the partition has no leader, or does not exist. */
   leaderOf(position: ReadPosition): NodeId;
   ask(
@@ -41,12 +41,12 @@ interface Gathered {
 }
 
 /** Computes the consumer lag of the groups that one shard coordinates, on demand. */
-export class LagFinder {
-  private readonly options: LagFinderOptions;
+export class ConsumerLagFinder {
+  private readonly options: ConsumerLagFinderOptions;
   private waiting: ((report: LagReport) => void)[] = [];
   private last: { readonly report: LagReport; readonly atMs: number } | undefined;
 
-  constructor(options: LagFinderOptions) {
+  constructor(options: ConsumerLagFinderOptions) {
     this.options = options;
   }
 

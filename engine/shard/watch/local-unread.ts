@@ -58,7 +58,7 @@ export function askOwnersOf(
 export function findUnread(
   positions: readonly ReadPosition[],
   owner: Owner,
-  pace: (next: () => void) => void,
+  yieldThen: (next: () => void) => void,
   onResponse: ResponseCallback,
 ): void {
   const responses: UnreadResponse[] = [];
@@ -74,7 +74,7 @@ export function findUnread(
       }
       unreadAt(position, owner, (response) => {
         responses[index] = response;
-        pace(again);
+        yieldThen(again);
       });
     });
   }

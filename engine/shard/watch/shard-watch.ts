@@ -3,7 +3,7 @@ import { countdown } from '../../base/countdown.ts';
 import type { Slices } from '../../base/slices.ts';
 import { ClientTelemetry } from '../../broker/client-telemetry.ts';
 import { TrafficCounts } from '../../broker/traffic-counts.ts';
-import type { WatchServices } from '../../broker/watch.ts';
+import type { MonitoringServices } from '../../broker/watch.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { configResourceType } from '../../metadata/config/codes.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
@@ -23,13 +23,13 @@ import type { ResourceConfigTable } from '../resource-configs.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import type { ShardShareState } from '../share-state/shard-share-state.ts';
-import { LagFinder } from './lag-finder.ts';
+import { ConsumerLagFinder } from './lag-finder.ts';
 import { askOwnersOf, findUnread, type UnreadResponse } from './local-unread.ts';
 import { askLeader } from './remote-unread.ts';
-import { watchedGroups } from './watched-groups.ts';
+import { monitoredGroups } from './watched-groups.ts';
 
 /** The parts of a shard that are monitored. */
-export interface WatchedShard {
+export interface MonitoredShard {
   readonly config: ShardConfig;
   readonly replicas: ShardReplicas;
   readonly replication: { readonly authentication: RpcAuthentication };
@@ -55,11 +55,11 @@ interface Counting {
 }
 
 /** A shard's monitoring: the consumer lag of its groups, its load, and client telemetry. */
-export class ShardWatch implements WatchServices {
+export class ShardMonitor implements MonitoringServices {
   traffic: TrafficCounts | undefined;
   readonly telemetry: ClientTelemetry | undefined;
-  readonly lag: LagFinder;
-  private readonly shard: WatchedShard;
+  readonly lag: ConsumerLagFinder;
+  private readonly shard: MonitoredShard;
   private readonly start: ShardStart;
   private readonly environment: ShardEnvironment;
   /** Connections of its own, so that markers of transactions never wait for another broker's disk. */
@@ -67,7 +67,7 @@ export class ShardWatch implements WatchServices {
   private counting: Counting | undefined;
   private countingEnd: Timer | undefined;
 
-  constructor(shard: WatchedShard, start: ShardStart, environment: ShardEnvironment, cluster: () => ClusterView) {
+  constructor(shard: MonitoredShard, start: ShardStart, environment: ShardEnvironment, cluster: () => ClusterView) {
     this.shard = shard;
     this.start = start;
     this.environment = environment;
@@ -148,18 +148,18 @@ export class ShardWatch implements WatchServices {
     };
   }
 
-  private createLagFinder(): LagFinder {
+  private createLagFinder(): ConsumerLagFinder {
     const { start, environment } = this;
     const { metadata, slices } = this.shard;
     const { topics, partitions } = metadata;
-    return new LagFinder({
+    return new ConsumerLagFinder({
       clock: environment.clock,
       slices,
       maxPositions: Math.min(
         this.shard.config.number('millrace.metrics.lag.offsets.max'),
         positionsOfNode / this.shard.metadata.placement.homeShards,
       ),
-      groups: () => watchedGroups(this.shard.groups, this.shard.shareState, topics),
+      groups: () => monitoredGroups(this.shard.groups, this.shard.shareState, topics),
       leaderOf: ({ topic, partition }) => {
         const topicRow = topics.findByNameString(topic);
         const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);

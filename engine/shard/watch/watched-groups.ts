@@ -1,21 +1,21 @@
 import type { TopicDirectory } from '../../metadata/columns/topic-directory.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
 import type { ShardShareState } from '../share-state/shard-share-state.ts';
-import type { WatchedGroup } from './lag-finder.ts';
+import type { MonitoredGroup } from './lag-finder.ts';
 
-export function* watchedGroups(
+export function* monitoredGroups(
   groups: GroupMachines,
   shares: ShardShareState,
   topics: TopicDirectory,
-): Iterable<WatchedGroup> {
+): Iterable<MonitoredGroup> {
   yield* coordinatedGroups(groups);
   yield* sharePartitions(shares, topics);
 }
 
 /** The groups that a shard coordinates, with their committed offsets. Share groups have none. */
-function* coordinatedGroups(machines: GroupMachines): Iterable<WatchedGroup> {
+function* coordinatedGroups(machines: GroupMachines): Iterable<MonitoredGroup> {
   for (const { groups, batched, offsets } of machines.loaded()) {
-    const watched = (group: string, members: number): WatchedGroup => {
+    const watched = (group: string, members: number): MonitoredGroup => {
       const topics = [...offsets.ofGroup(group)];
       const count = topics.reduce((sum, [, partitions]) => sum + partitions.size, 0);
       const positions = () =>
@@ -33,7 +33,7 @@ function* coordinatedGroups(machines: GroupMachines): Iterable<WatchedGroup> {
 }
 
 /** The share partitions whose state a shard keeps, each as a part of its group. A partition that no member has read yet has no position. */
-function* sharePartitions({ machines }: ShardShareState, topics: TopicDirectory): Iterable<WatchedGroup> {
+function* sharePartitions({ machines }: ShardShareState, topics: TopicDirectory): Iterable<MonitoredGroup> {
   for (const { states } of machines.loaded()) {
     for (const { key, value } of states.values()) {
       const row = topics.findByIdUuid(key.topicId);

@@ -1,7 +1,7 @@
 import { refuseError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { wildcard } from '../../../engine/security/acl-codes.ts';
-import type { RuleContent } from '../../../engine/security/rule-filter.ts';
+import type { AclContent } from '../../../engine/security/rule-filter.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
 import { listOf, object, optional, text, type ValueOf } from '../../http/shapes.ts';
@@ -123,6 +123,6 @@ async function create({ client }: ClusterCall, given: readonly Permission[]): Pr
   for (const { errorCode: code, errorMessage: text } of results) refuseError(code, 'permission', text);
 }
 
-function described({ links }: ClusterCall, rule: RuleContent): object {
+function described({ links }: ClusterCall, rule: AclContent): object {
   return links.resource('KafkaAcl', ['acls'], namedRule(rule));
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type AccessRule, contentOf } from '../../../engine/metadata/access-rules.ts';
+import { type StandardAcl, contentOf } from '../../../engine/metadata/access-rules.ts';
 import { type AclOperation, type AclResource, aclOperation, aclResource } from '../../../engine/security/acl-codes.ts';
 import { Authorizer } from '../../../engine/security/authorizer.ts';
 import { requireApacheKafka, runTool } from '../../support/apache/apache-kafka.ts';
@@ -15,7 +15,7 @@ const seed = Number(process.env.MILLRACE_SEED ?? 18);
 
 interface Case {
   readonly everyone: boolean;
-  readonly rules: readonly AccessRule[];
+  readonly rules: readonly StandardAcl[];
   readonly requests: readonly AccessRequest[];
 }
 
@@ -28,7 +28,7 @@ function randomCase(random: SeededRandom): Case {
 }
 
 /** Apache Kafka's authorizer refuses an ACL that it already has. */
-function distinct(rules: readonly AccessRule[]): AccessRule[] {
+function distinct(rules: readonly StandardAcl[]): StandardAcl[] {
   return [...new Map(rules.map((rule) => [contentOf(rule), rule])).values()];
 }
 
@@ -46,7 +46,7 @@ const operationNames = new Map(Object.entries(aclOperation).map(([name, code]) =
 const resourceNames = new Map(Object.entries(aclResource).map(([name, code]) => [code, name as AclResource]));
 
 function ours({ everyone, rules, requests }: Case): string {
-  const authorizer = new Authorizer({ superUsers: new Set(['User:root']), allowsWithoutRule: everyone });
+  const authorizer = new Authorizer({ superUsers: new Set(['User:root']), allowsIfNoAclFound: everyone });
   authorizer.apply({ all: true, set: rules, removed: [] });
   return requests
     .map(({ user, host, operation: code, resourceType, name }) => {

@@ -1,8 +1,8 @@
 import type { Offset } from '../../../engine/base/brands.ts';
 import { type Disk, DiskError } from '../../../engine/base/disk.ts';
 import type { RespondWithBody } from '../../../engine/controller/controller-requests.ts';
-import type { HostWatch } from '../../../engine/controller/host-watch.ts';
-import { LeaderWatch } from '../../../engine/controller-access/channel/leader-watch.ts';
+import type { HostMonitor } from '../../../engine/controller/host-watch.ts';
+import { LeaderChangeListener } from '../../../engine/controller-access/channel/leader-watch.ts';
 import type { Ask } from '../../../engine/controller-access/channel/to-controller.ts';
 import { LogError } from '../../../engine/log/log-error.ts';
 import { apiRow } from '../../../engine/protocol/api-table.ts';
@@ -158,7 +158,7 @@ export class SimulatedNode {
     const hasData = this.#setup.dataPartitions > 0;
     if (hasData || hosts !== undefined) wire = this.#makeWire(life, clock, quorum);
     if (hasData && this.isBroker) data = this.#makeShard(life, clock, disk, quorum, wire!);
-    if (hosts !== undefined) quorum.driver.register(new LeaderWatch(() => this.broker?.registration.hostsChanged()));
+    if (hosts !== undefined) quorum.driver.register(new LeaderChangeListener(() => this.broker?.registration.hostsChanged()));
     await quorum.driver.start();
     if (!life.isAlive) return;
     this.quorum = quorum;
@@ -172,7 +172,7 @@ export class SimulatedNode {
     checkers.tell((checker) => checker.epoch?.(this.observed!, quorum.driver.epoch()));
   }
 
-  #watchHosts(life: ProcessLife, clock: NodeClock): HostWatch | undefined {
+  #watchHosts(life: ProcessLife, clock: NodeClock): HostMonitor | undefined {
     const hosts = this.#world.hosts?.watchOf(life, clock, this.#world.logger(this.id), (ids) => {
       this.quorum?.driver.silentHosts(ids, hosts!.silenceMs);
       this.quorum?.controller.hostsChanged();
@@ -185,14 +185,14 @@ export class SimulatedNode {
     shared: Pick<BrokerEnvironment, 'nodeId' | 'clock' | 'random' | 'logger' | 'ask'>,
     quorum: QuorumPart,
     data: ShardPart | null,
-    hosts: HostWatch | undefined,
+    hosts: HostMonitor | undefined,
   ): void {
     this.broker = new BrokerPart({
       ...shared,
       isController: this.#setup.voters.includes(this.id),
       imageOffset: () => (data?.isPublishing === true ? data.publisher.publishedOffset : quorum.image.committed.offset),
       heartbeatIntervalMs: this.#setup.hosts?.heartbeatIntervalMs,
-      silentHosts: () => hosts?.toldTo(quorum.image.committed.controllers.get(quorum.driver.leaderId())) ?? [],
+      silentHosts: () => hosts?.reportableTo(quorum.image.committed.controllers.get(quorum.driver.leaderId())) ?? [],
       previousBrokerEpoch: this.#previousBrokerEpoch,
       failed: (error) => this.#world.fail(error),
     });

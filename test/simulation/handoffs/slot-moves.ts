@@ -151,7 +151,7 @@ export class SlotMoves {
     const { placement, handoffs } = threads;
     const { scheduler, trace } = this.cluster.world;
     const wanted = this.chooseSlots(node, threads).filter((slot) => placement.ownerOf(slot) !== to);
-    if (handoffs.isUnderWay || wanted.length === 0) return;
+    if (handoffs.isInProgress || wanted.length === 0) return;
     const from = placement.ownerOf(pick(random, wanted));
     const slots = [...new Set(wanted)].filter((slot) => placement.ownerOf(slot) === from);
     const beganMs = scheduler.nowMs;

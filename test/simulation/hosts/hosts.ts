@@ -1,6 +1,6 @@
 import type { Clock } from '../../../engine/base/clock.ts';
 import type { Logger } from '../../../engine/base/logger.ts';
-import { HostWatch } from '../../../engine/controller/host-watch.ts';
+import { HostMonitor } from '../../../engine/controller/host-watch.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { serverProperties } from '../../support/worlds/controller-fixture.ts';
@@ -64,8 +64,8 @@ export class Hosts implements LineWorld {
   }
 
   /** The host monitor of one process. */
-  watchOf(life: ProcessLife, clock: Clock, logger: Logger, changed: (ids: readonly number[]) => void): HostWatch {
-    return new HostWatch({
+  watchOf(life: ProcessLife, clock: Clock, logger: Logger, changed: (ids: readonly number[]) => void): HostMonitor {
+    return new HostMonitor({
       nodeId: life.nodeId,
       clock,
       logger,

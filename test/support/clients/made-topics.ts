@@ -40,7 +40,7 @@ export const consumerConfig: ConsumerGroupConfig = {
   sessionTimeoutMs: 45_000,
   heartbeatIntervalMs: 5000,
   assignmentIntervalMs: 0,
-  assignsAside: true,
+  offloadsAssignment: true,
   maxSize: 1000,
   assignors: ['range', 'uniform'],
   migrationPolicy: 'bidirectional',

@@ -18,7 +18,7 @@ export function shardDelta(more: Partial<ShardDelta>): ShardDelta {
     topicConfigs: [],
     resourceConfigs: [],
     credentials: [],
-    accessRules: null,
+    acls: null,
     quotas: null,
     ...more,
   };

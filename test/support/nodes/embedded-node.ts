@@ -134,7 +134,7 @@ export class EmbeddedNode {
     while (performance.now() < deadline) {
       const stats = await this.stats();
       const text = JSON.stringify(stats);
-      if (text === last && stats.every((shard) => shard.waiting === 0 && shard.requestsUnderWay === 0)) return stats;
+      if (text === last && stats.every((shard) => shard.waiting === 0 && shard.requestsInFlight === 0)) return stats;
       last = text;
       await sleep(50);
     }
@@ -153,7 +153,7 @@ function brokerListener(listeners: string, port: number): Readonly<Record<string
 /** What must be the same before and after, whatever went on in between. */
 export function resourcesInUse(stats: readonly ShardStats[]): object[] {
   return stats.map(
-    ({ shard, arena, links, connections, requestsUnderWay, fetchCalls, fetchGuests, waiting, heapBytes }) => ({
+    ({ shard, arena, links, connections, requestsInFlight, fetchCalls, fetchGuests, waiting, heapBytes }) => ({
       shard,
       chunks: arena.liveChunks,
       counts: arena.heldCounts,
@@ -164,7 +164,7 @@ export function resourcesInUse(stats: readonly ShardStats[]): object[] {
         controlQueued,
       })),
       connections,
-      requestsUnderWay,
+      requestsUnderWay: requestsInFlight,
       fetchCalls,
       fetchGuests,
       waiting,

@@ -1,5 +1,5 @@
 /** Random ACLs and requests, from so few names that they often match. */
-import type { AccessRule } from '../../../engine/metadata/access-rules.ts';
+import type { StandardAcl } from '../../../engine/metadata/access-rules.ts';
 import { aclOperation, aclPattern, aclPermission } from '../../../engine/security/acl-codes.ts';
 import { type Identity, ownIdentity } from '../../../engine/security/identity.ts';
 import { pick, type SeededRandom } from './seeded-random.ts';
@@ -28,7 +28,7 @@ export function userAt(name: string, host: string): Identity {
   return { ...ownIdentity, principal: { type: 'User', name, fromToken: false }, host };
 }
 
-export function randomRule(random: SeededRandom, id: string): AccessRule {
+export function randomRule(random: SeededRandom, id: string): StandardAcl {
   return {
     id,
     resourceType: pick(random, types),

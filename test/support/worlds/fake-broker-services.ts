@@ -364,7 +364,7 @@ export class FakeBroker {
         logger.error({ err: error }, 'a request failed');
         request.exchange.abort(String(error));
       },
-      askCalls: () => ({ cancel: () => {} }),
+      askWakeList: () => ({ cancel: () => {} }),
       askPartition: (owner, request, onResponse) => {
         this.requests.push({ owner, request });
         onResponse((options.respond ?? succeed)(owner, request) as never);

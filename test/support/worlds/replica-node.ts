@@ -229,7 +229,7 @@ export class ReplicaNode {
       brokerConfigs: full ? { cluster: [...this.#options.brokerConfigs], broker: [] } : null,
       resourceConfigs: [],
       credentials: [],
-      accessRules: null,
+      acls: null,
       quotas: null,
       cluster,
     };

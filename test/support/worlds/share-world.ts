@@ -39,7 +39,7 @@ const unchanged: ShardDelta = {
   brokerConfigs: null,
   resourceConfigs: [],
   credentials: [],
-  accessRules: null,
+  acls: null,
   quotas: null,
   cluster: null,
 };

@@ -1,6 +1,6 @@
 /** Parts that several formats have. */
 import { extname } from 'node:path';
-import type { RuleContent } from '../../../../engine/metadata/access-rules.ts';
+import type { AclContent } from '../../../../engine/metadata/access-rules.ts';
 import {
   type AclResource,
   aclOperation,
@@ -62,7 +62,7 @@ export interface RuleFields {
 export function addRules(declared: Declared, fields: RuleFields): void {
   const { principal, type, name, operations } = fields;
   const resourceType = aclResource[type];
-  const rule: Omit<RuleContent, 'operation'> = {
+  const rule: Omit<AclContent, 'operation'> = {
     resourceType,
     resourceName: type === 'Cluster' ? clusterName : name.text() || name.refuse('is empty'),
     patternType: fields.pattern.oneOf<number>({ ...aclPattern, prefix: aclPattern.prefixed }, aclPattern.literal),

@@ -2,7 +2,7 @@
 import { allRules } from '../../../../client/access-rules.ts';
 import { describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
 import { KafkaError } from '../../../../client/errors.ts';
-import type { RuleContent } from '../../../../engine/metadata/access-rules.ts';
+import type { AclContent } from '../../../../engine/metadata/access-rules.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { aclOperation, aclPermission, aclResource } from '../../../../engine/security/acl-codes.ts';
 import type { Planning } from '../steps.ts';
@@ -15,9 +15,9 @@ export type UserProtection = (principal: string) => string | undefined;
 /** The principals that these ACLs allow to act as a broker, and the one that `apply` runs as. */
 export function protectionByRules(
   { ownUser, prunesProtected }: Planning,
-  rules: readonly RuleContent[],
+  rules: readonly AclContent[],
 ): UserProtection {
-  const actsAsBroker = ({ resourceType: type, operation, permissionType }: RuleContent): boolean =>
+  const actsAsBroker = ({ resourceType: type, operation, permissionType }: AclContent): boolean =>
     type === aclResource.Cluster &&
     permissionType === aclPermission.allow &&
     (operation === aclOperation.ClusterAction || operation === aclOperation.All);

@@ -1,6 +1,6 @@
 /** Access control lists. */
 import { allRules, createRules, deleteRules } from '../../../../client/access-rules.ts';
-import { contentOf, type RuleContent } from '../../../../engine/metadata/access-rules.ts';
+import { contentOf, type AclContent } from '../../../../engine/metadata/access-rules.ts';
 import {
   aclOperation,
   aclPattern,
@@ -37,7 +37,7 @@ export async function planRules(planning: Planning): Promise<Step[]> {
   ];
 }
 
-function isUndeclared({ rules, complete, keptPrincipals }: Declared, rule: RuleContent): boolean {
+function isUndeclared({ rules, complete, keptPrincipals }: Declared, rule: AclContent): boolean {
   if (rules.has(contentOf(rule)) || keptPrincipals.has(rule.principal)) return false;
   // Strimzi manages only the ACLs of named users.
   return complete.has('acls') || /^User:(?!\*$|ANONYMOUS$)/.test(rule.principal);
@@ -45,7 +45,7 @@ function isUndeclared({ rules, complete, keptPrincipals }: Declared, rule: RuleC
 
 /** Brokers accept such ACLs, and they match nothing. */
 function noteLikelyMistakes(
-  { principal, resourceType, resourceName, patternType }: RuleContent,
+  { principal, resourceType, resourceName, patternType }: AclContent,
   { note }: Planning,
 ): void {
   if (/^user:/i.test(principal) && !principal.startsWith('User:')) {
@@ -59,17 +59,17 @@ function noteLikelyMistakes(
   }
 }
 
-function operationName({ operation }: RuleContent): string {
+function operationName({ operation }: AclContent): string {
   return Object.entries(aclOperation).find(([, code]) => code === operation)?.[0] ?? String(operation);
 }
 
-function resourceKey({ resourceType }: RuleContent): string {
+function resourceKey({ resourceType }: AclContent): string {
   return (
     Object.entries(resourceKeys).find(([, type]) => aclResource[type] === resourceType)?.[0] ?? String(resourceType)
   );
 }
 
-function changeOf(action: Difference['action'], rule: RuleContent): Difference {
+function changeOf(action: Difference['action'], rule: AclContent): Difference {
   const verb = rule.permissionType === aclPermission.allow ? 'may' : 'must not';
   const prefix = rule.patternType === aclPattern.prefixed ? ' prefix' : '';
   const host = rule.host === wildcard ? '' : ` from ${rule.host}`;

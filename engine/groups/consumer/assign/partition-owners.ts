@@ -1,7 +1,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { AssignedPartitions, AssignmentTask } from './types.ts';
 
-export const nobody = -1;
+export const noOwner = -1;
 
 /**
  * The owner of each partition. Partitions are numbered over all given topics, members by their place in the task. At
@@ -27,7 +27,7 @@ export class PartitionOwners {
       assert(facts !== undefined, 'assignor: a member subscribes to a topic that does not exist');
       this.starts[topic + 1] = this.starts[topic]! + facts.partitions;
     }
-    this.owners = new Int32Array(this.count).fill(nobody);
+    this.owners = new Int32Array(this.count).fill(noOwner);
     this.sizes = new Int32Array(task.members.length);
     this.isChanged = new Uint8Array(task.members.length);
     this.takeOver(new Map(topicIds.map((topicId, topic) => [topicId, topic])));
@@ -41,7 +41,7 @@ export class PartitionOwners {
   /** Gives a partition to a member, and takes it from its present owner. */
   give(partition: number, member: number): void {
     const before = this.owners[partition]!;
-    if (before !== nobody) {
+    if (before !== noOwner) {
       this.sizes[before]! -= 1;
       this.isChanged[before] = 1;
     }
@@ -81,7 +81,7 @@ export class PartitionOwners {
         const end = this.starts[topic + 1]!;
         for (const each of partitions) {
           const partition = start + each;
-          if (each < 0 || partition >= end || this.owners[partition] !== nobody) this.isChanged[member] = 1;
+          if (each < 0 || partition >= end || this.owners[partition] !== noOwner) this.isChanged[member] = 1;
           else {
             this.owners[partition] = member;
             this.sizes[member]! += 1;

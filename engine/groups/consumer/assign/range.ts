@@ -2,7 +2,7 @@ import { assert } from '../../../base/assert.ts';
 import type { AssignedMember, AssignedPartitions, AssignmentTask, Assignor } from './types.ts';
 
 /** The ranges of a topic: the first `longer` subscribers get `min` + 1 partitions, the others `min`. */
-interface Pieces {
+interface TopicRanges {
   readonly topicId: string;
   readonly min: number;
   readonly longer: number;
@@ -16,41 +16,41 @@ interface Pieces {
  * assignments do not matter.
  */
 export const assignRanges: Assignor = (task) => {
-  const open = piecesBySubscription(task);
+  const open = rangesBySubscription(task);
   const assignments = new Map<string, AssignedPartitions>();
   for (const { memberId, subscribed, assignment: before } of inOrder(task.members)) {
     // If a topic has fewer partitions than subscribers, they run out, and further members can skip the topic.
     const left = open.get(subscribed)!.filter(({ min, longer, served }) => min > 0 || served < longer);
     open.set(subscribed, left);
-    const assignment = new Map(left.map((pieces) => [pieces.topicId, nextPiece(pieces)]));
+    const assignment = new Map(left.map((ranges) => [ranges.topicId, nextRange(ranges)]));
     assignments.set(memberId, isSame(before, assignment) ? before : assignment);
   }
   return assignments;
 };
 
 /** Members with the same set of topics are counted together. */
-function piecesBySubscription({ members, topics }: AssignmentTask): Map<ReadonlySet<string>, Pieces[]> {
+function rangesBySubscription({ members, topics }: AssignmentTask): Map<ReadonlySet<string>, TopicRanges[]> {
   const memberCounts = new Map<ReadonlySet<string>, number>();
   for (const { subscribed } of members) memberCounts.set(subscribed, (memberCounts.get(subscribed) ?? 0) + 1);
   const subscribers = new Map<string, number>();
   for (const [subscribed, count] of memberCounts) {
     for (const topicId of subscribed) subscribers.set(topicId, (subscribers.get(topicId) ?? 0) + count);
   }
-  const pieces = new Map<string, Pieces>();
+  const ranges = new Map<string, TopicRanges>();
   for (const [topicId, count] of subscribers) {
     const topic = topics.get(topicId);
     assert(topic !== undefined, 'assignor: a member subscribes to a topic that does not exist');
     const { partitions } = topic;
-    pieces.set(topicId, { topicId, min: Math.floor(partitions / count), longer: partitions % count, served: 0 });
+    ranges.set(topicId, { topicId, min: Math.floor(partitions / count), longer: partitions % count, served: 0 });
   }
   return new Map(
-    Array.from(memberCounts.keys(), (subscribed) => [subscribed, Array.from(subscribed, (id) => pieces.get(id)!)]),
+    Array.from(memberCounts.keys(), (subscribed) => [subscribed, Array.from(subscribed, (id) => ranges.get(id)!)]),
   );
 }
 
-function nextPiece(pieces: Pieces): number[] {
-  const { min, longer, served } = pieces;
-  pieces.served += 1;
+function nextRange(ranges: TopicRanges): number[] {
+  const { min, longer, served } = ranges;
+  ranges.served += 1;
   const first = served * min + Math.min(served, longer);
   return Array.from({ length: served < longer ? min + 1 : min }, (_, index) => first + index);
 }

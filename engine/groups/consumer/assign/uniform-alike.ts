@@ -1,4 +1,4 @@
-import { nobody, PartitionOwners } from './partition-owners.ts';
+import { noOwner, PartitionOwners } from './partition-owners.ts';
 import type { AssignedPartitions, AssignmentTask } from './types.ts';
 
 /**
@@ -41,7 +41,7 @@ function freePartitions({ owners, sizes }: PartitionOwners, quotas: Int32Array):
   for (const [member, quota] of quotas.entries()) if (sizes[member]! > quota) surplus.set(member, []);
   const kept = new Int32Array(sizes.length);
   for (const [partition, owner] of owners.entries()) {
-    if (owner === nobody) free.push(partition);
+    if (owner === noOwner) free.push(partition);
     else if (kept[owner]! < quotas[owner]!) kept[owner]! += 1;
     else surplus.get(owner)!.push(partition);
   }

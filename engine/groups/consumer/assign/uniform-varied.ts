@@ -1,5 +1,5 @@
 import { uuidToBytes } from '../../../protocol/uuid.ts';
-import { nobody, PartitionOwners } from './partition-owners.ts';
+import { noOwner, PartitionOwners } from './partition-owners.ts';
 import { TopicSubscribers } from './topic-subscribers.ts';
 import type { AssignedPartitions, AssignmentTask } from './types.ts';
 
@@ -29,7 +29,7 @@ export function assignVaried(task: AssignmentTask): Map<string, AssignedPartitio
   for (const [topic, { subscribers }] of topics.entries()) {
     let isBegun = false;
     for (let partition = places.starts[topic]!; partition < places.starts[topic + 1]!; partition++) {
-      if (places.owners[partition] !== nobody) continue;
+      if (places.owners[partition] !== noOwner) continue;
       if (!isBegun) order.begin(subscribers);
       isBegun = true;
       places.give(partition, order.nextMin());
@@ -76,7 +76,7 @@ function compareIds(a: string, b: string): number {
 function balance(topics: readonly Topic[], places: PartitionOwners, order: TopicSubscribers): void {
   const shared = [...topics.keys()].filter((topic) => topics[topic]!.subscribers.length > 1);
   /** For each member, the last partition of the topic that it can give away; for each partition, the one before it. */
-  const last = new Int32Array(places.sizes.length).fill(nobody);
+  const last = new Int32Array(places.sizes.length).fill(noOwner);
   const before = new Int32Array(places.count);
   let left = shared.length;
   for (let step = 0; left > 0 && step < maxRounds * shared.length; step++) {
@@ -102,7 +102,7 @@ function balanceTopic(
   const owners = places.owners.slice(start, end);
   let isChanged = false;
   for (;;) {
-    const giver = order.nextMax((member) => last[member] !== nobody);
+    const giver = order.nextMax((member) => last[member] !== noOwner);
     if (giver === -1) break;
     const taker = order.nextMin();
     if (order.isBalanced) break;
@@ -111,6 +111,6 @@ function balanceTopic(
     places.give(partition, taker);
     isChanged = true;
   }
-  for (const owner of owners) last[owner] = nobody;
+  for (const owner of owners) last[owner] = noOwner;
   return isChanged;
 }

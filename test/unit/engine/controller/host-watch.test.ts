@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HostLine, HostLineEvents } from '../../../../engine/base/host-line.ts';
 import { handshakeLimits } from '../../../../engine/base/io-limits.ts';
-import { HostWatch } from '../../../../engine/controller/host-watch.ts';
+import { HostMonitor } from '../../../../engine/controller/host-watch.ts';
 import type { BrokerState, ControllerState } from '../../../../engine/metadata/image/states.ts';
 import { silentHostsFeature } from '../../../../engine/protocol/silent-hosts.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
@@ -48,7 +48,7 @@ function watching(securityProtocol = 0) {
   const clock = new SteppedClock();
   const lines: Line[] = [];
   const told: (readonly number[])[] = [];
-  const watch = new HostWatch({
+  const watch = new HostMonitor({
     nodeId: 1,
     clock,
     logger: new MemoryLogger(),
@@ -151,7 +151,7 @@ test('only a controller that has registered the feature gets reports', () => {
   const { clock, watch, cutAfter } = watching();
   cutAfter(2000);
   clock.advance(1600);
-  const toldTo = (features: ControllerState['features']) => watch.toldTo({ features } as ControllerState).length;
+  const toldTo = (features: ControllerState['features']) => watch.reportableTo({ features } as ControllerState).length;
   const ofApache = [{ ...silentHostsFeature, name: 'metadata.version' }];
-  assert.deepEqual([watch.toldTo(undefined).length, toldTo(ofApache), toldTo([silentHostsFeature])], [0, 0, 1]);
+  assert.deepEqual([watch.reportableTo(undefined).length, toldTo(ofApache), toldTo([silentHostsFeature])], [0, 0, 1]);
 });

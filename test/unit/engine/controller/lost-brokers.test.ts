@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { maxWatchedHosts, type SilentHost } from '../../../../engine/protocol/silent-hosts.ts';
+import { maxMonitoredHosts, type SilentHost } from '../../../../engine/protocol/silent-hosts.ts';
 import { FakeBrokers } from '../../../support/worlds/fake-brokers.ts';
 
 /** The controller has missed the host of broker 2 for long enough. */
@@ -41,7 +41,7 @@ test('a report with another epoch is not believed', () => {
 test('a report that is broken or too long is refused', () => {
   const { field, report } = missing();
   const truncated = { unknownTaggedFields: [{ tag: 0x4d48, data: new Uint8Array(11) }] };
-  for (const bad of [truncated, { silentHosts: new Array(maxWatchedHosts + 1).fill(field.silentHosts[0]) }]) {
+  for (const bad of [truncated, { silentHosts: new Array(maxMonitoredHosts + 1).fill(field.silentHosts[0]) }]) {
     assert.deepEqual(report(bad), [errorCode.INVALID_REQUEST, false]);
   }
 });

@@ -26,7 +26,7 @@ class Case {
   vanished(): number[] {
     const { nowMs, brokers, silent } = this;
     const msSinceFetch = () => nowMs - this.fetchedMs;
-    return this.witnesses.vanished({ nowMs, brokers, silent, msSinceFetch }).map(({ id }) => id);
+    return this.witnesses.unreachable({ nowMs, brokers, silent, msSinceFetch }).map(({ id }) => id);
   }
 }
 

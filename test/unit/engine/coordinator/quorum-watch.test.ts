@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { QuorumWatch } from '../../../../engine/coordinator/quorum-watch.ts';
+import { QuorumMonitor } from '../../../../engine/coordinator/quorum-watch.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
@@ -12,7 +12,7 @@ test('names the controllers that a node waits for, once for each change of their
     [2, null],
   ]);
   let hasLeader = false;
-  const watch = new QuorumWatch({
+  const watch = new QuorumMonitor({
     clock,
     logger,
     hasLeader: () => hasLeader,

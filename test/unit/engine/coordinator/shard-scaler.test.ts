@@ -70,7 +70,7 @@ class Model {
 
   run(forMs: number): void {
     for (let ms = 0; ms < forMs; ms += lookMs) {
-      this.scaler.look();
+      this.scaler.check();
       this.clock.advance(lookMs);
     }
   }
@@ -159,7 +159,7 @@ test('under any steady load nothing moves after a while', () => {
 test('a stop waits for the thread that is starting, and begins nothing more', () => {
   const node = new Model(4);
   node.offer(2);
-  node.scaler.look();
+  node.scaler.check();
   let isStopped = false;
   node.scaler.stop(() => {
     isStopped = true;

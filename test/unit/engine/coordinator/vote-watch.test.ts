@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { VoteWatch } from '#engine/coordinator/vote-watch.ts';
+import { VoterMonitor } from '#engine/coordinator/vote-watch.ts';
 import type { Voter } from '#engine/raft/types.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
@@ -14,7 +14,7 @@ function watched(voters: readonly Voter[], kraftVersion = 1) {
   const clock = new SteppedClock();
   const logger = new MemoryLogger();
   const place = { local: { id: 3, directoryId: 'new' }, leaderId: 1, voters, kraftVersion };
-  const watch = new VoteWatch({ clock, logger, place: () => place, joins: false, file: 'a b.properties' });
+  const watch = new VoterMonitor({ clock, logger, place: () => place, joins: false, file: 'a b.properties' });
   watch.start();
   const said = (afterMs: number): string[] => {
     clock.advance(afterMs);

@@ -271,7 +271,7 @@ test('what is taken back leaves what was before it', () => {
     const before = writer.sizeBytes;
     writer.raw(new Uint8Array(50_000));
     if (spliced) writer.splice(new Uint8Array(splicedFromBytes));
-    writer.cutTo(before);
+    writer.truncateTo(before);
     writer.int8(1);
     assert.deepEqual([...Buffer.concat(writer.segments())], [0, 0, 0, 7, 1]);
   }

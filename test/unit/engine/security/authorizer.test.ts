@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AccessRule } from '../../../../engine/metadata/access-rules.ts';
+import type { StandardAcl } from '../../../../engine/metadata/access-rules.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '../../../../engine/security/acl-codes.ts';
 import { type AuditedDecision, Authorizer } from '../../../../engine/security/authorizer.ts';
 import { userAt } from '../../../support/samples/random-rules.ts';
 
 const settings = { superUsers: new Set(['User:root']), allowsWithoutRule: false };
 
-function rule(id: string, more: Partial<AccessRule> = {}): AccessRule {
+function rule(id: string, more: Partial<StandardAcl> = {}): StandardAcl {
   return {
     id,
     resourceType: aclResource.Topic,
@@ -22,7 +22,7 @@ function rule(id: string, more: Partial<AccessRule> = {}): AccessRule {
 }
 
 test('before the ACLs are read, only super users may do anything', () => {
-  const authorizer = new Authorizer({ ...settings, allowsWithoutRule: true });
+  const authorizer = new Authorizer({ ...settings, allowsIfNoAclFound: true });
   assert.equal(authorizer.accessOf(userAt('root', '10.0.0.1')).allows('Write', 'Topic', 'orders'), true);
   const access = authorizer.accessOf(userAt('ann', '10.0.0.1'));
   assert.equal(access.allows('Write', 'Topic', 'orders'), false);
@@ -45,7 +45,7 @@ test('a cached decision ends with the ACL that it came from', () => {
   authorizer.apply({ all: false, set: [rule('2', { permissionType: aclPermission.deny })], removed: [] });
   assert.equal(access.allows('Write', 'Topic', 'orders'), false);
   authorizer.apply({ all: true, set: [], removed: [] });
-  assert.deepEqual([...authorizer.rulesNow()], []);
+  assert.deepEqual([...authorizer.currentAcls()], []);
 });
 
 test('each check is audited, even if its decision was cached', () => {

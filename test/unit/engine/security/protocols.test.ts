@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ListenersTerms } from '#engine/connections/listener-terms.ts';
+import { ListenerSettingsCache } from '#engine/connections/listener-terms.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
 import { listenerValues, protocolOf, protocolWarnings, usesSasl, usesTls } from '#engine/security/protocols.ts';
@@ -54,8 +54,8 @@ test('rules for certificates that cannot be read keep no other clients out', () 
     ),
     noDynamicConfigs,
   );
-  assert.equal(new ListenersTerms(() => config).of('PLAINTEXT').protocol, 'PLAINTEXT');
-  assert.throws(() => new ListenersTerms(() => config).of('CONTROLLER'), /Invalid rule/);
+  assert.equal(new ListenerSettingsCache(() => config).of('PLAINTEXT').protocol, 'PLAINTEXT');
+  assert.throws(() => new ListenerSettingsCache(() => config).of('CONTROLLER'), /Invalid rule/);
 });
 
 test('settings for a listener or mechanism that does not exist are named', () => {

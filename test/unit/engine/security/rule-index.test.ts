@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addressBytes } from '../../../../engine/base/host-address.ts';
-import type { AccessRule } from '../../../../engine/metadata/access-rules.ts';
+import type { StandardAcl } from '../../../../engine/metadata/access-rules.ts';
 import { aclOperation, aclPattern, aclPermission } from '../../../../engine/security/acl-codes.ts';
-import { askerAt, RuleIndex } from '../../../../engine/security/rule-index.ts';
+import { requesterAt, AclIndex } from '../../../../engine/security/rule-index.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
 import { randomRequest, randomRule } from '../../../support/samples/random-rules.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
@@ -23,7 +23,7 @@ function isFrom(host: string, wanted: string): boolean {
 
 /** The decision of a plain list of ACLs; null if no ACL matches the resource. */
 function naive(
-  rules: Iterable<AccessRule>,
+  rules: Iterable<StandardAcl>,
   principal: string,
   host: string,
   operation: number,
@@ -53,8 +53,8 @@ function naive(
 
 test(`CVE-2024-27309: after adding and removing, ACLs are enforced as a plain list of them (seed ${seed})`, () => {
   const random = new SeededRandom(seed);
-  const index = new RuleIndex();
-  const list = new Map<string, AccessRule>();
+  const index = new AclIndex();
+  const list = new Map<string, StandardAcl>();
   const seen = new Set<boolean | null>();
   for (let step = 0; step < 20_000; step++) {
     const id = String(random.below(30));
@@ -70,7 +70,7 @@ test(`CVE-2024-27309: after adding and removing, ACLs are enforced as a plain li
     if (name === null) continue;
     const principal = `User:${user}`;
     const expected = naive(list.values(), principal, host, operation, resourceType, name);
-    assert.equal(index.decide(askerAt(principal, host), operation, resourceType, name), expected, `step ${step}`);
+    assert.equal(index.decide(requesterAt(principal, host), operation, resourceType, name), expected, `step ${step}`);
     seen.add(expected);
   }
   assert.equal(index.size, list.size);
@@ -79,8 +79,8 @@ test(`CVE-2024-27309: after adding and removing, ACLs are enforced as a plain li
 
 test('the time for ACLs and decisions about them grows with their number', async () => {
   await assertProportional(500, (count) => {
-    const index = new RuleIndex();
-    const asker = askerAt('User:ann', '10.0.0.1');
+    const index = new AclIndex();
+    const asker = requesterAt('User:ann', '10.0.0.1');
     for (let i = 0; i < count; i++) {
       index.set({
         id: String(i),

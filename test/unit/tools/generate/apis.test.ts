@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { decoded, forwarded, lackOfCheck } from '#engine/broker/api.ts';
+import { decoded, forwarded, missingAuthorization } from '#engine/broker/api.ts';
 import { brokerApis } from '#engine/broker/handlers/table.ts';
 import { privateApis } from '#engine/broker/private-apis/table.ts';
 import { controllerApis } from '#engine/controller-access/listener/controller-table.ts';
@@ -35,12 +35,12 @@ test('an API whose handler would not run its check is found', () => {
   const forwards = forwarded(() => {});
   const decodes = decoded(() => {});
   const checked = onCluster('Alter');
-  assert.match(lackOfCheck({ handler: decodes })!, /has no authorization check/);
-  assert.match(lackOfCheck({ authorize: checked, handler: forwards })!, /a check that its handler does not run/);
-  assert.match(lackOfCheck({ authorize: 'atController', handler: decodes })!, /is not forwarded/);
-  assert.equal(lackOfCheck({ authorize: checked, handler: decodes }), null);
-  assert.equal(lackOfCheck({ authorize: nothing, handler: forwards }), null);
-  assert.equal(lackOfCheck({ authorize: 'atController', handler: forwards }), null);
+  assert.match(missingAuthorization({ handler: decodes })!, /has no authorization check/);
+  assert.match(missingAuthorization({ authorize: checked, handler: forwards })!, /a check that its handler does not run/);
+  assert.match(missingAuthorization({ authorize: 'atController', handler: decodes })!, /is not forwarded/);
+  assert.equal(missingAuthorization({ authorize: checked, handler: decodes }), null);
+  assert.equal(missingAuthorization({ authorize: nothing, handler: forwards }), null);
+  assert.equal(missingAuthorization({ authorize: 'atController', handler: forwards }), null);
 });
 
 test("each private API has one row, and a key for metrics that is none of Kafka's", () => {

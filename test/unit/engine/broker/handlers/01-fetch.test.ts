@@ -237,7 +237,7 @@ test('the connection is closed if the log is truncated while its records are bei
     cut = run;
   };
   const lent = { fd: 7, positionBytes: 0, lengthBytes: 5000, whenCut, giveBack: () => {} };
-  call!.targets[0]!.records = { lengthBytes: 5000, where: lent, lent, release: () => {} };
+  call!.targets[0]!.records = { lengthBytes: 5000, where: lent, fileRegion: lent, release: () => {} };
   call!.done();
   assert.ok(exchange.reply!.length > 5000);
   assert.equal(exchange.abortReason, undefined);

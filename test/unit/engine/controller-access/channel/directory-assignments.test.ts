@@ -178,7 +178,7 @@ test('a replica whose log cannot be opened is reported as lost, before all other
   fixture.lies('a', rows - 1, 0);
   runtime.setUnusable(last, true);
   fixture.assignments.start();
-  fixture.assignments.lookSoon(last);
+  fixture.assignments.scanSoon(last);
   await fixture.pass();
   const toldOf = (directory: string) => [{ broker: [1, 40n], directories: [[directory, [[a, [rows - 1]]]]] }];
   assert.deepEqual(fixture.told(), toldOf(lost));

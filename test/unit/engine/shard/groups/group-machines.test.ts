@@ -100,7 +100,7 @@ test('however many wait to join, other requests are served; a closed connection 
   assert.equal(joined?.errorCode, 0);
   for (const shard of group.shards) {
     const stats = shard.stats();
-    assert.equal(stats.requestsUnderWay, 0);
+    assert.equal(stats.requestsInFlight, 0);
     assert.ok(stats.links.every(({ controlQueued }) => controlQueued === 0));
   }
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InvariantError } from '#engine/base/assert.ts';
-import { Seat, WaitingFetch } from '#engine/shard/share/waiting-fetch.ts';
+import { FetchQueueEntry, WaitingFetch } from '#engine/shard/share/waiting-fetch.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
 const terms = {
@@ -17,8 +17,8 @@ const terms = {
 test('records cannot be delivered to a share fetch that has responded', () => {
   const responses: number[] = [];
   const fetch = new WaitingFetch('a', terms, new SteppedClock(), ({ length }) => void responses.push(length));
-  const seat = new Seat(fetch, { offer: (each) => each.settle(true), withdraw: () => {}, readableBytes: () => 0 }, 0);
-  fetch.seats.push(seat);
+  const seat = new FetchQueueEntry(fetch, { offer: (each) => each.settle(true), withdraw: () => {}, readableBytes: () => 0 }, 0);
+  fetch.entries.push(seat);
   fetch.begin();
   fetch.finish();
   const acquired = [{ firstOffset: 0, lastOffset: 0, deliveryCount: 1 }];

@@ -5,7 +5,7 @@ import { type LagReport, lagAt } from '#engine/metrics/lag.ts';
 import { LagReports, oldestReportMs, shardWaitMs } from '#engine/metrics/lag-reports.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { positionsPerRequest, unreadTime } from '#engine/protocol/unread-times.ts';
-import { LagFinder, leaderWaitMs, longestGroupId, reportLifeMs } from '#engine/shard/watch/lag-finder.ts';
+import { ConsumerLagFinder, leaderWaitMs, longestGroupId, reportLifeMs } from '#engine/shard/watch/lag-finder.ts';
 import type { UnreadResponse } from '#engine/shard/watch/local-unread.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
@@ -14,7 +14,7 @@ function finderOf(sizes: readonly number[], maxPositions: number, leaderOf: (par
   const clock = new SteppedClock();
   const asked: { leader: number; count: number; respond(each: UnreadResponse): void }[] = [];
   const reports: LagReport[] = [];
-  const finder = new LagFinder({
+  const finder = new ConsumerLagFinder({
     clock,
     slices: new Slices({ clock, defer: (run) => run() }),
     maxPositions,

@@ -57,7 +57,7 @@ function readProcesses(): Map<number, ProcessTicks> {
 }
 
 /** Call it before a measurement. The returned function lists the doubts afterwards. */
-export function watchMachine(): () => string[] {
+export function monitorMachine(): () => string[] {
   const look = () => ({
     ...readTicks(readFileSync('/proc/stat', 'utf8')),
     others: ticksOfOthers(readProcesses(), process.pid),

@@ -1,6 +1,6 @@
 /** Records and prints the results of a run as they come, and says at its end how far they may be trusted. */
 import { isCold, parseRuns, type Run } from '../tools/figures/runs.ts';
-import { doubtsOf, setStallsAside, watchMachine } from './doubts.ts';
+import { doubtsOf, setStallsAside, monitorMachine } from './doubts.ts';
 import type { Options } from './options.ts';
 import { Progress } from './progress.ts';
 import { lineOf, type Measured, type RunResult, record, tableOf } from './report.ts';
@@ -18,7 +18,7 @@ export class Logbook {
 
   /** A measurement that fails is reported and skipped, and the result is false. One that gives null has no result. */
   async take(workload: string, options: Options, measure: () => Promise<Measured | null>): Promise<boolean> {
-    const machineDoubts = watchMachine();
+    const machineDoubts = monitorMachine();
     let measured: Measured | null;
     try {
       measured = await measure();

@@ -7,7 +7,7 @@ import type { Client } from './client.ts';
 import { refuseError } from './errors.ts';
 
 /** Null if the cluster has no authorizer. Throws KafkaError. */
-export async function allRules(client: Client): Promise<AclContent[] | null> {
+export async function describeAcls(client: Client): Promise<AclContent[] | null> {
   const all = { resourceTypeFilter: aclAny, patternTypeFilter: aclAny, operation: aclAny, permissionType: aclAny };
   const names = { resourceNameFilter: null, principalFilter: null, hostFilter: null };
   const response = await client.call(apiKey.DescribeAcls, { ...all, ...names }, { controller: true });
@@ -17,14 +17,14 @@ export async function allRules(client: Client): Promise<AclContent[] | null> {
 }
 
 /** Throws KafkaError. */
-export async function createRules(client: Client, rules: readonly AclContent[]): Promise<void> {
+export async function createAcls(client: Client, rules: readonly AclContent[]): Promise<void> {
   const creations = rules.map(({ patternType, ...rule }) => ({ ...rule, resourcePatternType: patternType }));
   const { results } = await client.call(apiKey.CreateAcls, { creations }, { controller: true });
   for (const each of results) refuseError(each.errorCode, 'CreateAcls', each.errorMessage);
 }
 
 /** Deletes exactly these ACLs. Throws KafkaError. */
-export async function deleteRules(client: Client, rules: readonly AclContent[]): Promise<void> {
+export async function deleteAcls(client: Client, rules: readonly AclContent[]): Promise<void> {
   const filters = rules.map(({ resourceType, resourceName, patternType, principal, host, ...codes }) => ({
     resourceTypeFilter: resourceType,
     resourceNameFilter: resourceName,

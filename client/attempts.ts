@@ -76,5 +76,5 @@ async function pause(ms: number, signal: AbortSignal): Promise<void> {
 function isWorthAnother(error: unknown, isRepeatable: boolean): boolean {
   if (error instanceof KafkaError) return error.isRetriable;
   if (!(error instanceof NoResponse)) return false;
-  return error.reason === 'unreachable' || (isRepeatable && error.isCutOff);
+  return error.reason === 'unreachable' || (isRepeatable && error.isDisconnected);
 }

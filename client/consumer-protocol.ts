@@ -24,7 +24,7 @@ export function subscriptionBytes(topics: readonly string[]): Uint8Array {
 
 /** The topics that a member subscribes to. */
 export function subscribedTopics(bytes: Uint8Array): readonly string[] {
-  return decodeConsumerProtocolSubscription(behindVersion(bytes), version).topics;
+  return decodeConsumerProtocolSubscription(afterVersion(bytes), version).topics;
 }
 
 export function assignmentBytes(partitions: readonly TopicPartition[]): Uint8Array {
@@ -39,13 +39,13 @@ export function assignmentBytes(partitions: readonly TopicPartition[]): Uint8Arr
 
 export function assignedPartitions(bytes: Uint8Array): TopicPartition[] {
   if (bytes.length === 0) return [];
-  const message = decodeConsumerProtocolAssignment(behindVersion(bytes), version);
+  const message = decodeConsumerProtocolAssignment(afterVersion(bytes), version);
   return message.assignedPartitions.flatMap(({ topic, partitions }) => {
     return partitions.map((partition) => ({ topic, partition }));
   });
 }
 
-function behindVersion(bytes: Uint8Array): Reader {
+function afterVersion(bytes: Uint8Array): Reader {
   const reader = new Reader(bytes);
   reader.int16();
   return reader;

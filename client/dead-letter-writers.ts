@@ -9,14 +9,14 @@ import {
   wildcard,
 } from '../engine/security/acl-codes.ts';
 import type { AclContent } from '../engine/security/rule-filter.ts';
-import { allRules } from './access-rules.ts';
+import { describeAcls } from './access-rules.ts';
 import type { Client } from './client.ts';
 import { KafkaError } from './errors.ts';
 
 /** The risk, as the end of a sentence; null if there is none. Throws KafkaError, NoResponse. */
 export async function forgeryRisk(client: Client, deadLetterTopic: string, target: string): Promise<string | null> {
   try {
-    const forger = forgerAmong((await allRules(client)) ?? [], deadLetterTopic, target);
+    const forger = forgerAmong((await describeAcls(client)) ?? [], deadLetterTopic, target);
     return forger === null ? null : `${forger} may write to ${deadLetterTopic} but not to ${target}`;
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== errorCode.CLUSTER_AUTHORIZATION_FAILED) throw error;
@@ -26,12 +26,12 @@ export async function forgeryRisk(client: Client, deadLetterTopic: string, targe
 
 /** A principal that may write to the dead-letter topic, but not from the same hosts to the target. */
 export function forgerAmong(rules: readonly AclContent[], deadLetterTopic: string, target: string): string | null {
-  const [allowed, denied] = [aclPermission.allow, aclPermission.deny].map((type) => writeRules(rules, target, type));
+  const [allowed, denied] = [aclPermission.allow, aclPermission.deny].map((type) => writeAcls(rules, target, type));
   const includes = (wide: AclContent, narrow: AclContent, field: 'principal' | 'host'): boolean =>
     wide[field] === narrow[field] || wide[field] === (field === 'host' ? wildcard : everyUser);
   const overlap = (a: AclContent, b: AclContent, field: 'principal' | 'host'): boolean =>
     includes(a, b, field) || includes(b, a, field);
-  for (const writer of writeRules(rules, deadLetterTopic, aclPermission.allow)) {
+  for (const writer of writeAcls(rules, deadLetterTopic, aclPermission.allow)) {
     if (!allowed.some((rule) => includes(rule, writer, 'principal') && includes(rule, writer, 'host'))) {
       return writer.principal;
     }
@@ -41,7 +41,7 @@ export function forgerAmong(rules: readonly AclContent[], deadLetterTopic: strin
   return null;
 }
 
-function writeRules(rules: readonly AclContent[], topic: string, permissionType: number): AclContent[] {
+function writeAcls(rules: readonly AclContent[], topic: string, permissionType: number): AclContent[] {
   return rules.filter((rule) => {
     if (rule.resourceType !== aclResource.Topic || rule.permissionType !== permissionType) return false;
     if (rule.operation !== aclOperation.Write && rule.operation !== aclOperation.All) return false;

@@ -37,7 +37,7 @@ export class NoResponse extends ReasonedError<NoResponseReason> {
   override readonly name = 'NoAnswer';
 
   /** The broker is away or slow, so a request that may be repeated can succeed later. */
-  get isCutOff(): boolean {
+  get isDisconnected(): boolean {
     return this.reason === 'unreachable' || this.reason === 'disconnected' || this.reason === 'timeout';
   }
 }

@@ -38,7 +38,7 @@ export interface Batch {
 }
 
 /** Records on their way to one partition: one batch at a time, so that they arrive in order. */
-export class Lane implements TopicPartition {
+export class PartitionAccumulator implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
   private readonly queue = new Fifo<PendingRecord>();

@@ -11,7 +11,7 @@ import type { Attempts } from './attempts.ts';
 import type { KnownCluster } from './cluster.ts';
 import type { ClientConnections } from './connections.ts';
 import { KafkaError, NoResponse, refuseError } from './errors.ts';
-import { type Batch, type Delivery, Lane, type PendingRecord, type ProducerIdentity } from './lane.ts';
+import { type Batch, type Delivery, PartitionAccumulator, type PendingRecord, type ProducerIdentity } from './lane.ts';
 import { partitionOfKey } from './partitioner.ts';
 
 export interface ProducerSettings {
@@ -76,8 +76,8 @@ const isInDoubt: ReadonlySet<number> = new Set([
   errorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
 ]);
 
-interface Parcel {
-  readonly lane: Lane;
+interface ReadyBatch {
+  readonly accumulator: PartitionAccumulator;
   readonly batch: Batch;
 }
 
@@ -86,7 +86,7 @@ export class Producer implements AsyncDisposable {
   private readonly cluster: KnownCluster;
   private readonly connections: ClientConnections;
   private readonly settings: ProducerSettings & Required<Omit<ProducerSettings, 'compressionLevel'>>;
-  private readonly lanes = new Map<string, Lane>();
+  private readonly accumulators = new Map<string, PartitionAccumulator>();
   /** Records for topics that are being looked up. */
   private readonly unplaced = new Map<string, PendingRecord[]>();
   /** Partition by topic that records without a key go to, until a batch was made of them. */
@@ -99,7 +99,7 @@ export class Producer implements AsyncDisposable {
   private isClosed = false;
   private count = 0;
   private bytes = 0;
-  private readonly watchers = new Set<() => void>();
+  private readonly waiters = new Set<() => void>();
 
   /** Throws RangeError for settings that contradict each other. */
   constructor(cluster: KnownCluster, settings: ProducerSettings) {
@@ -158,7 +158,7 @@ export class Producer implements AsyncDisposable {
 
   private async until(isSo: () => boolean): Promise<void> {
     while (!isSo()) {
-      await new Promise<void>((resolve) => this.watchers.add(resolve));
+      await new Promise<void>((resolve) => this.waiters.add(resolve));
     }
   }
 
@@ -168,9 +168,9 @@ export class Producer implements AsyncDisposable {
       this.bytes -= entry.sizeBytes;
       tell(entry, index);
     }
-    const watchers = [...this.watchers];
-    this.watchers.clear();
-    for (const watcher of watchers) watcher();
+    const waiters = [...this.waiters];
+    this.waiters.clear();
+    for (const watcher of waiters) watcher();
   }
 
   private async lookUp(topic: string, first: PendingRecord): Promise<void> {
@@ -192,13 +192,13 @@ export class Producer implements AsyncDisposable {
   private enqueue(topic: string, entry: PendingRecord): void {
     const partition = entry.partition ?? this.choose(topic, entry.key);
     const name = partitionName({ topic, partition });
-    let lane = this.lanes.get(name);
-    if (lane === undefined) {
-      lane = new Lane(topic, partition);
-      this.lanes.set(name, lane);
+    let accumulator = this.accumulators.get(name);
+    if (accumulator === undefined) {
+      accumulator = new PartitionAccumulator(topic, partition);
+      this.accumulators.set(name, accumulator);
     }
-    lane.push(entry);
-    this.schedule(lane.queuedBytes >= this.settings.batchBytes ? 0 : this.settings.lingerMs);
+    accumulator.push(entry);
+    this.schedule(accumulator.queuedBytes >= this.settings.batchBytes ? 0 : this.settings.lingerMs);
   }
 
   private choose(topic: string, key: Uint8Array | null): number {
@@ -232,27 +232,27 @@ export class Producer implements AsyncDisposable {
     const { maxBatchBytes, deliveryTimeoutMs } = this.settings;
     const attemptsFor = ({ sentAtMs }: PendingRecord): Attempts =>
       this.cluster.attempts(Math.max(0, deliveryTimeoutMs - (performance.now() - sentAtMs)));
-    const parcels: Parcel[] = [];
-    for (const lane of this.lanes.values()) {
-      if (lane.isBusy || lane.isEmpty) continue;
-      lane.isBusy = true;
-      if (this.sticky.get(lane.topic) === lane.partition) this.sticky.delete(lane.topic);
-      parcels.push({ lane, batch: lane.next(maxBatchBytes, attemptsFor) });
+    const readyBatches: ReadyBatch[] = [];
+    for (const accumulator of this.accumulators.values()) {
+      if (accumulator.isBusy || accumulator.isEmpty) continue;
+      accumulator.isBusy = true;
+      if (this.sticky.get(accumulator.topic) === accumulator.partition) this.sticky.delete(accumulator.topic);
+      readyBatches.push({ accumulator, batch: accumulator.next(maxBatchBytes, attemptsFor) });
     }
-    void this.sendParcels(parcels);
+    void this.sendBatches(readyBatches);
   }
 
   /** By leader, in requests of limited size. */
-  private async sendParcels(parcels: readonly Parcel[]): Promise<void> {
-    const byLeader = new Map<number, Parcel[]>();
+  private async sendBatches(readyBatches: readonly ReadyBatch[]): Promise<void> {
+    const byLeader = new Map<number, ReadyBatch[]>();
     await Promise.all(
-      parcels.map(async (parcel) => {
+      readyBatches.map(async (ready) => {
         try {
-          await this.encode(parcel);
-          const leader = await this.cluster.leaderOf(parcel.lane);
-          byLeader.set(leader, [...(byLeader.get(leader) ?? []), parcel]);
+          await this.encode(ready);
+          const leader = await this.cluster.leaderOf(ready.accumulator);
+          byLeader.set(leader, [...(byLeader.get(leader) ?? []), ready]);
         } catch (error) {
-          await this.refused(parcel, error);
+          await this.refused(ready, error);
         }
       }),
     );
@@ -261,11 +261,11 @@ export class Producer implements AsyncDisposable {
     }
   }
 
-  private async encode({ lane, batch }: Parcel): Promise<void> {
+  private async encode({ accumulator, batch }: ReadyBatch): Promise<void> {
     if (batch.bytes !== null) return;
     const { isIdempotent, compression: codec, compressionLevel } = this.settings;
-    if (isIdempotent) lane.identity ??= await this.identify();
-    const sequence = lane.identity === null ? {} : { ...lane.identity, baseSequence: lane.sequence };
+    if (isIdempotent) accumulator.identity ??= await this.identify();
+    const sequence = accumulator.identity === null ? {} : { ...accumulator.identity, baseSequence: accumulator.sequence };
     const builder = new BatchBuilder(sequence);
     for (const { timestampMs, key, value, headers } of batch.entries) builder.append(timestampMs, key, value, headers);
     batch.bytes = await builder.buildCompressed(checksum, compression, compressionCodec[codec], compressionLevel);
@@ -288,14 +288,14 @@ export class Producer implements AsyncDisposable {
     return { producerId: response.producerId, producerEpoch: response.producerEpoch };
   }
 
-  private async produce(leader: number, parcels: readonly Parcel[]): Promise<void> {
+  private async produce(leader: number, readyBatches: readonly ReadyBatch[]): Promise<void> {
     const { acks } = this.settings;
     const timeoutMs = this.cluster.settings.requestTimeoutMs;
     try {
-      const topicIds = new Map(parcels.map(({ lane }) => [lane.topic, this.cluster.lastKnown(lane.topic)!.id]));
+      const topicIds = new Map(readyBatches.map(({ accumulator }) => [accumulator.topic, this.cluster.lastKnown(accumulator.topic)!.id]));
       const isNamed = [...topicIds.values()].includes(zeroUuid);
-      const topicData = [...Map.groupBy(parcels, ({ lane }) => lane.topic)].map(([name, own]) => {
-        const partitionData = own.map(({ lane, batch }) => ({ index: lane.partition, records: batch.bytes }));
+      const topicData = [...Map.groupBy(readyBatches, ({ accumulator }) => accumulator.topic)].map(([name, own]) => {
+        const partitionData = own.map(({ accumulator, batch }) => ({ index: accumulator.partition, records: batch.bytes }));
         return { name, topicId: topicIds.get(name)!, partitionData };
       });
       const broker = await this.connections.to(await this.cluster.addressOf(leader));
@@ -303,7 +303,7 @@ export class Producer implements AsyncDisposable {
       const request = { acks: acksOnWire[acks], timeoutMs, topicData };
       if (acks === 0) {
         await broker.connection.post(apiKey.Produce, broker.versionOf(apiKey.Produce, newestVersion), request);
-        for (const parcel of parcels) this.delivered(parcel, -1);
+        for (const ready of readyBatches) this.delivered(ready, -1);
         return;
       }
       const { responses } = await broker.call(apiKey.Produce, request, { newestVersion, timeoutMs: 2 * timeoutMs });
@@ -311,85 +311,85 @@ export class Producer implements AsyncDisposable {
       for (const { name, topicId, partitionResponses } of responses) {
         for (const each of partitionResponses) results.set(`${name || topicId} ${each.index}`, each);
       }
-      for (const parcel of parcels) {
-        const { topic, partition } = parcel.lane;
+      for (const ready of readyBatches) {
+        const { topic, partition } = ready.accumulator;
         const response = results.get(`${topic} ${partition}`) ?? results.get(`${topicIds.get(topic)} ${partition}`);
-        this.onResponse(parcel, response);
+        this.onResponse(ready, response);
       }
     } catch (error) {
-      await Promise.all(parcels.map((parcel) => this.refused(parcel, error)));
+      await Promise.all(readyBatches.map((ready) => this.refused(ready, error)));
     }
   }
 
-  private onResponse(parcel: Parcel, response: PartitionProduceResponse | undefined): void {
-    const { lane, batch } = parcel;
+  private onResponse(ready: ReadyBatch, response: PartitionProduceResponse | undefined): void {
+    const { accumulator, batch } = ready;
     const code = response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR;
-    if (code === errorCode.NONE) this.delivered(parcel, Number(response!.baseOffset));
-    else if (code === errorCode.DUPLICATE_SEQUENCE_NUMBER) this.delivered(parcel, -1);
+    if (code === errorCode.NONE) this.delivered(ready, Number(response!.baseOffset));
+    else if (code === errorCode.DUPLICATE_SEQUENCE_NUMBER) this.delivered(ready, -1);
     else if (code === errorCode.MESSAGE_TOO_LARGE && batch.entries.length > 1) {
       const half = batch.entries.length >> 1;
       const parts = [batch.entries.slice(0, half), batch.entries.slice(half)];
-      lane.putBack(...parts.map((entries) => ({ ...batch, entries, bytes: null })));
-      this.free(lane);
+      accumulator.putBack(...parts.map((entries) => ({ ...batch, entries, bytes: null })));
+      this.free(accumulator);
     } else {
-      void this.refused(parcel, new KafkaError(code, `partition ${partitionName(lane)}`, response?.errorMessage));
+      void this.refused(ready, new KafkaError(code, `partition ${partitionName(accumulator)}`, response?.errorMessage));
     }
   }
 
-  private delivered({ lane, batch }: Parcel, baseOffset: number): void {
-    const { topic, partition } = lane;
+  private delivered({ accumulator, batch }: ReadyBatch, baseOffset: number): void {
+    const { topic, partition } = accumulator;
     // Sequences run from 0 to 2^31 - 1 and start again.
-    lane.sequence = (lane.sequence + batch.entries.length) % 2 ** 31;
+    accumulator.sequence = (accumulator.sequence + batch.entries.length) % 2 ** 31;
     this.settle(batch, (entry, index) => {
       entry.resolve({ topic, partition, offset: baseOffset < 0 ? -1 : baseOffset + index }, entry);
     });
-    this.free(lane);
+    this.free(accumulator);
   }
 
   /** Sends the batch again later, or gives it up. */
-  private async refused({ lane, batch }: Parcel, error: unknown): Promise<void> {
+  private async refused({ accumulator, batch }: ReadyBatch, error: unknown): Promise<void> {
     const code = error instanceof KafkaError ? error.code : errorCode.NONE;
     const isPending = error instanceof NoResponse && error.reason !== 'unreachable';
     const isUncertain = batch.isUncertain || isPending || isInDoubt.has(code);
-    this.cluster.forgetTopic(lane.topic);
+    this.cluster.forgetTopic(accumulator.topic);
     const startsOver = isSequenceRefused.has(code) && !isUncertain;
-    if (startsOver) this.forgetIdentity(lane);
+    if (startsOver) this.forgetIdentity(accumulator);
     try {
-      if (startsOver && (await batch.attempts.another())) lane.putBack({ ...batch, bytes: null });
+      if (startsOver && (await batch.attempts.another())) accumulator.putBack({ ...batch, bytes: null });
       else {
         await batch.attempts.anotherAfter(error, true);
-        lane.putBack({ ...batch, isUncertain });
+        accumulator.putBack({ ...batch, isUncertain });
       }
     } catch (failure) {
       // Brokers would miss its sequence, or take the next batch for a repetition of it.
-      if (isUncertain) this.forgetIdentity(lane);
+      if (isUncertain) this.forgetIdentity(accumulator);
       this.settle(batch, (entry) => entry.reject(failure));
     }
-    this.free(lane);
+    this.free(accumulator);
   }
 
-  private forgetIdentity(lane: Lane): void {
-    lane.forgetIdentity();
+  private forgetIdentity(accumulator: PartitionAccumulator): void {
+    accumulator.forgetIdentity();
     this.identity = null;
   }
 
-  private free(lane: Lane): void {
-    lane.isBusy = false;
-    if (!lane.isEmpty) this.schedule(0);
+  private free(accumulator: PartitionAccumulator): void {
+    accumulator.isBusy = false;
+    if (!accumulator.isEmpty) this.schedule(0);
   }
 }
 
-function* inParts(parcels: readonly Parcel[]): Generator<Parcel[]> {
-  let part: Parcel[] = [];
+function* inParts(readyBatches: readonly ReadyBatch[]): Generator<ReadyBatch[]> {
+  let part: ReadyBatch[] = [];
   let bytes = 0;
-  for (const parcel of parcels) {
-    const { length } = parcel.batch.bytes!;
+  for (const ready of readyBatches) {
+    const { length } = ready.batch.bytes!;
     if (part.length > 0 && bytes + length > requestBytes) {
       yield part;
       part = [];
       bytes = 0;
     }
-    part.push(parcel);
+    part.push(ready);
     bytes += length;
   }
   if (part.length > 0) yield part;

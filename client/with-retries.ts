@@ -17,7 +17,7 @@ export interface RetryOptions {
 
 /** Whether an idempotent request that failed with this error may succeed once the cluster has settled. */
 export function isRetriable(error: unknown, fatalCodes: readonly number[] = []): boolean {
-  if (!(error instanceof KafkaError)) return error instanceof NoResponse && error.isCutOff;
+  if (!(error instanceof KafkaError)) return error instanceof NoResponse && error.isDisconnected;
   return (error.isRetriable || error.code === errorCode.BROKER_NOT_AVAILABLE) && !fatalCodes.includes(error.code);
 }
 

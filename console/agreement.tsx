@@ -21,7 +21,7 @@ export function agreed(request: Request): Promise<boolean> {
 }
 
 /** The place of the questions in the page. */
-export function ShardRequests() {
+export function Confirmations() {
   const [request, setRequest] = useState<OpenRequest>();
   const place = useRef<HTMLDialogElement>(null);
   show = setRequest;

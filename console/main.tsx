@@ -1,6 +1,6 @@
 import { render } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { ShardRequests } from './agreement.tsx';
+import { Confirmations } from './agreement.tsx';
 import { ask } from './api.ts';
 import { anybody, type Caller, CallerContext, User } from './caller.tsx';
 import { useData } from './data.ts';
@@ -11,7 +11,7 @@ import { DeadLettersPage } from './pages/dead-letters/page.tsx';
 import { FollowPage } from './pages/follow.tsx';
 import { GroupPage } from './pages/groups/group.tsx';
 import { GroupsPage } from './pages/groups/list.tsx';
-import { MovesPage } from './pages/moves.tsx';
+import { ReassignmentsPage } from './pages/moves.tsx';
 import { OverviewPage } from './pages/overview.tsx';
 import { SchemasPage } from './pages/schemas/list.tsx';
 import { SchemaPage } from './pages/schemas/page.tsx';
@@ -76,7 +76,7 @@ function App() {
         <User />
       </nav>
       <main>{pageOf(kind, name, part)}</main>
-      <ShardRequests />
+      <Confirmations />
     </CallerContext.Provider>
   );
 }
@@ -90,7 +90,7 @@ function pageOf(kind: string, name: string, part: string) {
   if (kind === 'brokers') return <BrokerPage node={name} last={part} />;
   if (kind === 'follow') return <FollowPage key={name} text={name} />;
   if (kind === 'access') return <AccessPage part={name} />;
-  if (kind === 'moves') return <MovesPage />;
+  if (kind === 'moves') return <ReassignmentsPage />;
   return kind === 'transactions' ? <TransactionsPage /> : <OverviewPage />;
 }
 

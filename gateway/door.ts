@@ -2,7 +2,7 @@ import type { Logger } from '../engine/base/logger.ts';
 import type { AccessSettings } from './access-settings.ts';
 import type { CallerClients } from './caller-clients.ts';
 import { Editors } from './editors.ts';
-import type { Door, ResponseCallback } from './http/application.ts';
+import type { AccessControl, CompletedRequest } from './http/application.ts';
 import { Caller } from './http/caller.ts';
 import { HttpError } from './http/http-error.ts';
 import { isChange, type Route } from './http/route.ts';
@@ -18,7 +18,7 @@ export type Audit = (facts: object) => void;
 /** Anybody can cause a line, so it must be short. This leaves room for the names of a topic and a group. */
 const maxAuditedPathLength = 700;
 
-export interface DoorOptions {
+export interface AccessControlOptions {
   readonly callers: CallerClients;
   readonly access: AccessSettings;
   readonly audit?: Audit | undefined;
@@ -26,7 +26,7 @@ export interface DoorOptions {
 }
 
 /** Decides who gets in, and who may change something. Brokers decide about everything else, in the caller's name. */
-export class GatewayDoor implements Door {
+export class GatewayAccessControl implements AccessControl {
   /** For browsers that log in at an OpenID provider. */
   readonly routes: readonly Route[];
   private readonly callers: CallerClients;
@@ -35,7 +35,7 @@ export class GatewayDoor implements Door {
   private readonly editors: Editors;
   private readonly sessions: OpenIdSessions | null;
 
-  constructor({ callers, access, audit, logger }: DoorOptions) {
+  constructor({ callers, access, audit, logger }: AccessControlOptions) {
     this.callers = callers;
     this.access = access;
     this.audit = audit;
@@ -99,7 +99,7 @@ export class GatewayDoor implements Door {
     return `${this.sessions !== null && isPage ? 'Bearer' : 'Basic'} realm="Kafka"`;
   }
 
-  onResponse({ route, request, status }: ResponseCallback): void {
+  onResponse({ route, request, status }: CompletedRequest): void {
     if (this.audit === undefined || !isChange(route) || route.isPublic === true) return;
     const { pathname, search } = new URL(request.url);
     // A name that was refused is none.

@@ -13,7 +13,7 @@ import { builtConsole, pageRoutes } from './console/pages.ts';
 import { consoleRoutes } from './console/routes.ts';
 import type { ConsoleServices, CurrentCaller } from './console/services.ts';
 import type { TrafficSample } from './console/traffic.ts';
-import { type Audit, GatewayDoor } from './door.ts';
+import { type Audit, GatewayAccessControl } from './door.ts';
 import { makeApplication, type RouteGroup } from './http/application.ts';
 import type { CertificateSource } from './http/certificates.ts';
 import { HttpError } from './http/http-error.ts';
@@ -80,7 +80,7 @@ export class Gateway implements AsyncDisposable {
   readonly #consumers = new Consumers();
   readonly #rest: RestServices;
   readonly #callers: CallerClients;
-  readonly #door: GatewayDoor;
+  readonly #accessControl: GatewayAccessControl;
   readonly #access: TopicAccess;
   readonly #history = new TopicHistory();
   #sampler: TopicSampler | undefined;
@@ -95,7 +95,7 @@ export class Gateway implements AsyncDisposable {
     this.#options = options;
     this.#callers = new CallerClients(options.callers);
     const { access = accessSettings(() => null), audit } = options;
-    this.#door = new GatewayDoor({ callers: this.#callers, access, audit, logger });
+    this.#accessControl = new GatewayAccessControl({ callers: this.#callers, access, audit, logger });
     this.#access = new TopicAccess(schemas.name);
     this.#monitor = new SchemaTopicMonitor(schemas.name, logger, schemaIds);
     this.#schemaLog = new KafkaSchemaLog({
@@ -126,7 +126,7 @@ export class Gateway implements AsyncDisposable {
       const respond = makeApplication({
         groups: gateway.#groups(),
         maxBodyBytes: gatewayLimits.bodyBytes,
-        door: gateway.#door,
+        accessControl: gateway.#accessControl,
         failed: (error) => options.logger.error({ err: error }, 'a request over HTTP failed'),
       });
       const { hosts, certificates, logger } = options;
@@ -194,7 +194,7 @@ export class Gateway implements AsyncDisposable {
       { contentType: restContentType, routes: routesV2(this.#rest, this.#consumers), errorOf },
       { contentType: 'application/json', routes: routesV3(this.#rest), errorOf: errorOfV3 },
       { contentType: 'application/json', routes: consoleRoutes(this.#console()), errorOf },
-      { contentType: 'application/json', routes: this.#door.routes },
+      { contentType: 'application/json', routes: this.#accessControl.routes },
     ];
     const all = groups.flatMap(({ routes }) => routes);
     const page: Route = {
@@ -222,7 +222,7 @@ export class Gateway implements AsyncDisposable {
   }
 
   #caller(): CurrentCaller {
-    const { identity, mayChange, logsOut } = this.#door;
+    const { identity, mayChange, logsOut } = this.#accessControl;
     return { user: identity.name, mayChange, logsOut };
   }
 

@@ -69,7 +69,7 @@ export class SchemaProcesses implements Disposable {
       };
       const onResponse = (response: unknown): void => {
         over();
-        this.#rest(child);
+        this.#release(child);
         resolve(response as SchemaResponse);
       };
       const ended = (status: number | null): void => {
@@ -128,7 +128,7 @@ export class SchemaProcesses implements Disposable {
   }
 
   /** Keeps the process for the next task, for a while. */
-  #rest(child: ChildProcess): void {
+  #release(child: ChildProcess): void {
     const end = (): void => {
       this.#idle.delete(child);
       child.disconnect();

@@ -20,7 +20,7 @@ const [first, second] = [1, 2];
 const partitions = 100;
 const filledBytes = 500e6;
 const callTimeoutMs = 30_000;
-const patienceMs = 300_000;
+const timeoutMs = 300_000;
 
 export async function growthRound(name: 'ours' | 'peer', options: Options): Promise<Figures> {
   const cluster = await BenchCluster.start(name, options, { brokers: 2, controllers: 1 }, [second]);
@@ -89,9 +89,9 @@ async function ask<Response>(
 }
 
 async function untilTrue(what: string, isSo: () => Promise<boolean>): Promise<void> {
-  const giveUpAtMs = performance.now() + patienceMs;
+  const giveUpAtMs = performance.now() + timeoutMs;
   while (!(await isSo())) {
-    if (performance.now() > giveUpAtMs) throw new Error(`${what} took more than ${patienceMs / 1000} s`);
+    if (performance.now() > giveUpAtMs) throw new Error(`${what} took more than ${timeoutMs / 1000} s`);
     await sleep(10);
   }
 }

@@ -15,7 +15,7 @@ const recordBytes = 100;
 const leadMs = 15_000;
 /** How long the consumer waits after the last time: for doubles, and at most for records that are missing. */
 const afterMs = 1000;
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const aimMs = 10;
 
 const nowMs = (): number => performance.timeOrigin + performance.now();
@@ -96,7 +96,7 @@ async function receive(client: Client, dueMs: readonly number[], lastMs: number)
   const appendedMs: number[] = [];
   let doubled = 0;
   await using reader = client.reader({ topics: [topic], from: 'earliest' });
-  while (Date.now() < lastMs + (lateMs.size < dueMs.length ? patienceMs : afterMs)) {
+  while (Date.now() < lastMs + (lateMs.size < dueMs.length ? timeoutMs : afterMs)) {
     const records = await reader.read({ maxWaitMs: 200, maxRecords: dueMs.length });
     const cameMs = nowMs();
     for (const { key, timestampMs } of records) {

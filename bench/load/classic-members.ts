@@ -3,7 +3,7 @@ import type { HeartbeatResponse } from '../../engine/protocol/generated/heartbea
 import type { JoinGroupResponse } from '../../engine/protocol/generated/join-group-response.js';
 import type { SyncGroupResponse } from '../../engine/protocol/generated/sync-group-response.js';
 import { connectAll } from './group-client.ts';
-import { patienceMs, pause } from './patience.ts';
+import { waitTimeoutMs, pause } from './patience.ts';
 import { WireClient } from './wire-client.ts';
 
 const joinGroup = { key: 11, version: 7 };
@@ -39,12 +39,12 @@ async function untilStable(groupId: string, clients: readonly WireClient[], beat
   /** For each member, the generation of its assignment. */
   const generations = new Array<number>(clients.length).fill(-1);
   const isStable = () => generations.every((one) => one >= 0 && one === generations[0]);
-  const endMs = performance.now() + patienceMs;
+  const endMs = performance.now() + waitTimeoutMs;
   let stableMs = Number.NaN;
   const member = async (client: WireClient, index: number): Promise<void> => {
     let memberId = '';
     while (Number.isNaN(stableMs)) {
-      if (performance.now() > endMs) throw new Error(`${groupId} is not stable after ${patienceMs} ms`);
+      if (performance.now() > endMs) throw new Error(`${groupId} is not stable after ${waitTimeoutMs} ms`);
       const joined = await join(client, groupId, memberId);
       memberId = joined.memberId;
       if (joined.errorCode === memberIdRequired || joined.errorCode === rebalanceInProgress) continue;

@@ -1,7 +1,7 @@
 /** Members of groups of the consumer protocol (KIP-848), with heartbeats as Java's consumer sends them. */
 import type { ConsumerGroupHeartbeatResponse } from '../../engine/protocol/generated/consumer-group-heartbeat-response.js';
 import { connectAll } from './group-client.ts';
-import { patienceMs, pause } from './patience.ts';
+import { waitTimeoutMs, pause } from './patience.ts';
 import type { Topic } from './topic.ts';
 import type { WireClient } from './wire-client.ts';
 
@@ -39,11 +39,11 @@ async function untilBalanced(client: WireClient, topic: Topic, groupId: string, 
   const members = Array.from({ length: count }, (): Member => {
     return { memberId: crypto.randomUUID(), epoch: 0, partitions: [] };
   });
-  const endMs = performance.now() + patienceMs;
+  const endMs = performance.now() + waitTimeoutMs;
   let balancedMs = Number.NaN;
   const run = async (member: Member): Promise<void> => {
     while (Number.isNaN(balancedMs)) {
-      if (performance.now() > endMs) throw new Error(`${groupId} is not balanced after ${patienceMs} ms`);
+      if (performance.now() > endMs) throw new Error(`${groupId} is not balanced after ${waitTimeoutMs} ms`);
       const { heartbeatIntervalMs, isChanged } = await beat(client, topic, groupId, member);
       const epochs = new Set(members.map(({ epoch }) => epoch));
       if (epochs.size === 1 && members.every(({ partitions }) => partitions.length === share)) {

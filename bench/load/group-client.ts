@@ -2,7 +2,7 @@
 import type { FindCoordinatorResponse } from '../../engine/protocol/generated/find-coordinator-response.js';
 import type { OffsetCommitResponse } from '../../engine/protocol/generated/offset-commit-response.js';
 import { type FrameSet, whereTheyDiffer } from './frames.ts';
-import { patienceMs, pause } from './patience.ts';
+import { waitTimeoutMs, pause } from './patience.ts';
 import type { Topic } from './topic.ts';
 import { encodeFrame, encodeResponse, WireClient } from './wire-client.ts';
 
@@ -67,8 +67,8 @@ export async function untilCoordinated(port: number, topic: Topic, groups: reado
 }
 
 async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-  for (const endMs = performance.now() + patienceMs; performance.now() < endMs; await pause(askAgainMs)) {
+  for (const endMs = performance.now() + waitTimeoutMs; performance.now() < endMs; await pause(askAgainMs)) {
     if (await isSo()) return;
   }
-  throw new Error(`${what} cannot be had in ${patienceMs} ms`);
+  throw new Error(`${what} cannot be had in ${waitTimeoutMs} ms`);
 }

@@ -23,7 +23,7 @@ const findCoordinator = { key: 10, version: 4 };
 const initProducerId = { key: 22, version: 4 };
 const ofTransactions = 1;
 const timeoutMs = 60_000;
-const patienceMs = 60_000;
+const waitTimeoutMs = 60_000;
 const epochBits = 16;
 
 export interface TransactionLoad {
@@ -103,11 +103,11 @@ async function startProducers(port: number, name: string, count: number): Promis
 }
 
 async function untilCodeIs0<T extends { readonly errorCode: number }>(what: string, ask: () => Promise<T>): Promise<T> {
-  const giveUpAtMs = performance.now() + patienceMs;
+  const giveUpAtMs = performance.now() + waitTimeoutMs;
   for (;;) {
     const response = await ask();
     if (response.errorCode === 0) return response;
-    if (performance.now() > giveUpAtMs) throw new Error(`${what}: error ${response.errorCode} for ${patienceMs} ms`);
+    if (performance.now() > giveUpAtMs) throw new Error(`${what}: error ${response.errorCode} for ${waitTimeoutMs} ms`);
     await sleep(20);
   }
 }

@@ -26,7 +26,7 @@ const entry = join(import.meta.dirname, '../../bin/millrace.js');
 const portsWanted = 100 + 2 * joining;
 const idleMs = 3000;
 const connectionsPerNode = 2;
-const patienceMs = 300_000;
+const timeoutMs = 300_000;
 const maxMoved = 100_000;
 /** Partitions that one request moves. */
 const movedAtOnce = 5000;
@@ -38,10 +38,10 @@ export async function liveInCluster(options: Options, replicas: number, said: (s
   const { steps } = cluster;
   try {
     await cluster.live();
-    return { figures: steps.figures, ended: undefined, timeline: steps.watch.end() };
+    return { figures: steps.figures, ended: undefined, timeline: steps.monitor.end() };
   } catch (error) {
     const ended = error instanceof Error ? error.message : String(error);
-    return { figures: steps.figures, ended, timeline: steps.watch.end() };
+    return { figures: steps.figures, ended, timeline: steps.monitor.end() };
   } finally {
     await cluster.end();
   }
@@ -60,7 +60,7 @@ class Cluster {
     this.nodes = new Map(all.map((node) => [node.nodeId, node]));
     this.steps = steps;
     [this.partitions, this.replicas] = shape;
-    for (const { nodeId } of all) steps.watch.node(`node ${nodeId}`, this.holdsOf(nodeId));
+    for (const { nodeId } of all) steps.monitor.node(`node ${nodeId}`, this.holdsOf(nodeId));
   }
 
   static async prepare(options: Options, replicas: number, said: (step: string) => void): Promise<Cluster> {
@@ -93,7 +93,7 @@ class Cluster {
     await steps.run('empty', () => sleep(idleMs));
     await steps.run('create', () => this.create());
     await steps.run('idle', () => sleep(idleMs));
-    figures['idle MB'] = steps.watch.residentMb();
+    figures['idle MB'] = steps.monitor.residentMb();
     await steps.run('produce', () => this.produce(first));
     await steps.endSteady();
     // Node 3, which is killed, leads none of the partitions that the client uses meanwhile.
@@ -105,7 +105,7 @@ class Cluster {
     });
     await this.start(joining);
     await steps.run('move', () => this.move());
-    figures['moved MB'] = steps.watch.residentMb();
+    figures['moved MB'] = steps.monitor.residentMb();
     await steps.endSteady();
     await steps.run('stop', () => this.stopAll());
   }
@@ -130,7 +130,7 @@ class Cluster {
     const { port, directory, file } = this.nodes.get(nodeId)!;
     const preload = join(import.meta.dirname, 'holds.ts');
     const env = { MILLRACE_BENCH_HOLDS: this.holdsOf(nodeId), NODE_OPTIONS: `--import ${preload}` };
-    const spawned = (pid: number): void => this.steps.watch.runs(`node ${nodeId}`, pid);
+    const spawned = (pid: number): void => this.steps.monitor.runs(`node ${nodeId}`, pid);
     const command = { command: process.execPath, args: [entry, file], env };
     this.targets.set(nodeId, await launch({ name: 'ours', ...command, port, directory, spawned }));
   }
@@ -177,7 +177,7 @@ class Cluster {
 
   private async produceTo(nodeId: number, partitions: readonly number[]): Promise<void> {
     await this.each(nodeId, partitions, async (client, partition) => {
-      const giveUpAtMs = performance.now() + patienceMs;
+      const giveUpAtMs = performance.now() + timeoutMs;
       while ((await produceOne(client, partition)) !== 0) {
         if (performance.now() > giveUpAtMs) throw new Error(`partition ${partition} has no leader on node ${nodeId}`);
         await sleep(10);

@@ -1,6 +1,6 @@
 /** A run as an SVG chart: memory, files, cores and holds over time, with the names of the steps. */
 import { type Markup, markup } from '../page/markup.ts';
-import type { Scenario } from './watch.ts';
+import type { Timeline } from './watch.ts';
 
 const width = 960;
 const left = 64;
@@ -16,7 +16,7 @@ interface Panel {
   readonly drawn: (x: (atMs: number) => number, y: (value: number) => number) => readonly Markup[];
 }
 
-export function timelineChart(title: string, timeline: Scenario): string {
+export function timelineChart(title: string, timeline: Timeline): string {
   const { moments, steps, holds } = timeline;
   const endMs = Math.max(1, moments.at(-1)?.atMs ?? 0, ...holds.map(({ atMs }) => atMs));
   const x = (atMs: number): number => left + (Math.max(0, atMs) / endMs) * (width - left - right);
@@ -55,7 +55,7 @@ ${drawn(x, y)}
 </g>`;
 }
 
-function line(title: string, { moments }: Scenario, of: (moment: Scenario['moments'][number]) => number): Panel {
+function line(title: string, { moments }: Timeline, of: (moment: Timeline['moments'][number]) => number): Panel {
   const max = Math.max(1, ...moments.map(of));
   return {
     title,
@@ -67,7 +67,7 @@ function line(title: string, { moments }: Scenario, of: (moment: Scenario['momen
   };
 }
 
-function holdsPanel({ holds }: Scenario): Panel {
+function holdsPanel({ holds }: Timeline): Panel {
   const threads = [...new Set(holds.map(({ thread }) => thread))].sort();
   const color = (thread: string): string => colors[threads.indexOf(thread) % colors.length]!;
   return {

@@ -12,12 +12,12 @@ import type { Target } from '../target.ts';
 import { createTopic, partitionsPerTopic, produceOne, sampleOf } from './requests.ts';
 import { SteadyClient, steadyPartitions, steadyTopic } from './steady-client.ts';
 import { Steps } from './steps.ts';
-import type { Scenario } from './watch.ts';
+import type { Timeline } from './watch.ts';
 
 const connections = 4;
 const idleMs = 3000;
 /** How long one partition may be without a leader. Apache Kafka makes the files of all before it serves the last. */
-const patienceMs = 300_000;
+const timeoutMs = 300_000;
 /** Apache Kafka gets a quarter of the machine's memory. It raises its limit of open files by itself. */
 const apacheHeap = [`-Xmx${Math.floor(totalmem() / 4 / 2 ** 20)}M`, '-Xms1G'];
 /** How a log names the limits of a machine that many partitions reach first. */
@@ -27,7 +27,7 @@ const reasons = /Too many open files|Map failed|OutOfMemoryError[^\n]*|Cannot al
 export interface Life {
   readonly figures: Record<string, number>;
   readonly ended: string | undefined;
-  readonly timeline: Scenario;
+  readonly timeline: Timeline;
 }
 
 export async function liveWith(name: 'ours' | 'peer', options: Options, said: (step: string) => void): Promise<Life> {
@@ -36,11 +36,11 @@ export async function liveWith(name: 'ours' | 'peer', options: Options, said: (s
   const { steps } = node;
   try {
     await node.live();
-    return { figures: steps.figures, ended: undefined, timeline: steps.watch.end() };
+    return { figures: steps.figures, ended: undefined, timeline: steps.monitor.end() };
   } catch (error) {
     const why = reasons.exec(await node.kill())?.[0] ?? 'its log names no limit of the system';
     const ended = `${error instanceof Error ? error.message : String(error)} (${why})`;
-    return { figures: steps.figures, ended, timeline: steps.watch.end() };
+    return { figures: steps.figures, ended, timeline: steps.monitor.end() };
   } finally {
     await node.kill();
     rmSync(files.directory, { recursive: true, force: true, maxRetries: 10 });
@@ -61,7 +61,7 @@ class Node {
     this.partitions = partitions;
     this.steps = new Steps(name === 'ours', said);
     this.holds = join(files.directory, 'holds');
-    this.steps.watch.node('node', this.holds);
+    this.steps.monitor.node('node', this.holds);
   }
 
   async live(): Promise<void> {
@@ -74,12 +74,12 @@ class Node {
     await steps.run('empty', () => sleep(idleMs));
     await steps.run('create', () => this.create());
     await steps.run('idle', () => sleep(idleMs));
-    figures['idle MB'] = steps.watch.residentMb();
+    figures['idle MB'] = steps.monitor.residentMb();
     await steps.run('produce', () => this.produce());
     await steps.endSteady();
     await this.stop();
     await steps.run('start', () => this.start());
-    figures['started MB'] = steps.watch.residentMb();
+    figures['started MB'] = steps.monitor.residentMb();
     await this.beginSteady();
     await steps.run('produce after start', () => this.produce());
     await steps.endSteady();
@@ -110,7 +110,7 @@ class Node {
   private async start(): Promise<void> {
     const preload = join(import.meta.dirname, 'holds.ts');
     const env = { MILLRACE_BENCH_HOLDS: this.holds, NODE_OPTIONS: `--import ${preload}` };
-    const spawned = (pid: number): void => this.steps.watch.runs('node', pid);
+    const spawned = (pid: number): void => this.steps.monitor.runs('node', pid);
     this.target = await (this.name === 'ours'
       ? startOurs(this.files, undefined, env, spawned)
       : startApache(this.files, {}, spawned, apacheHeap));
@@ -133,7 +133,7 @@ class Node {
   /** One record to each of the sample, the same each time, until all are acknowledged. */
   private produce(): Promise<void> {
     return this.each(sampleOf(this.partitions), async (client, partition) => {
-      const giveUpAtMs = performance.now() + patienceMs;
+      const giveUpAtMs = performance.now() + timeoutMs;
       for (;;) {
         const errorCode = await produceOne(client, partition);
         if (errorCode === 0) return;

@@ -1,10 +1,10 @@
 /** The steps of a run, each with its time, CPU time, longest hold, and the waiting times of a steady client. */
 import type { SteadyClient } from './steady-client.ts';
-import { Watch } from './watch.ts';
+import { RunMonitor } from './watch.ts';
 
 export class Steps {
   readonly figures: Record<string, number> = {};
-  readonly watch = new Watch();
+  readonly monitor = new RunMonitor();
   steady: SteadyClient | undefined;
   private readonly said: (step: string) => void;
   /** Whether the nodes report how long their threads are held. */
@@ -17,13 +17,13 @@ export class Steps {
 
   async run(step: string, work: () => Promise<void>): Promise<void> {
     this.said(step);
-    this.watch.step(step);
-    const before = this.watch.cpuSeconds();
+    this.monitor.step(step);
+    const before = this.monitor.cpuSeconds();
     const startedAtMs = performance.now();
     await work();
     this.figures[`${step} s`] = (performance.now() - startedAtMs) / 1000;
-    this.figures[`${step} CPU s`] = this.watch.cpuSeconds() - before;
-    if (this.hasHolds) this.figures[`${step} hold ms`] = this.watch.longestHold();
+    this.figures[`${step} CPU s`] = this.monitor.cpuSeconds() - before;
+    if (this.hasHolds) this.figures[`${step} hold ms`] = this.monitor.longestHold();
     const waits = await this.steady?.take();
     if (waits === undefined) return;
     this.figures[`${step} client p99 ms`] = waits.p99Ms;

@@ -26,14 +26,14 @@ export interface Step {
   readonly fromMs: number;
 }
 
-export interface Scenario {
+export interface Timeline {
   readonly moments: readonly Moment[];
   readonly holds: readonly Hold[];
   readonly steps: readonly Step[];
 }
 
 /** Monitors the nodes of a run. A node that is restarted writes to the same `holds.ts` file from a new process. */
-export class Watch {
+export class RunMonitor {
   private readonly moments: Moment[] = [];
   private readonly steps: Step[] = [];
   private readonly files = new Map<string, string>();
@@ -74,7 +74,7 @@ export class Watch {
     return this.moments.at(-1)!.residentMb;
   }
 
-  end(): Scenario {
+  end(): Timeline {
     clearInterval(this.timer);
     return { moments: this.moments, holds: this.holds(), steps: this.steps };
   }

@@ -60,7 +60,7 @@ const beginnings = [
   Buffer.alloc(20_000, 0x16),
   Buffer.from('GET / HTTP/1.1\r\n\r\n'),
 ];
-const patienceMs = 700;
+const timeoutMs = 700;
 
 /** Returns the connections a second that were made. */
 export async function neverFinish(port: number, perSecond: number, seconds: number): Promise<number> {
@@ -72,7 +72,7 @@ export async function neverFinish(port: number, perSecond: number, seconds: numb
     // The broker may close the connection at any moment, and that is what it should do.
     socket.on('error', () => socket.destroy());
     socket.once('connect', () => socket.write(beginning));
-    const timer = setTimeout(() => socket.destroy(), patienceMs);
+    const timer = setTimeout(() => socket.destroy(), timeoutMs);
     await closed;
     clearTimeout(timer);
   });

@@ -8,23 +8,23 @@ import { TrialCertificates } from '../../test/support/nodes/trial-certificates.t
 import { createTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';
 import { SteadyClient, steadyPartitions, steadyTopic } from '../partitions/steady-client.ts';
-import { Watch } from '../partitions/watch.ts';
+import { RunMonitor } from '../partitions/watch.ts';
 import { startOurs } from '../peer/ours.ts';
 import type { Measured } from '../report.ts';
 import { authenticateOften, neverFinish } from './load.ts';
 import { writeSecureFiles } from './node-files.ts';
 
 const seconds = 15;
-const loginsPerSecond = 300;
+const authenticationsPerSecond = 300;
 const unfinishedPerSecond = 5000;
 const user = { username: 'bench', password: 'bench-secret' };
 
-export async function measureLogins(options: Options): Promise<Measured> {
+export async function measureAuthentication(options: Options): Promise<Measured> {
   const certificates = new TrialCertificates();
   const files = await writeSecureFiles(options, certificates, 'SASL_SSL');
   const { port, securePort } = files;
   const holds = join(files.directory, 'holds');
-  const watch = new Watch();
+  const watch = new RunMonitor();
   watch.node('node', holds);
   const preload = resolve(import.meta.dirname, '../partitions/holds.ts');
   const env = { MILLRACE_BENCH_HOLDS: holds, NODE_OPTIONS: `--import ${preload}` };
@@ -55,7 +55,7 @@ export async function measureLogins(options: Options): Promise<Measured> {
       securePort,
       tls,
       ownAuthentication('SCRAM-SHA-256', user),
-      loginsPerSecond,
+      authenticationsPerSecond,
       seconds,
     );
     figures['log-ins/s'] = reached;

@@ -1,5 +1,5 @@
 /** The order of a run: rest, the warm-up of all loads, and then the rounds of each row with the sides in turn. */
-import { watchMachine } from '../doubts.ts';
+import { monitorMachine } from '../doubts.ts';
 import { pause } from '../load/patience.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Warmth } from '../report.ts';
@@ -50,7 +50,7 @@ export async function* measureRows(
       continue;
     }
     if (!isLoad(row)) await whileRunning(sides, () => pause(Math.min(suite.warmSeconds, maxSettleSeconds) * 1000));
-    const machineDoubts = watchMachine();
+    const machineDoubts = monitorMachine();
     const measured = await measureRow(sides, row, options, progress);
     const cells = sides.map((side) => ({
       column: side.column,

@@ -10,7 +10,7 @@ import { checkRecordCount, fillTopic } from '../load/topics.ts';
 import { residentMb } from '../process-stats.ts';
 import type { Figures } from '../report.ts';
 import { type Side, withTopic } from './side.ts';
-import { type CpuUsage, watchCpu } from './thread-cpu.ts';
+import { type CpuUsage, monitorCpu } from './thread-cpu.ts';
 
 export const rowNames = ['rest', 'produce', 'kcat', 'one-record', 'latency', 'rest-after'] as const;
 export type RowName = (typeof rowNames)[number];
@@ -74,7 +74,7 @@ function produce(side: Side, shape: BatchShape, batches: number, rate: number, s
     const frames = await multiPartitionFrames({ topic, connections, shape, acks }, batches);
     // The first write to a partition may create its files, which is not the cost of a steady load.
     await fillTopic(side.port, topic, batch, 1);
-    const used = watchCpu(side.pid);
+    const used = monitorCpu(side.pid);
     const { allRequests } = await runClient(side, frames, {
       connections,
       threads: 1,
@@ -102,7 +102,7 @@ function kcatRound(side: Side, { seconds }: RoundOptions): Promise<Figures> {
     const read = ['-C', '-b', `127.0.0.1:${side.port}`, '-t', topic.name, '-o', 'beginning', '-e', '-q'];
     // librdkafka stops fetching for a second whenever its queue is full, which would add the broker's idle time.
     const queue = ['-X', 'queued.min.messages=10000000', '-X', 'queued.max.messages.kbytes=1000000'];
-    const used = watchCpu(side.pid);
+    const used = monitorCpu(side.pid);
     const endMs = performance.now() + seconds * 1000;
     let bytes = 0;
     do {
@@ -128,7 +128,7 @@ function latencyRound(side: Side, { seconds, rateFactor }: RoundOptions): Promis
 function restRound(side: Side, { seconds }: RoundOptions): Promise<Figures> {
   return withTopic(side, partitions, async () => {
     await pause(Math.min(1, seconds) * 1000);
-    const used = watchCpu(side.pid);
+    const used = monitorCpu(side.pid);
     const startMs = performance.now();
     await pause(seconds * 1000);
     const percentPerSecond = 100_000 / (performance.now() - startMs);

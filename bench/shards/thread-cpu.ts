@@ -17,7 +17,7 @@ export interface CpuUsage {
 }
 
 /** Call it before a load. The returned function gives the usage since then. */
-export function watchCpu(pid: number): () => CpuUsage {
+export function monitorCpu(pid: number): () => CpuUsage {
   // User time and system time are each rounded down to a tick.
   const roundingSeconds = 2 / ticksPerSecond();
   const before = sampleCpu(pid);

@@ -4,21 +4,21 @@ import { type Markup, markup } from '../page/markup.ts';
 import { colors, picture } from '../page/picture.ts';
 import { showSeconds } from '../progress.ts';
 import { isLongEnough, type Series, seriesOf } from './level.ts';
-import type { Scenario } from './soak.ts';
+import type { Timeline } from './soak.ts';
 
 const columns = 4;
 const cell = { width: 230, height: 92 };
 const plot = { left: 44, top: 20, width: 176, height: 56 };
 const headHeight = 28;
 
-export function soakChart(what: string, timeline: Scenario): string {
+export function soakChart(what: string, timeline: Timeline): string {
   const all = seriesOf(timeline);
   const endMs = Math.max(1, timeline.samples.at(-1)?.atMs ?? 0);
   const x = (atMs: number): number => plot.left + (atMs / endMs) * plot.width;
   const ticks = timeline.restartsAtMs.map((atMs) => `M${x(atMs).toFixed(1)} ${plot.top + plot.height}v3`).join('');
   const cells = all.map((series, index) => {
     const [left, top] = [(index % columns) * cell.width, headHeight + Math.floor(index / columns) * cell.height];
-    const color = series.isLevel || !isLongEnough(timeline) ? colors.ours : colors.peer;
+    const color = series.isStable || !isLongEnough(timeline) ? colors.ours : colors.peer;
     return markup`<g transform="translate(${left} ${top})">${drawn(series, x, color)}
 <path d="M${plot.left} ${plot.top + plot.height}h${plot.width}${ticks}" stroke="${colors.faint}"/></g>`;
   });

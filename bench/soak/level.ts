@@ -1,6 +1,6 @@
 /** The judgement of a soak: whether each series stays stable, and whether the tasks were done. */
 import { show, spread } from '../figures.ts';
-import type { Scenario } from './soak.ts';
+import type { Timeline } from './soak.ts';
 import { keptBeats } from './stage.ts';
 
 export interface Series {
@@ -9,7 +9,7 @@ export interface Series {
   /** Medians of the second and of the last quarter of the run. In the first one, caches and logs fill. */
   readonly early: number;
   readonly late: number;
-  readonly isLevel: boolean;
+  readonly isStable: boolean;
 }
 
 /** In a shorter run, logs are still filling after the first quarter. */
@@ -29,7 +29,7 @@ const allowances: readonly (readonly [ending: string, factor: number, amount: nu
   ['', 1.2, 5],
 ];
 
-export function seriesOf({ samples }: Pick<Scenario, 'samples'>): Series[] {
+export function seriesOf({ samples }: Pick<Timeline, 'samples'>): Series[] {
   const endMs = samples.at(-1)?.atMs ?? 0;
   return [...new Set(samples.flatMap(({ values }) => Object.keys(values)))].map((name) => {
     const points = samples.flatMap(({ atMs, values }) => (name in values ? [[atMs, values[name]] as const] : []));
@@ -39,18 +39,18 @@ export function seriesOf({ samples }: Pick<Scenario, 'samples'>): Series[] {
     });
     const [, factor, amount] = allowances.find(([ending]) => name.endsWith(ending))!;
     // A size that rises and falls in long waves is stable as long as it stays within them.
-    const isLevel = late.median <= Math.max(factor * early.median + amount, early.high);
-    return { name, points, early: early.median, late: late.median, isLevel };
+    const isStable = late.median <= Math.max(factor * early.median + amount, early.high);
+    return { name, points, early: early.median, late: late.median, isStable };
   });
 }
 
-export function isLongEnough({ samples, beatMs }: Scenario): boolean {
+export function isLongEnough({ samples, beatMs }: Timeline): boolean {
   return (samples.at(-1)?.atMs ?? 0) >= minBeats * beatMs;
 }
 
 /** Empty if all is well. Growth counts only in a run that is long enough. */
-export function complaintsOf(timeline: Scenario): string[] {
-  const growing = isLongEnough(timeline) ? seriesOf(timeline).filter(({ isLevel }) => !isLevel) : [];
+export function complaintsOf(timeline: Timeline): string[] {
+  const growing = isLongEnough(timeline) ? seriesOf(timeline).filter(({ isStable }) => !isStable) : [];
   const failing = Object.entries(timeline.tallies).filter(([, { done, failed }]) => {
     return done === 0 || failed > 2 + maxFailedShare * (done + failed);
   });
@@ -62,19 +62,19 @@ export function complaintsOf(timeline: Scenario): string[] {
   ];
 }
 
-export function verdictOf(timeline: Scenario): string {
+export function verdictOf(timeline: Timeline): string {
   const allWell = isLongEnough(timeline) ? 'nothing grows' : 'the run was too short to judge growth';
   return complaintsOf(timeline).join('; ') || allWell;
 }
 
 /** The series and the chores, for people. */
-export function summaryOf(timeline: Scenario): string {
+export function summaryOf(timeline: Timeline): string {
   const row = (name: string, first: string, second: string, note = ''): string =>
     `${name.padEnd(36)}${first.padStart(14)}${second.padStart(14)}  ${note}`.trimEnd();
-  const verdict = (isLevel: boolean): string => (isLongEnough(timeline) ? (isLevel ? 'level' : 'GROWS') : '');
+  const verdict = (isStable: boolean): string => (isLongEnough(timeline) ? (isStable ? 'level' : 'GROWS') : '');
   return [
     row('median', '2nd quarter', '4th quarter'),
-    ...seriesOf(timeline).map(({ name, early, late, isLevel }) => row(name, show(early), show(late), verdict(isLevel))),
+    ...seriesOf(timeline).map(({ name, early, late, isStable }) => row(name, show(early), show(late), verdict(isStable))),
     '',
     row('chore', 'done', 'failed'),
     ...Object.entries(timeline.tallies).map(([name, { done, failed, lastSetback }]) => {

@@ -4,10 +4,10 @@ import { dirname } from 'node:path';
 import { describeCommit, describeMachine } from '../process-stats.ts';
 import { soakChart } from './chart.ts';
 import { complaintsOf, summaryOf, verdictOf } from './level.ts';
-import type { Scenario } from './soak.ts';
+import type { Timeline } from './soak.ts';
 
 /** Call it before the soak begins. The function that it returns writes `out`.svg and `out`.json. */
-export function saverOf(out: string, title: string): (timeline: Scenario) => void {
+export function saverOf(out: string, title: string): (timeline: Timeline) => void {
   const origin = { at: new Date().toISOString(), ...describeCommit(), machine: describeMachine() };
   const rounded = (_: string, value: unknown) => (typeof value === 'number' ? Math.round(value * 10) / 10 : value);
   mkdirSync(dirname(out), { recursive: true });
@@ -18,7 +18,7 @@ export function saverOf(out: string, title: string): (timeline: Scenario) => voi
 }
 
 /** Prints the judgement, and sets the exit status. */
-export function judge(timeline: Scenario): void {
+export function judge(timeline: Timeline): void {
   process.stdout.write(`${summaryOf(timeline)}\nVerdict: ${verdictOf(timeline)}.\n`);
   if (complaintsOf(timeline).length > 0) process.exitCode = 1;
 }

@@ -7,7 +7,7 @@ import { KafkaError, NoResponse } from '../../client/errors.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
 import { cpuSeconds, residentMb } from '../process-stats.ts';
 import { type Link, lastingNode, type Stage, soakProperties } from './stage.ts';
-import { Setback } from './visitor.ts';
+import { RetriableFailure } from './visitor.ts';
 
 const beatMs = 1000;
 const callTimeoutMs = 10_000;
@@ -47,7 +47,7 @@ export class RealStage implements Stage, AsyncDisposable {
   async link(clientId: string): Promise<Link> {
     const bootstrap = `127.0.0.1:${this.cluster.targetOf(lastingNode).port}`;
     const client = await connect({ bootstrap, clientId, callTimeoutMs }).catch(pending);
-    if (client === null) throw new Setback(`node ${lastingNode} takes no connection`);
+    if (client === null) throw new RetriableFailure(`node ${lastingNode} takes no connection`);
     return {
       send: (node, key, newestVersion, request) => client.call(key, request, { node, newestVersion }).catch(pending),
       close: () => client.close(),

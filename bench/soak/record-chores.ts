@@ -4,7 +4,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../../native-bindings/checksum.ts';
 import { keptBeats, lastingNode } from './stage.ts';
-import { expectNoError, type Place, Setback, type Visitor } from './visitor.ts';
+import { expectNoError, type Place, RetriableFailure, type Visitor } from './visitor.ts';
 
 const timeoutMs = 5000;
 const value = new Uint8Array(200).fill(120);
@@ -138,7 +138,7 @@ export async function passingTopic(visitor: Visitor, turn: number): Promise<void
   const place = await visitor.place(visitor.name);
   // The leader may hear of the topic later than the node that was asked.
   const notYet = (error: unknown): undefined => {
-    if (!(error instanceof Setback)) throw error;
+    if (!(error instanceof RetriableFailure)) throw error;
   };
   await read(visitor, place, await visitor.until('first write', () => write(visitor, place, [{}]).catch(notYet)));
 }

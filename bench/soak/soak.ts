@@ -4,10 +4,10 @@ import { spread } from '../figures.ts';
 import { classicGroup, consumerGroup, shareGroup, streamsGroup } from './group-chores.ts';
 import * as records from './record-chores.ts';
 import { lastingNode, nodeIds, type Stage } from './stage.ts';
-import { expectNoError, type Place, Setback, Visitor } from './visitor.ts';
+import { expectNoError, type Place, RetriableFailure, Visitor } from './visitor.ts';
 
 /** Each with the beats from one visit to the next. */
-const chores: Readonly<Record<string, readonly [number, (visitor: Visitor, turn: number) => Promise<void>]>> = {
+const tasks: Readonly<Record<string, readonly [number, (visitor: Visitor, turn: number) => Promise<void>]>> = {
   producer: [4, records.idempotentProducer],
   transaction: [4, records.transaction],
   compaction: [4, records.compaction],
@@ -29,7 +29,7 @@ export interface Tally {
   lastSetback: string;
 }
 
-export interface Scenario {
+export interface Timeline {
   readonly beatMs: number;
   readonly samples: { readonly atMs: number; readonly values: Readonly<Record<string, number>> }[];
   readonly restartsAtMs: number[];
@@ -38,7 +38,7 @@ export interface Scenario {
 }
 
 export class Soak {
-  readonly timeline: Scenario;
+  readonly timeline: Timeline;
   private readonly stage: Stage;
   private startedMs = 0;
   private endMs = 0;
@@ -59,7 +59,7 @@ export class Soak {
     delete this.timeline.tallies.setup;
     this.startedMs = stage.monotonicMs();
     this.endMs = this.startedMs + forMs;
-    const visits = Object.entries(chores).map(([name, [beats, chore]]) =>
+    const visits = Object.entries(tasks).map(([name, [beats, chore]]) =>
       this.repeat(name, beats, async (turn) => {
         await using visitor = await Visitor.arrive(stage, `${name}-${turn}`);
         await chore(visitor, turn);
@@ -93,7 +93,7 @@ export class Soak {
       tally.done++;
       return true;
     } catch (error) {
-      if (!(error instanceof Setback)) throw error;
+      if (!(error instanceof RetriableFailure)) throw error;
       tally.failed++;
       tally.lastSetback = error.message;
       return undefined;
@@ -125,7 +125,7 @@ export class Soak {
     await using visitor = await Visitor.arrive(this.stage, 'sampler');
     const timesMs = this.writeTimesMs;
     this.writeTimesMs = [];
-    if (timesMs.length === 0) throw new Setback('no write was acknowledged since the last sample');
+    if (timesMs.length === 0) throw new RetriableFailure('no write was acknowledged since the last sample');
     const values = {
       ...this.stage.gauges(),
       'write, median, ms': spread(timesMs).median,

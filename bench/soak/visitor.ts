@@ -5,13 +5,13 @@ import { errorName } from '../../engine/protocol/errors.ts';
 import { type Link, lastingNode, type Stage } from './stage.ts';
 
 /** A request was rejected or got no response, as happens while a node restarts. */
-export class Setback extends Error {
+export class RetriableFailure extends Error {
   override readonly name = 'Setback';
 }
 
 /** Throws Setback. */
 export function expectNoError(what: string, code: number | undefined): void {
-  if (code !== 0) throw new Setback(`${what}: ${code === undefined ? 'nothing in the answer' : errorName(code)}`);
+  if (code !== 0) throw new RetriableFailure(`${what}: ${code === undefined ? 'nothing in the answer' : errorName(code)}`);
 }
 
 export interface Place {
@@ -47,7 +47,7 @@ export class Visitor implements AsyncDisposable {
     request: RequestOf<Key>,
   ): Promise<ResponseOf<Key>> {
     const response = await this.link.send(node, key, version, request);
-    if (response === null) throw new Setback(`node ${node} did not respond`);
+    if (response === null) throw new RetriableFailure(`node ${node} did not respond`);
     return response;
   }
 
@@ -58,7 +58,7 @@ export class Visitor implements AsyncDisposable {
       if (result !== undefined) return result;
       await this.stage.sleep(tryAgainMs);
     }
-    throw new Setback(`no ${what} after ${maxAttempts} tries`);
+    throw new RetriableFailure(`no ${what} after ${maxAttempts} tries`);
   }
 
   /** The partitions of a topic take turns by `turn`. */

@@ -15,7 +15,7 @@ const connections = 4;
 /** Segments stay on disk until they are uploaded, so a round ends here at the latest. */
 const maxBytes = 3e9;
 
-export async function measureCopying(options: Options, progress: Progress): Promise<Measured> {
+export async function measureUpload(options: Options, progress: Progress): Promise<Measured> {
   await using ends = new AsyncDisposableStack();
   const stage = await startStage(options, ends);
   const { node, wire } = stage;

@@ -3,7 +3,7 @@ import { useData } from '../data.ts';
 import { Card, Problem } from '../parts.tsx';
 import { Table } from '../table.tsx';
 
-interface Move {
+interface Reassignment {
   readonly topic: string;
   readonly partition: number;
   readonly adding: readonly number[];
@@ -11,8 +11,8 @@ interface Move {
   readonly copied: readonly { readonly broker: number; readonly share: number }[];
 }
 
-export function MovesPage() {
-  const { value, problem } = useData(() => ask<readonly Move[]>('/console/api/reassignments'), [], 2000);
+export function ReassignmentsPage() {
+  const { value, problem } = useData(() => ask<readonly Reassignment[]>('/console/api/reassignments'), [], 2000);
   return (
     <>
       <h2>Reassignments</h2>

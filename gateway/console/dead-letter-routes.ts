@@ -103,19 +103,19 @@ async function page(client: Client, topic: string, call: Call): Promise<object> 
 
 function summaryOf(letter: DeadLetter): object {
   const { partition, offset, timestampMs, source, deliveryCount, replayedMs } = letter;
-  const cut = (text: string | null) => text?.slice(0, maxCharacters) ?? null;
+  const shorten = (text: string | null) => text?.slice(0, maxCharacters) ?? null;
   return {
     partition,
     offset,
     timestampMs,
     deliveryCount,
     replayedMs,
-    source: source && { ...source, topic: cut(source.topic) },
-    group: cut(letter.group),
-    message: cut(letter.message),
-    retryTopic: cut(letter.retryTopic),
-    target: cut(letter.target),
-    refusal: cut(letter.refusal),
+    source: source && { ...source, topic: shorten(source.topic) },
+    group: shorten(letter.group),
+    message: shorten(letter.message),
+    retryTopic: shorten(letter.retryTopic),
+    target: shorten(letter.target),
+    refusal: shorten(letter.refusal),
   };
 }
 

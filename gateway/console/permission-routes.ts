@@ -1,10 +1,10 @@
-import { allRules } from '../../client/access-rules.ts';
+import { describeAcls } from '../../client/access-rules.ts';
 import type { Client } from '../../client/client.ts';
 import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { Route } from '../http/route.ts';
-import { namedRule } from '../shared/acl-names.ts';
+import { namedAcl } from '../shared/acl-names.ts';
 import type { ConsoleServices } from './services.ts';
 
 /** Permissions, and what decides where there are none. The REST proxy's routes change them. */
@@ -16,8 +16,8 @@ export function permissionRoutes({ client }: ConsoleServices): Route[] {
       summary: 'All permissions, and whether resources without any are open to everybody',
       handle: async () => {
         const connected = await client();
-        const [rules, isOpen] = await Promise.all([allRules(connected), isOpenWithoutRule(connected)]);
-        return { hasAuthorizer: rules !== null, isOpenWithoutRule: isOpen, rules: rules?.map(namedRule) ?? [] };
+        const [rules, isOpen] = await Promise.all([describeAcls(connected), isOpenWithoutRule(connected)]);
+        return { hasAuthorizer: rules !== null, isOpenWithoutRule: isOpen, rules: rules?.map(namedAcl) ?? [] };
       },
     },
   ];

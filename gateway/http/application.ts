@@ -17,7 +17,7 @@ export interface RouteGroup {
 }
 
 /** Knows callers, and decides which of them may use a route. */
-export interface Door {
+export interface AccessControl {
   /** The `Authorization` header of the caller, or what stands for it; null without credentials. */
   authorizationOf(request: Request): Promise<string | null>;
   /** Rejects with an HttpError if the current caller may not use the route. */
@@ -27,10 +27,10 @@ export interface Door {
   /** How a caller without credentials learns the way to authenticate (`WWW-Authenticate`). */
   challenge(request: Request): string;
   /** Called in the name of the caller, after each request. */
-  onResponse(facts: ResponseCallback): void;
+  onResponse(facts: CompletedRequest): void;
 }
 
-export interface ResponseCallback {
+export interface CompletedRequest {
   readonly route: Route;
   readonly request: Request;
   readonly status: number;
@@ -39,7 +39,7 @@ export interface ResponseCallback {
 export interface ApplicationOptions {
   readonly groups: readonly RouteGroup[];
   readonly maxBodyBytes: number;
-  readonly door?: Door;
+  readonly accessControl?: AccessControl;
   /** Gets errors that no caller has caused. */
   readonly failed: (error: unknown) => void;
 }
@@ -50,7 +50,7 @@ type Incoming = AsyncIterable<Uint8Array> & { readonly socket?: { readonly remot
 export type HttpHandler = (request: Request, incoming?: Incoming) => Response | Promise<Response>;
 
 /** Responds to requests with the handlers of the routes. */
-export function makeApplication({ groups, maxBodyBytes, door = openDoor, failed }: ApplicationOptions): HttpHandler {
+export function makeApplication({ groups, maxBodyBytes, accessControl = openAccess, failed }: ApplicationOptions): HttpHandler {
   const bodies = new HeldBodies(maxBodies * maxBodyBytes);
   // Some clients put a slash at the end of a path.
   const application = new Hono<{ Bindings: Environment }>({ strict: false });
@@ -59,12 +59,12 @@ export function makeApplication({ groups, maxBodyBytes, door = openDoor, failed 
       application.on(route.method, route.path, async ({ req, env }) => {
         const address = env.incoming?.socket?.remoteAddress;
         const caller = new Caller(
-          await door.authorizationOf(req.raw),
+          await accessControl.authorizationOf(req.raw),
           address === undefined ? null : plainAddress(address),
         );
         const told = (response: Response): Response => {
           const { status } = response;
-          caller.run(() => door.onResponse({ route, request: req.raw, status }));
+          caller.run(() => accessControl.onResponse({ route, request: req.raw, status }));
           return response;
         };
         const refused = (error: unknown): unknown => errorOf?.(error) ?? error;
@@ -78,7 +78,7 @@ export function makeApplication({ groups, maxBodyBytes, door = openDoor, failed 
             maxBodyBytes,
           });
           const response = await caller.run(async () => {
-            await door.admit(route);
+            await accessControl.admit(route);
             // No handler can forget it, and nothing is done for a body that is refused.
             if (route.body !== undefined && route.isStreamed !== true) await call.body();
             return route.handle(call);
@@ -87,14 +87,14 @@ export function makeApplication({ groups, maxBodyBytes, door = openDoor, failed 
             const ended = (error: unknown): void => {
               if (!(refused(error) instanceof HttpError)) failed(error);
             };
-            const parts = whileAdmitted(response.body, () => door.readmit(route, req.raw));
+            const parts = whileAdmitted(response.body, () => accessControl.readmit(route, req.raw));
             return told(new Response(streamOf(parts, caller, ended), response));
           }
           caller.onResponse();
           return told(responseOf(response, contentType, req.raw.headers.get('accept-encoding')));
         } catch (error) {
           caller.onResponse();
-          return told(rejectionOf(refused(error), { contentType, failed, challenge: door.challenge(req.raw) }));
+          return told(rejectionOf(refused(error), { contentType, failed, challenge: accessControl.challenge(req.raw) }));
         }
       });
     }
@@ -105,7 +105,7 @@ export function makeApplication({ groups, maxBodyBytes, door = openDoor, failed 
 }
 
 /** Everybody gets in. */
-export const openDoor: Door = {
+export const openAccess: AccessControl = {
   authorizationOf: async ({ headers }) => headers.get('authorization'),
   admit: async () => undefined,
   readmit: async () => undefined,

@@ -11,7 +11,7 @@ export interface OpenIdSettings {
 }
 
 /** What ties the provider's response to the browser that was sent there. */
-export interface AuthenticationChecks {
+export interface LoginChecks {
   readonly state: string;
   readonly nonce: string;
   /** The secret behind the challenge (PKCE). */
@@ -41,13 +41,13 @@ export class OpenIdProvider {
     this.settings = settings;
   }
 
-  async newChecks(): Promise<AuthenticationChecks> {
+  async newChecks(): Promise<LoginChecks> {
     const { randomNonce, randomPKCECodeVerifier, randomState } = await loadClient();
     return { state: randomState(), nonce: randomNonce(), verifier: randomPKCECodeVerifier() };
   }
 
   /** The page where the browser logs in. From there it comes back to `returnTo`. */
-  async loginPage({ state, nonce, verifier }: AuthenticationChecks, returnTo: URL): Promise<URL> {
+  async loginPage({ state, nonce, verifier }: LoginChecks, returnTo: URL): Promise<URL> {
     const { buildAuthorizationUrl, calculatePKCECodeChallenge } = await loadClient();
     return buildAuthorizationUrl(await this.configured(), {
       redirect_uri: returnTo.href,
@@ -60,7 +60,7 @@ export class OpenIdProvider {
   }
 
   /** @param response the address with which the browser came back. */
-  async tokensFor(response: URL, { state, nonce, verifier }: AuthenticationChecks): Promise<OpenIdTokens> {
+  async tokensFor(response: URL, { state, nonce, verifier }: LoginChecks): Promise<OpenIdTokens> {
     const { authorizationCodeGrant } = await loadClient();
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier, idTokenExpected: true };
     const configuration = await this.configured();

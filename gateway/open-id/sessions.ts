@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { evictFromLargestOwner } from '../http/fair-share.ts';
 import { HttpError } from '../http/http-error.ts';
-import type { AuthenticationChecks, OpenIdProvider, OpenIdTokens } from './provider.ts';
+import type { LoginChecks, OpenIdProvider, OpenIdTokens } from './provider.ts';
 
-interface Authentication extends AuthenticationChecks {
+interface Login extends LoginChecks {
   /** The address that began it. */
   readonly owner: string;
   readonly next: string;
@@ -36,7 +36,7 @@ export class OpenIdSessions {
   private readonly provider: Provider;
   private readonly now: () => number;
   private readonly userOf: (token: string) => string;
-  private readonly logins = new Map<string, Authentication>();
+  private readonly logins = new Map<string, Login>();
   private readonly sessions = new Map<string, Session>();
 
   constructor(provider: Provider, now: () => number = Date.now, userOf: (token: string) => string = () => '') {

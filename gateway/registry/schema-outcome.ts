@@ -2,7 +2,7 @@ import { HttpError } from '../http/http-error.ts';
 import { refused } from './errors.ts';
 import { Steps, TooManySteps } from './schema-format.ts';
 import { SchemaReader } from './schema-reader.ts';
-import { carryOut, type SchemaTask } from './schema-tasks.ts';
+import { execute, type SchemaTask } from './schema-tasks.ts';
 
 /** What another process returns to a task: errors lose their class on the way. */
 export type SchemaOutcome = { readonly texts: readonly string[] } | { readonly code: number; readonly message: string };
@@ -12,7 +12,7 @@ const reader = new SchemaReader();
 /** Carries out a task, with all the steps that a comparison may have. */
 export function outcomeOf(task: SchemaTask): SchemaOutcome {
   try {
-    return { texts: carryOut(task, reader, new Steps()) };
+    return { texts: execute(task, reader, new Steps()) };
   } catch (error) {
     const rejection = error instanceof TooManySteps ? refused.invalidSchema(error.message) : error;
     if (rejection instanceof HttpError) return { code: rejection.code, message: rejection.message };

@@ -36,7 +36,7 @@ export type SchemaTask =
     };
 
 /** The result of a task: texts or reasons. Throws HttpError for invalid schemas, and TooManySteps. */
-export function carryOut(task: SchemaTask, reader: SchemaReader, steps: Steps): readonly string[] {
+export function execute(task: SchemaTask, reader: SchemaReader, steps: Steps): readonly string[] {
   if (task.kind === 'canonical') {
     const { schemas, isNew, isNormalized } = task;
     return schemas.map((each) => {

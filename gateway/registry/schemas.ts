@@ -4,7 +4,7 @@ import { digestOf, guidOf, textDigestOf } from './guid.ts';
 import { RecentValues } from './recent-values.ts';
 import { type Dependency, InvalidSchema, type ParsedSchema, Steps, TooManySteps } from './schema-format.ts';
 import { SchemaReader, type WholeSchema } from './schema-reader.ts';
-import { carryOut, keyOf, readingFor, type SchemaRules, type SchemaTask } from './schema-tasks.ts';
+import { execute, keyOf, readingFor, type SchemaRules, type SchemaTask } from './schema-tasks.ts';
 import type { RegistryState } from './state.ts';
 import { referredSubject } from './subjects.ts';
 import type { SchemaContent, SchemaVersion } from './types.ts';
@@ -119,7 +119,7 @@ export class Schemas {
     if (known !== undefined) return known;
     if (readingFor(task, this.#reader) <= readingHere) {
       try {
-        return carryOut(task, this.#reader, new Steps(stepsHere));
+        return execute(task, this.#reader, new Steps(stepsHere));
       } catch (error) {
         if (!(error instanceof TooManySteps)) throw error;
       }

@@ -39,7 +39,7 @@ export function codeOfName(kind: keyof typeof aclNames, name: unknown): number {
 }
 
 /** A permission as the HTTP API shows it. */
-export function namedRule(rule: AclContent) {
+export function namedAcl(rule: AclContent) {
   return {
     resource_type: nameOfCode('resource_type', rule.resourceType),
     resource_name: rule.resourceName,

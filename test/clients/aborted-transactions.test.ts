@@ -9,7 +9,7 @@ import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { compareDumps, filesBelow } from '../support/apache/same-dump.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
-import { patienceMs } from '../support/nodes/until.ts';
+import { waitTimeoutMs } from '../support/nodes/until.ts';
 
 const tools = new ApacheTools();
 after(() => tools.close());
@@ -18,7 +18,7 @@ after(() => tools.close());
 const value = (text: string): string => text.padEnd(40_000, '.');
 
 async function produce(brokers: string[]): Promise<void> {
-  const kafka = new kafkajs.Kafka({ brokers, connectionTimeout: patienceMs, logLevel: kafkajs.logLevel.NOTHING });
+  const kafka = new kafkajs.Kafka({ brokers, connectionTimeout: waitTimeoutMs, logLevel: kafkajs.logLevel.NOTHING });
   const producer = kafka.producer({ transactionalId: 'a producer', maxInFlightRequests: 1, idempotent: true });
   await producer.connect();
   for (const [text, isKept] of [

@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { listAll } from '#engine/base/object-store.ts';
 import { openAddress } from '#engine/buckets/open-address.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { BackupPlace, storedSegment } from '../../cli/millrace/backup/place.ts';
+import { BackupDestination, storedSegment } from '../../cli/millrace/backup/place.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { setGroupOffsets } from '../../client/groups.ts';
 import { MillraceHere } from '../support/clients/millrace-here.ts';
@@ -129,7 +129,7 @@ test('the S3 server copies tiered segments, and the backup outlives their topic'
     /0 unused objects/,
   );
   assert.match(await millrace.run(`backup verify --from ${address} --config ${config}`), /is sound/);
-  const place = new BackupPlace(open(address));
+  const place = new BackupDestination(open(address));
   assert.equal(labelsIn((await readPartitions(place, await place.manifest(created.id), 'old'))[0]!), expected);
 });
 

@@ -7,7 +7,7 @@ import { resourceType } from '../../client/describe-configs.ts';
 import { retryOf } from '../../client/retries.ts';
 import type { Broker } from '../../embed/index.ts';
 import { joinAsStreams } from '../support/clients/streams-member.ts';
-import { patienceMs } from '../support/nodes/until.ts';
+import { waitTimeoutMs } from '../support/nodes/until.ts';
 
 interface Tour {
   readonly page: Page;
@@ -45,7 +45,7 @@ async function seeShareGroup({ page, broker, markup, respond, picture }: Tour, c
   await broker.produce('jobs', [markup, 'b', 'c', 'd', 'e', 'f', 'g']);
   const settings = { group: 'workers', topics: ['jobs'], maxRecords: 4, acquireMode: 'record_limit' } as const;
   await using consumer = client.shareConsumer(settings);
-  const [first, second] = await consumer.read({ maxWaitMs: patienceMs });
+  const [first, second] = await consumer.read({ maxWaitMs: waitTimeoutMs });
   first!.reject();
   second!.release();
   await consumer.commit();
@@ -69,7 +69,7 @@ async function failInRetries({ broker, markup }: Tour, client: Client): Promise<
   await using producer = client.producer();
   for (const topic of ['jobs', 'jobs.retry']) {
     await using reader = client.reader({ topics: [topic], from: 'earliest' });
-    const records = await reader.read({ maxWaitMs: patienceMs });
+    const records = await reader.read({ maxWaitMs: waitTimeoutMs });
     await producer.send(retryOf(records.at(-1)!, { topic: 'jobs.retry', group: 'billing', error: markup }));
   }
   await broker.read('dlq.jobs', { count: 2 });

@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
-import { createRules } from '../../client/access-rules.ts';
+import { createAcls } from '../../client/access-rules.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { forgerAmong } from '../../client/dead-letter-writers.ts';
@@ -19,7 +19,7 @@ import { freePort } from '../support/nodes/free-port.ts';
 import { propertiesText, startMillrace } from '../support/nodes/millrace.ts';
 import { admin, ownAuthentication, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
-import { patienceMs, until, untilResponds } from '../support/nodes/until.ts';
+import { waitTimeoutMs, until, untilResponds } from '../support/nodes/until.ts';
 
 const root = `http://127.0.0.1:${await freePort()}`;
 const properties = {
@@ -83,7 +83,7 @@ async function reject(name: string, value?: string, timestampMs = Date.now()): P
   const before = (await recordsIn(`dlq.${name}`)).length;
   if (value !== undefined) await producer.send({ topic: name, value, timestampMs });
   await using consumer = client.shareConsumer({ group: name, topics: [name], fetchWaitMs: 20 });
-  (await consumer.read({ maxWaitMs: patienceMs }))[0]!.reject();
+  (await consumer.read({ maxWaitMs: waitTimeoutMs }))[0]!.reject();
   await consumer.commit();
   await until(async () => (await recordsIn(`dlq.${name}`)).length > before);
 }
@@ -223,7 +223,7 @@ test('a replay refuses the targets of forged letters, names them, and sends the 
   await producer.send({ topic: 'payments', value: 'secret' });
   await startGroup('payments');
   const ofGroup = { resourceType: aclResource.Group };
-  await createRules(client, [rule('All', 'team', ofGroup), rule('All', 'dlq.team'), rule('Describe', 'payments')]);
+  await createAcls(client, [rule('All', 'team', ofGroup), rule('All', 'dlq.team'), rule('Describe', 'payments')]);
   await using alice = await connect({
     bootstrap: node.bootstrap,
     authenticate: ownAuthentication('PLAIN', users.alice),
@@ -231,7 +231,7 @@ test('a replay refuses the targets of forged letters, names them, and sends the 
   await until(async () => (await alice.admin.topics()).includes('payments'));
   {
     await using consumer = alice.shareConsumer({ group: 'team', topics: ['payments'] });
-    await assert.rejects(consumer.read({ maxWaitMs: patienceMs }), /TOPIC_AUTHORIZATION_FAILED/);
+    await assert.rejects(consumer.read({ maxWaitMs: waitTimeoutMs }), /TOPIC_AUTHORIZATION_FAILED/);
   }
   assert.ok((await shareGroupOffsets(client, 'team')).some(({ topic }) => topic === 'payments'));
   const own = { topic: 'team', group: 'team' };
@@ -273,13 +273,13 @@ test('a replay refuses the targets of forged letters, names them, and sends the 
 
 test('a team that may read a topic cannot have a replay write its own content there', async () => {
   await createQueue('prices');
-  await createRules(client, [rule('Read', 'prices'), rule('Write', 'dlq.prices')]);
+  await createAcls(client, [rule('Read', 'prices'), rule('Write', 'dlq.prices')]);
   await reject('prices', 'genuine');
   for (const offset of [0, 99]) await writeLetter('dlq.prices', { topic: 'prices', group: 'prices', offset }, 'forged');
   const printed = await millrace('dlq replay dlq.prices --all', 1);
   assert.match(printed, /User:alice may write to dlq\.prices but not to prices.*--to prices\): 0:1 0:2\n/);
   assert.deepEqual(await valuesIn('prices'), ['genuine', 'genuine']);
-  await createRules(client, [rule('Write', 'prices')]);
+  await createAcls(client, [rule('Write', 'prices')]);
   await millrace('dlq replay dlq.prices --all');
 });
 
@@ -311,7 +311,7 @@ test('a letter that its target does not take is named, and the others are sent o
   await using uncommitted = client.reader({ topics: ['sizes'], from: 'earliest' });
   const seen: string[] = [];
   while (seen.at(-1) !== 'last') {
-    seen.push(...(await uncommitted.read({ maxWaitMs: patienceMs })).map(({ value }) => String(Buffer.from(value!))));
+    seen.push(...(await uncommitted.read({ maxWaitMs: waitTimeoutMs })).map(({ value }) => String(Buffer.from(value!))));
   }
   assert.deepEqual(seen, ['first', 'second', large, 'last']);
 });
@@ -325,7 +325,7 @@ test('a user without Write on one target replays the other letters, and sees whi
     await writeLetter('dlq.shared', { topic: 'orders', group: 'billing', retryPlace: `${name}/0/0` }, name);
   }
   await create('opaque');
-  await createRules(client, [
+  await createAcls(client, [
     ...['dlq.shared', 'mine.retry', '_millrace_replays'].map((topic) => rule('All', topic)),
     ...[rule('Describe', 'theirs.retry'), rule('DescribeConfigs', 'theirs.retry'), rule('Describe', 'opaque')],
     rule('Write', 'millrace-dlq-replay', { resourceType: aclResource.TransactionalId }),

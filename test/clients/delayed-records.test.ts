@@ -17,7 +17,7 @@ import { TransactionWriter } from '../../client/transaction-writer.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
 import { requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
-import { patienceMs, until } from '../support/nodes/until.ts';
+import { waitTimeoutMs, until } from '../support/nodes/until.ts';
 
 const properties = {
   ...smallGroups,
@@ -159,7 +159,7 @@ test('kcat sends delays in compressed batches, passes many hidden batches, and c
 
 test('kafkajs gets the plain records of a mixed batch at once, the others when due, and reaches the end', async (t) => {
   await client.admin.createTopic({ name: 'js', partitions: 1, configs: delayed });
-  const settings = { brokers: [node.bootstrap], connectionTimeout: patienceMs, retry: { retries: 100 } };
+  const settings = { brokers: [node.bootstrap], connectionTimeout: waitTimeoutMs, retry: { retries: 100 } };
   const kafka = new kafkajs.Kafka({ ...settings, logLevel: kafkajs.logLevel.NOTHING });
   const [writer, consumer] = [kafka.producer(), kafka.consumer({ groupId: 'of-js', maxWaitTimeInMs: 100 })];
   t.after(() => Promise.all([writer.disconnect(), consumer.disconnect()]));
@@ -194,7 +194,7 @@ test('a delayed record of a transaction comes if that commits, and never if it a
   await writer.commit([record('txn', 'committed')]);
   await until(async () => (await valuesIn('txn')).length > 0);
   await using uncommitted = client.reader({ topics: ['txn'], from: 'earliest' });
-  const [first] = await uncommitted.read({ maxWaitMs: patienceMs });
+  const [first] = await uncommitted.read({ maxWaitMs: waitTimeoutMs });
   assert.deepEqual([textOf(first!.value), first!.offset, await endOf('txn')], ['committed', 4, 5]);
 });
 
@@ -207,7 +207,7 @@ test('a record that fails comes back after each pause, waits for its dead-letter
   await producer.send({ topic: 'orders', value: 'fine' });
   await producer.send({ topic: 'orders', key: 'k', value: 'broken', headers: [{ key: 'trace', value: '7' }] });
   await using reader = client.reader({ topics: ['orders', 'billing.retry'], from: 'earliest', fetchWaitMs: 20 });
-  const next = async () => (await reader.read({ maxWaitMs: patienceMs, maxRecords: 1 }))[0]!;
+  const next = async () => (await reader.read({ maxWaitMs: waitTimeoutMs, maxRecords: 1 }))[0]!;
   assert.equal(textOf((await next()).value), 'fine');
   const failThrice = async (): Promise<void> => {
     for (const attempt of [1, 2, 3]) {
@@ -255,13 +255,13 @@ test('a share group gets a delayed record when it is due, and again when its dea
   const send = (value: string, ms: number) => producer.send({ topic: 'tasks', value, headers: afterMs(ms) });
   await Promise.all([send('never', hourMs), send('due', 30)]);
   await using consumer = client.shareConsumer({ group: 'queue', topics: ['tasks'] });
-  const [first] = await consumer.read({ maxWaitMs: patienceMs });
+  const [first] = await consumer.read({ maxWaitMs: waitTimeoutMs });
   assert.deepEqual([first!.offset, textOf(first!.value)], [2, 'due']);
   first!.reject();
   await consumer.commit();
   await until(async () => (await endOf('dlq.tasks')) === 1);
   assert.equal((await rowsOf('replay', 'dlq.tasks', '--all'))[0].replayed, 1);
-  const [again] = await consumer.read({ maxWaitMs: patienceMs });
+  const [again] = await consumer.read({ maxWaitMs: waitTimeoutMs });
   assert.deepEqual([again!.offset, textOf(again!.value)], [3, 'due']);
 });
 

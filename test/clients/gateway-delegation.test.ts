@@ -11,7 +11,7 @@ import { signForwardedAddress } from '../../engine/security/forwarded-address.ts
 import { accessSettings } from '../../gateway/access-settings.ts';
 import { CallerClients } from '../../gateway/caller-clients.ts';
 import { authenticateWith } from '../../gateway/caller-connections.ts';
-import { GatewayDoor } from '../../gateway/door.ts';
+import { GatewayAccessControl } from '../../gateway/door.ts';
 import { Gateway } from '../../gateway/gateway.ts';
 import { makeApplication } from '../../gateway/http/application.ts';
 import { eventRoutes } from '../../gateway/rest/events.ts';
@@ -225,7 +225,7 @@ test('the event stream of a deleted user ends', async () => {
   const services = { client: () => callers.client(), producer: unused, lastingClient: unused };
   const respond = makeApplication({
     groups: [{ contentType: '', routes: eventRoutes({ ...services, payloads: new Payloads(unused) }) }],
-    door: new GatewayDoor({ callers, access: accessSettings(() => null), logger: new MemoryLogger() }),
+    accessControl: new GatewayAccessControl({ callers, access: accessSettings(() => null), logger: new MemoryLogger() }),
     maxBodyBytes: 0,
     failed: (error) => assert.fail(String(error)),
   });

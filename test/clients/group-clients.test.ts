@@ -8,7 +8,7 @@ import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import { kcatPath, requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { dieWithUs } from '../support/nodes/run-command.ts';
-import { patienceMs, until } from '../support/nodes/until.ts';
+import { waitTimeoutMs, until } from '../support/nodes/until.ts';
 
 const properties = {
   'num.partitions': '4',
@@ -22,7 +22,7 @@ function kafkaOf(node: Millrace): Kafka {
   return new Kafka({
     clientId: 'test',
     brokers: [node.bootstrap],
-    connectionTimeout: patienceMs,
+    connectionTimeout: waitTimeoutMs,
     retry: { retries: 100, maxRetryTime: 1000 },
     logLevel: logLevel.NOTHING,
   });
@@ -156,7 +156,7 @@ test('@platformatic/kafka: members of a group come and go, and every record is r
       bootstrapBrokers: [node.bootstrap],
       deserializers: stringDeserializers,
       sessionTimeout: 60_000,
-      connectTimeout: patienceMs,
+      connectTimeout: waitTimeoutMs,
       heartbeatInterval: 300,
     });
     consumers.push(consumer);

@@ -4,7 +4,7 @@ import { after, test } from 'node:test';
 import kafkajs from 'kafkajs';
 import { fetchAll } from '../support/clients/read-partition.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
-import { patienceMs } from '../support/nodes/until.ts';
+import { waitTimeoutMs } from '../support/nodes/until.ts';
 
 const { CompressionTypes, ConfigResourceTypes, Kafka, logLevel } = kafkajs;
 
@@ -12,7 +12,7 @@ const node = await startMillrace({}, { after });
 const kafka = new Kafka({
   brokers: [node.bootstrap],
   clientId: 'test',
-  connectionTimeout: patienceMs,
+  connectionTimeout: waitTimeoutMs,
   logLevel: logLevel.NOTHING,
 });
 

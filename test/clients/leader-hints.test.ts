@@ -161,11 +161,11 @@ async function bothFinish(places: readonly Place[], topic: string, home: string)
   const topics = [{ name: topic, numPartitions: -1, replicationFactor: -1, assignments }];
   await callOnce(first.port, apiKey.CreateTopics, 7, { topics, timeoutMs: 5000 });
   // Nothing is asked for again before the test is over: only a response can tell where the leader went.
-  const patient = ['retry.backoff.ms=600000', 'retry.backoff.max.ms=600000', 'metadata.max.age.ms=600000'];
+  const longTimeouts = ['retry.backoff.ms=600000', 'retry.backoff.max.ms=600000', 'metadata.max.age.ms=600000'];
   const file = join(home, 'producer.properties');
-  writeFileSync(file, [...patient, 'retries=100', 'delivery.timeout.ms=60000', 'request.timeout.ms=20000'].join('\n'));
+  writeFileSync(file, [...longTimeouts, 'retries=100', 'delivery.timeout.ms=60000', 'request.timeout.ms=20000'].join('\n'));
   const asked = [...bootstrap, '--topic', topic, '--max-messages', String(count)];
-  const settings = patient.flatMap((one) => ['--command-property', one]);
+  const settings = longTimeouts.flatMap((one) => ['--command-property', one]);
   const both = Promise.allSettled([
     producing.output(tool.verifiableProducer, [...asked, '--throughput', '15', '--command-config', file]),
     consuming.output(tool.consoleConsumer, [...asked, '--partition', '0', '--offset', 'earliest', ...settings]),

@@ -183,7 +183,7 @@ const properties = {
   'log.segment.bytes': '104857600',
 };
 /** Who waits so long before it stands for election leaves that to others. */
-const patient = {
+const longTimeouts = {
   ...properties,
   'controller.quorum.election.timeout.ms': '15000',
   'controller.quorum.fetch.timeout.ms': '6000',
@@ -194,8 +194,8 @@ test('one of ours and two of Apache Kafka: each leads, follows, ends, and comes 
   const places = await freePlaces(3);
   await scenario(t, [
     new ClusterNode(places[0], places, { properties }),
-    new ClusterNode(places[1], places, { of: 'apache', properties: patient }),
-    new ClusterNode(places[2], places, { of: 'apache', properties: patient }),
+    new ClusterNode(places[1], places, { of: 'apache', properties: longTimeouts }),
+    new ClusterNode(places[2], places, { of: 'apache', properties: longTimeouts }),
   ]);
 });
 
@@ -204,7 +204,7 @@ test('one of Apache Kafka and two of ours: the same', async (t) => {
   const places = await freePlaces(3);
   await scenario(t, [
     new ClusterNode(places[0], places, { of: 'apache', properties }),
-    new ClusterNode(places[1], places, { properties: patient }),
-    new ClusterNode(places[2], places, { properties: patient }),
+    new ClusterNode(places[1], places, { properties: longTimeouts }),
+    new ClusterNode(places[2], places, { properties: longTimeouts }),
   ]);
 });

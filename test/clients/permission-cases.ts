@@ -24,7 +24,7 @@ const prefixed = { resourcePatternType: aclPattern.prefixed };
 const allow = { permissionType: aclPermission.allow, principal: 'User:*' };
 
 /** Resources called secret are forbidden, and topics called seen may only be described. */
-export const firstRules: readonly object[] = [
+export const firstAcls: readonly object[] = [
   rule('Topic', 'secret', prefixed),
   rule('Topic', 'seen', { ...prefixed, ...allow, operation: aclOperation.Describe }),
   rule('Group', 'secret'),
@@ -34,7 +34,7 @@ export const firstRules: readonly object[] = [
 ];
 
 /** The node itself needs some permissions on the cluster. Clients keep these and lose all others. */
-export const lastRules: readonly object[] = [
+export const lastAcls: readonly object[] = [
   rule('Cluster', 'kafka-cluster', { ...allow, operation: aclOperation.ClusterAction }),
 ];
 
@@ -263,10 +263,10 @@ const ofTransactions: readonly DifferentialCase[] = [
   ...cases('ListTransactions', apiKey.ListTransactions, 0, 1, () => ({})),
 ];
 
-/** With `firstRules`. */
+/** With `firstAcls`. */
 export const firstCases: readonly DifferentialCase[] = [...ofTopics, ...ofGroups, ...ofShareGroups, ...ofTransactions];
 
-/** With `lastRules` too. */
+/** With `lastAcls` too. */
 export const lastCases: readonly DifferentialCase[] = [
   ...cases('Metadata with operations', apiKey.Metadata, 8, 10, () => ({
     topics: [],

@@ -17,8 +17,8 @@ import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 import { errorsOfApache, errorsOfMillrace } from './audited-refusals.ts';
 import type { DifferentialCase } from './differential-cases.ts';
-import { firstCases, firstRules, lastCases, lastRules, topics } from './permission-cases.ts';
-import { ruleCases } from './rule-cases.ts';
+import { firstCases, firstAcls, lastCases, lastAcls, topics } from './permission-cases.ts';
+import { aclCases } from './rule-cases.ts';
 
 const auditLog = join(makeTempDir('millrace-audit-'), 'audit.log');
 const properties = {
@@ -33,7 +33,7 @@ const brokersFor = useBothBrokers(properties, prepare, { 'millrace.audit.log': a
 
 async function prepare(port: number, logDirectory: string): Promise<ComparedNode> {
   const node = await populate(port, logDirectory);
-  await addRules(port, firstRules);
+  await addAcls(port, firstAcls);
   return node;
 }
 
@@ -62,7 +62,7 @@ async function populate(port: number, logDirectory: string): Promise<ComparedNod
   return comparedNode(port, logDirectory, topicIds);
 }
 
-async function addRules(port: number, creations: readonly object[]): Promise<void> {
+async function addAcls(port: number, creations: readonly object[]): Promise<void> {
   const client = await TestConnection.connect(port);
   const { results } = await client.call<CreateAclsResponse>(apiKey.CreateAcls, 3, { creations });
   client.close();
@@ -104,14 +104,14 @@ test('the audit logs agree: they have what the client attempted, and nothing tha
   assert.deepEqual(ours.sort(), theirs.sort());
 });
 
-test(`ACLs and quotas themselves: the responses to ${ruleCases.length} requests agree`, async (t) => {
+test(`ACLs and quotas themselves: the responses to ${aclCases.length} requests agree`, async (t) => {
   const both = brokersFor(t);
-  if (both !== null) await compare(both, ruleCases);
+  if (both !== null) await compare(both, aclCases);
 });
 
 test(`no permissions on the cluster: the responses to ${lastCases.length} requests agree`, async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
-  for (const { port } of [both.theirs, both.ours]) await addRules(port, lastRules);
+  for (const { port } of [both.theirs, both.ours]) await addAcls(port, lastAcls);
   await compare(both, lastCases);
 });

@@ -11,9 +11,9 @@ import {
 } from '@platformatic/kafka';
 import { fetchAll } from '../support/clients/read-partition.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
-import { patienceMs } from '../support/nodes/until.ts';
+import { waitTimeoutMs } from '../support/nodes/until.ts';
 
-const patient = { connectTimeout: patienceMs, timeout: patienceMs };
+const longTimeouts = { connectTimeout: waitTimeoutMs, timeout: waitTimeoutMs };
 
 function producerOf(t: TestContext, node: Millrace, options: { idempotent?: boolean } = {}) {
   const producer = new Producer({
@@ -21,7 +21,7 @@ function producerOf(t: TestContext, node: Millrace, options: { idempotent?: bool
     bootstrapBrokers: [node.bootstrap],
     serializers: stringSerializers,
     autocreateTopics: true,
-    ...patient,
+    ...longTimeouts,
     ...options,
   });
   t.after(() => producer.close());
@@ -33,7 +33,7 @@ const numbered = (count: number, prefix: string): string[] => Array.from({ lengt
 const node = await startMillrace({}, { after });
 
 test('@platformatic/kafka administrates topics, partitions, configs and records', async (t) => {
-  const admin = new Admin({ clientId: 'test', bootstrapBrokers: [node.bootstrap], retries: 1, ...patient });
+  const admin = new Admin({ clientId: 'test', bootstrapBrokers: [node.bootstrap], retries: 1, ...longTimeouts });
   t.after(() => admin.close());
   const configs = [{ name: 'retention.ms', value: '5000000' }];
   const [made] = await admin.createTopics({ topics: ['made'], partitions: 2, replicas: 1, configs });

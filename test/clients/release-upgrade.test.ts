@@ -10,7 +10,7 @@ import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { createTopic } from '../support/clients/calls.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { readMetadataRecords } from '../support/nodes/metadata-records.ts';
-import { eventually, patienceMs } from '../support/nodes/until.ts';
+import { eventually, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const tools = new ApacheTools();
 after(() => tools.close());
@@ -45,7 +45,7 @@ class Released {
   }
 
   async isUsed(): Promise<void> {
-    assert.deepEqual(await this.#load.progressed(patienceMs), []);
+    assert.deepEqual(await this.#load.progressed(waitTimeoutMs), []);
   }
 
   run(...args: string[]): Promise<string> {
@@ -78,7 +78,7 @@ class Released {
   /** Nothing was lost, and these topics are there besides. */
   async end(...made: readonly string[]): Promise<void> {
     await this.#load.end();
-    assert.deepEqual(this.#load.findings(await this.#load.readAll(patienceMs), []), []);
+    assert.deepEqual(this.#load.findings(await this.#load.readAll(waitTimeoutMs), []), []);
     const topics = await tools.output(tool.topics, ['--bootstrap-server', this.cluster.bootstrap(3), '--list']);
     assert.deepEqual(topics.trim().split('\n').sort(), [topic, ...made]);
   }

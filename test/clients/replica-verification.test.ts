@@ -8,7 +8,7 @@ import { apacheKafkaClasspath, javaFlags, requireApacheKafka } from '../support/
 import { createTopic } from '../support/clients/calls.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { dieWithUs } from '../support/nodes/run-command.ts';
-import { eventually, patienceMs } from '../support/nodes/until.ts';
+import { eventually, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const topic = 'verified';
 const partitions = 3;
@@ -65,10 +65,10 @@ test('kafka-replica-verification finds replicas equal while they are written, an
   const load = new Load({ ports, topic, partitions });
   load.begin();
   t.after(() => load.abandon());
-  assert.deepEqual(await load.progressed(patienceMs), []);
+  assert.deepEqual(await load.progressed(waitTimeoutMs), []);
   const tool = new VerificationTool(t, cluster.bootstrap());
   await tool.report('hardly any lag', isClose);
-  assert.deepEqual(await load.progressed(patienceMs), []);
+  assert.deepEqual(await load.progressed(waitTimeoutMs), []);
   await tool.report('hardly any lag, further on', isClose);
   await cluster.node(3).kill();
   await tool.report('a replica that is behind', (lag) => lag > 10 * inFlight);
@@ -77,7 +77,7 @@ test('kafka-replica-verification finds replicas equal while they are written, an
   await load.end();
   await tool.report('no lag', (lag, offset) => lag === 0 && offset > 0);
   assert.doesNotMatch(tool.output, /doesn't match|unmatched checksum/);
-  assert.deepEqual(load.findings(await load.readAll(patienceMs), []), []);
+  assert.deepEqual(load.findings(await load.readAll(waitTimeoutMs), []), []);
 });
 
 /** The tool reads replicas one after the other, not all at one moment: records come while it does. */

@@ -22,7 +22,7 @@ import { Payloads } from '../../gateway/shared/payloads.ts';
 import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';
 import { eventually } from '../support/nodes/until.ts';
 import { MemoryLogger } from '../support/worlds/memory-logger.ts';
-import { type Response as Answer, testBodies } from './rest-bodies.ts';
+import { type Response as HttpResponse, testBodies } from './rest-bodies.ts';
 
 let broker: Broker;
 let gateway: Gateway;
@@ -41,7 +41,7 @@ after(async () => {
   assert.deepEqual(logger.lines, []);
 });
 
-async function ask(method: string, path: string, body?: unknown, format = 'json'): Promise<Answer> {
+async function ask(method: string, path: string, body?: unknown, format = 'json'): Promise<HttpResponse> {
   const type = `application/vnd.kafka.${format}.v2+json`;
   const response = await fetch(`${root}${path}`, {
     method,

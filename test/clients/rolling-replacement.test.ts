@@ -10,7 +10,7 @@ import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { isTopicMade, listTopics } from '../support/clients/calls.ts';
 import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
-import { eventually, patienceMs } from '../support/nodes/until.ts';
+import { eventually, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const topic = 'through';
 const partitions = 2;
@@ -37,22 +37,22 @@ test('three nodes of Apache Kafka are replaced by ours one by one, and back agai
   const load = new Load({ ports, topic, partitions });
   load.begin();
   t.after(() => load.abandon());
-  assert.deepEqual(await load.progressed(patienceMs), []);
+  assert.deepEqual(await load.progressed(waitTimeoutMs), []);
 
   const made: string[] = [];
   const replace = async (before: ClusterNode, next: ClusterNode, name: string): Promise<void> => {
     await before.stop();
-    assert.deepEqual(await load.progressed(patienceMs), [], `without node ${before.place.id}`);
+    assert.deepEqual(await load.progressed(waitTimeoutMs), [], `without node ${before.place.id}`);
     await next.start();
-    assert.ok(await untilInSync(client, topic, 3, patienceMs), `node ${next.place.id} is in sync`);
-    assert.deepEqual(await load.progressed(patienceMs), []);
+    assert.ok(await untilInSync(client, topic, 3, waitTimeoutMs), `node ${next.place.id} is in sync`);
+    assert.deepEqual(await load.progressed(waitTimeoutMs), []);
     await eventually(() => isTopicMade(next.place.port, name), name);
     made.push(name);
   };
   for (const { apache, ours } of members) await replace(apache, ours, `by-ours-${ours.place.id}`);
   for (const { apache, ours } of members) await replace(ours, apache, `by-apache-${ours.place.id}`);
   await load.end();
-  const read = await load.readAll(patienceMs);
+  const read = await load.readAll(waitTimeoutMs);
   for (const { port } of places) {
     const topics = await listTopics(port);
     assert.deepEqual(
@@ -60,7 +60,7 @@ test('three nodes of Apache Kafka are replaced by ours one by one, and back agai
       [],
     );
   }
-  assert.ok(await untilInSync(client, topic, 3, patienceMs));
+  assert.ok(await untilInSync(client, topic, 3, waitTimeoutMs));
   await Promise.all(members.map(({ apache }) => apache.kill()));
   const replicas = members.flatMap(({ apache }) =>
     Array.from({ length: partitions }, (_, partition) =>

@@ -15,7 +15,7 @@ import { Millrace, propertiesText } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { makeTempDir, tempDirFor } from '../support/nodes/temp-dir.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
-import { patienceMs, until } from '../support/nodes/until.ts';
+import { waitTimeoutMs, until } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
 const page = readFileSync(join(root, 'docs/operations/security.md'), 'utf8');
@@ -150,7 +150,7 @@ test('an open cluster is protected by rolling restarts, without losing records',
   );
   writeFileSync(join(directory, 'admin.properties'), admins);
 
-  await using open = await connect({ bootstrap: cluster.bootstrap(9092), callTimeoutMs: patienceMs });
+  await using open = await connect({ bootstrap: cluster.bootstrap(9092), callTimeoutMs: waitTimeoutMs });
   await open.admin.createTopic({ name: topic, partitions: 1 });
   const inSync = (client: Client) => async (): Promise<boolean> => {
     const { partitions } = await client.admin.topic(topic);
@@ -161,7 +161,7 @@ test('an open cluster is protected by rolling restarts, without losing records',
   await script('users');
   const sentOpen = await first.end();
 
-  const settings = { bootstrap: cluster.bootstrap(9094), callTimeoutMs: patienceMs };
+  const settings = { bootstrap: cluster.bootstrap(9094), callTimeoutMs: waitTimeoutMs };
   await using closed = await connect({ ...settings, ...clientSettings(parseProperties(properties)), ...settings });
   const second = new Load(closed, sentOpen);
   await cluster.round('second', inSync(closed));

@@ -135,7 +135,7 @@ const quotaFilters: readonly (readonly [title: string, components: readonly obje
   ['an unknown match', [match('user', 7, null)], true],
 ];
 
-export const ruleCases: readonly DifferentialCase[] = [
+export const aclCases: readonly DifferentialCase[] = [
   ...described('before'),
   one('CreateAcls', apiKey.CreateAcls, 3, { creations }),
   one('CreateAcls with an unknown operation', apiKey.CreateAcls, 3, { creations: [{ ...rule, operation: 99 }] }),

@@ -34,8 +34,8 @@ async function world(t: TestContext): Promise<World | null> {
   t.after(() => proxy.stop());
   const bucket = await server.newBucket();
   const open = (keys: Record<string, string>) => {
-    const patient = { 's3.api.call.timeout': '300000', 's3.api.call.attempt.timeout': '120000' };
-    const all = Object.entries({ ...patient, 's3.multipart.upload.part.size': `${5 << 20}`, ...keys });
+    const longTimeouts = { 's3.api.call.timeout': '300000', 's3.api.call.attempt.timeout': '120000' };
+    const all = Object.entries({ ...longTimeouts, 's3.multipart.upload.part.size': `${5 << 20}`, ...keys });
     const properties = new Map(all.map(([key, value]) => [`rsm.config.storage.${key}`, value]));
     return openAddress(`s3://${bucket}/some place`, properties, server.environment(proxy.url));
   };

@@ -26,7 +26,7 @@ import { runScript } from '../support/nodes/run-script.ts';
 import { admin, jaas, ownAuthentication, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
-import { patienceMs, until } from '../support/nodes/until.ts';
+import { waitTimeoutMs, until } from '../support/nodes/until.ts';
 
 const shortSessionMs = 5000;
 
@@ -304,7 +304,7 @@ suite('SASL', () => {
     for (const sasl of methods) {
       const kafka = new kafkajs.Kafka({
         brokers: [node.bootstrap],
-        connectionTimeout: patienceMs,
+        connectionTimeout: waitTimeoutMs,
         logLevel: kafkajs.logLevel.NOTHING,
         reauthenticationThreshold: shortSessionMs / 2,
         sasl: sasl as kafkajs.SASLOptions,

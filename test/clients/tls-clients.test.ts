@@ -13,7 +13,7 @@ import { runCommand } from '../support/nodes/run-command.ts';
 import { jaas } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
-import { patienceMs, until } from '../support/nodes/until.ts';
+import { waitTimeoutMs, until } from '../support/nodes/until.ts';
 
 const { Kafka, logLevel } = kafkajs;
 const bin = join(import.meta.dirname, '../../bin');
@@ -87,7 +87,7 @@ describe('a node whose listeners use TLS', () => {
       const producer = [...bootstrap, '--command-config', file, '--topic', topic];
       await tools.output(tool.consoleProducer, producer, { input: 'one\ntwo\n' });
       const consumer = [...bootstrap, '--command-config', file, '--topic', topic, '--from-beginning'];
-      const limits = ['--max-messages', '2', '--timeout-ms', String(patienceMs)];
+      const limits = ['--max-messages', '2', '--timeout-ms', String(waitTimeoutMs)];
       assert.equal(await tools.output(tool.consoleConsumer, [...consumer, ...limits]), 'one\ntwo\n');
     }
   });
@@ -112,7 +112,7 @@ describe('a node whose listeners use TLS', () => {
   it('serves kafkajs', async (t) => {
     const pem = readFileSync(clientStore, 'utf8');
     const ssl = { ca: [certificates.authority.certificate], key: pem, cert: pem };
-    const kafka = new Kafka({ brokers: [closed], ssl, connectionTimeout: patienceMs, logLevel: logLevel.NOTHING });
+    const kafka = new Kafka({ brokers: [closed], ssl, connectionTimeout: waitTimeoutMs, logLevel: logLevel.NOTHING });
     const producer = kafka.producer({ allowAutoTopicCreation: true });
     await producer.connect();
     t.after(() => producer.disconnect());
@@ -123,7 +123,7 @@ describe('a node whose listeners use TLS', () => {
   it('serves clients that authenticate over TLS', async (t) => {
     const sasl = { mechanism: 'plain', username: 'bob', password: 'bob-secret' } as const;
     const ssl = { ca: [certificates.authority.certificate] };
-    const kafka = new Kafka({ brokers: [login], ssl, sasl, connectionTimeout: patienceMs, logLevel: logLevel.NOTHING });
+    const kafka = new Kafka({ brokers: [login], ssl, sasl, connectionTimeout: waitTimeoutMs, logLevel: logLevel.NOTHING });
     const admin = kafka.admin();
     await admin.connect();
     t.after(() => admin.disconnect());
@@ -172,7 +172,7 @@ describe('a node whose listeners use TLS', () => {
 
   it('uses a new certificate, and keeps its connections', async (t) => {
     const ssl = { ca: [certificates.authority.certificate] };
-    const kafka = new Kafka({ brokers: [open], ssl, connectionTimeout: patienceMs, logLevel: logLevel.NOTHING });
+    const kafka = new Kafka({ brokers: [open], ssl, connectionTimeout: waitTimeoutMs, logLevel: logLevel.NOTHING });
     const admin = kafka.admin();
     await admin.connect();
     let hasEnded = false;

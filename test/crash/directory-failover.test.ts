@@ -110,13 +110,13 @@ test('records do not wait for followers whose directory has failed, and these do
   const [atSoundPort, atBrokenPort] = await freePorts(2);
   const metricsOn = (port: number | undefined) => ({ 'millrace.metrics.listener': `http://127.0.0.1:${port}` });
   // A replica that stops fetching would otherwise hold up records for so long.
-  const patient = { ...rare, 'replica.lag.time.max.ms': '600000' };
+  const longTimeouts = { ...rare, 'replica.lag.time.max.ms': '600000' };
   const dirs = { 'log.dirs': data.join(','), 'metadata.log.dir': join(home, 'metadata'), ...metricsOn(atBrokenPort) };
   const cluster = await TestCluster.start(
     [
-      { id: 1, of: 'millrace', roles: 'broker,controller', properties: patient },
-      { id: broken, of: 'millrace', roles: 'broker', program: faultyNode, properties: { ...patient, ...dirs } },
-      { id: sound, of: 'millrace', roles: 'broker', properties: { ...patient, ...metricsOn(atSoundPort) } },
+      { id: 1, of: 'millrace', roles: 'broker,controller', properties: longTimeouts },
+      { id: broken, of: 'millrace', roles: 'broker', program: faultyNode, properties: { ...longTimeouts, ...dirs } },
+      { id: sound, of: 'millrace', roles: 'broker', properties: { ...longTimeouts, ...metricsOn(atSoundPort) } },
     ],
     t,
   );

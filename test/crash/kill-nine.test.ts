@@ -11,6 +11,6 @@ test(`kill -9 under load, ${rounds} rounds: nothing acknowledged is missing, not
   t.diagnostic(`MILLRACE_SEED=${seed}`);
   const summary = await runKillRounds({ rounds, seed }, t);
   t.diagnostic(JSON.stringify(summary));
-  assert.equal(summary.tornTailsCut, rounds);
+  assert.equal(summary.tornTailsTruncated, rounds);
   assert.ok(summary.segments > 4, 'segments have rolled');
 });

@@ -159,8 +159,8 @@ test('groups are told of by their states, with their offsets and what was done t
       return Object.entries(expected).every(([name, value]) => page.value(name) === value);
     }, JSON.stringify(expected));
   // By version 3 a member is one at once.
-  const patient = { sessionTimeoutMs: 1_000_000, rebalanceTimeoutMs: 1_000_000 };
-  const joined = (await listener.ask(apiKey.JoinGroup, 3, joining('members', patient))) as JoinGroupResponse;
+  const longTimeouts = { sessionTimeoutMs: 1_000_000, rebalanceTimeoutMs: 1_000_000 };
+  const joined = (await listener.ask(apiKey.JoinGroup, 3, joining('members', longTimeouts))) as JoinGroupResponse;
   assert.equal(joined.errorCode, 0);
   await untilTold({ [`${manager}numgroups`]: 1, [`${manager}numgroupscompletingrebalance`]: 1 });
   const { generationId, memberId } = joined;

@@ -15,7 +15,7 @@ import { freePorts } from '../support/nodes/free-port.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { admin, jaas, ownAuthentication } from '../support/nodes/sasl-properties.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
-import { patienceMs, until } from '../support/nodes/until.ts';
+import { waitTimeoutMs, until } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 
 const shards = 3;
@@ -45,7 +45,7 @@ async function startNode(t: TestContext) {
   const node = await EmbeddedNode.start(t, { properties });
   const open = (protocol: (typeof protocols)[number], maxVersion: 'TLSv1.2' | 'TLSv1.3' = 'TLSv1.3') => {
     const tls = async () => new TlsClient(certificates.material('client', [], { maxVersion }));
-    const options = { ...defaultSettings, clientId: 'moving', requestTimeoutMs: patienceMs, maxResponseBytes: 2 ** 30 };
+    const options = { ...defaultSettings, clientId: 'moving', requestTimeoutMs: waitTimeoutMs, maxResponseBytes: 2 ** 30 };
     const address = { host: '127.0.0.1', port: ports[protocols.indexOf(protocol)]! };
     return ClientConnection.open(address, { ...options, tls: protocol.endsWith('SSL') ? tls : undefined });
   };
@@ -54,7 +54,7 @@ async function startNode(t: TestContext) {
 
 /** Commands all connections to one shard, and waits until `count` are there and none is elsewhere. */
 async function gather(node: EmbeddedNode, to: number, count: number): Promise<void> {
-  const deadline = performance.now() + patienceMs;
+  const deadline = performance.now() + waitTimeoutMs;
   for (;;) {
     const counts = (await node.stats()).map(({ connections }) => connections);
     if (counts.every((each, shard) => each === (shard === to ? count : 0))) return;

@@ -70,13 +70,13 @@ test('a node that was away while the log was deleted up to a snapshot loads the 
 
 test('a graceful stop hands leadership over', async (t) => {
   // Nobody stands for election but whoever is told to, and nobody gives up before all have responded.
-  const patient = await startQuorum(t, 3, {
+  const longTimeouts = await startQuorum(t, 3, {
     'controller.quorum.fetch.timeout.ms': '60000',
     'controller.quorum.election.timeout.ms': '5000',
   });
-  const first = await leaderOf(patient.map(({ place }) => place));
-  const stopped = patient.find(({ place }) => place.id === first.leaderId)!;
-  const others = patient.filter((node) => node !== stopped);
+  const first = await leaderOf(longTimeouts.map(({ place }) => place));
+  const stopped = longTimeouts.find(({ place }) => place.id === first.leaderId)!;
+  const others = longTimeouts.filter((node) => node !== stopped);
   await stopped.stop();
   const second = await leaderOf(others.map(({ place }) => place));
   assert.equal(second.leaderEpoch, first.leaderEpoch + 1, 'one election, won at once');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { createTopic, readAll } from '../support/clients/calls.ts';
-import { IdempotentLoad, WatermarkWatch } from '../support/clients/idempotent-load.ts';
+import { IdempotentLoad, WatermarkMonitor } from '../support/clients/idempotent-load.ts';
 import { TestConnection, wasClosed } from '../support/clients/test-connection.ts';
 import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
 import { byLength } from '../support/nodes/run-length.ts';
@@ -22,7 +22,7 @@ test(`a shard killed ${times} times under idempotent load loses and doubles noth
   await createTopic(node.port, 'deaths', partitions);
   const before = resourcesInUse(await node.quietStats());
   const load = new IdempotentLoad(t, node.port, 'deaths', partitions);
-  const watch = new WatermarkWatch(t, node.port, 'deaths', partitions);
+  const watch = new WatermarkMonitor(t, node.port, 'deaths', partitions);
   load.start(3);
   await until(() => load.count > 200);
   const descriptors = openDescriptors();

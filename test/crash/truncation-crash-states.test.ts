@@ -26,7 +26,7 @@ async function assertHasNoHole(log: PartitionLog, description: string): Promise<
 }
 
 /** A log that was durable as a whole, and is truncated to a third. */
-async function cutLog() {
+async function truncatedLog() {
   const disk = new RecordingDisk<'cutting' | 'appending'>(new SimulatedDisk());
   const log = await openTestLog(disk, logFixture(), { config });
   while (log.segmentCount < 7) await appendTo(log, { valueBytes: 100 });
@@ -38,11 +38,11 @@ async function cutLog() {
   return { disk, log, cut, recoveryPoint };
 }
 
-type CutLog = Awaited<ReturnType<typeof cutLog>>;
+type TruncatedLog = Awaited<ReturnType<typeof truncatedLog>>;
 
 /** After a power failure anywhere since then. */
 async function assertRecovers(
-  { disk, cut }: CutLog,
+  { disk, cut }: TruncatedLog,
   since: 'cutting' | 'appending',
   recoveryPoint: number,
 ): Promise<void> {
@@ -60,12 +60,12 @@ async function assertRecovers(
 }
 
 test('a truncation that a crash interrupts leaves the log whole up to some point at or beyond the truncation', async () => {
-  const life = await cutLog();
+  const life = await truncatedLog();
   await assertRecovers(life, 'cutting', life.recoveryPoint);
 });
 
 test('what is appended after a truncation is verified by the recovery point that the truncation has left', async () => {
-  const life = await cutLog();
+  const life = await truncatedLog();
   const { disk, log } = life;
   const { recoveryPoint } = log;
   disk.mark('appending');

@@ -100,7 +100,7 @@ function randomSubjects(count: number): Buffer[] {
 }
 
 /** Rules with random patterns, and the names that they are for. */
-function randomRules(count: number): (readonly [rules: string, name: string])[] {
+function randomAcls(count: number): (readonly [rules: string, name: string])[] {
   const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1));
   const part = (depth: number): string => {
     const opening = depth > 0 && random.below(3) === 0 ? pick(random, openings) : null;
@@ -123,7 +123,7 @@ describe('certificates are treated as in Java', () => {
   const { directory, authority } = certificates;
   const { key, certificate } = makeCertificate(authority, 'node', ['localhost']);
   const subjects = randomSubjects(3000);
-  const allRules = [...rules, ...randomRules(10_000)];
+  const allRules = [...rules, ...randomAcls(10_000)];
   let responses: string[] = [];
 
   before(async () => {

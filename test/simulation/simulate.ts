@@ -29,7 +29,7 @@ import { transactionWorldOf } from './workload/cluster-transactions.ts';
 import { DataClient } from './workload/data-client.ts';
 import { DelayedRecords, delayedConfigs } from './workload/delayed-records.ts';
 import { Groups } from './workload/groups.ts';
-import { Naps } from './workload/naps.ts';
+import { IdlePeriods } from './workload/naps.ts';
 import { PartitionMoves } from './workload/partition-moves.ts';
 import { drawShareSetup, Queues } from './workload/queues.ts';
 import { dataTopic, Records, topicOf, uncleanTopic } from './workload/records.ts';
@@ -177,7 +177,7 @@ class Simulation {
   readonly #transactions: Transactions;
   readonly #voterChanges: VoterChanges;
   readonly #tiering: Tiering | undefined;
-  #naps: Naps | undefined;
+  #naps: IdlePeriods | undefined;
   /** Nothing is read any more. */
   #isSilent = false;
 
@@ -266,7 +266,7 @@ class Simulation {
   }
 
   #beginNaps(): void {
-    const naps = new Naps(this.cluster, this.#world.chance());
+    const naps = new IdlePeriods(this.cluster, this.#world.chance());
     this.#naps = naps;
     if (this.#records instanceof Records) this.#records.isLeftAlone = (index) => naps.isNapping(index);
     naps.watch();

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { showSeconds } from '../../bench/progress.ts';
 import { verdictOf } from '../../bench/soak/level.ts';
-import type { Scenario } from '../../bench/soak/soak.ts';
+import type { Timeline } from '../../bench/soak/soak.ts';
 import { repositoryRoot } from '../source-files.ts';
 
 const soaks = [
@@ -16,7 +16,7 @@ export function renderSoaks(chart: 'linked' | 'shown', directory = join(reposito
   const lines = soaks.map(({ file, what, command }) => {
     const path = join(directory, `${file}.json`);
     if (!existsSync(path)) return `- ${what} (\`${command}\`): no run is recorded.`;
-    const scenario: Scenario = JSON.parse(readFileSync(path, 'utf8'));
+    const scenario: Timeline = JSON.parse(readFileSync(path, 'utf8'));
     const length = showSeconds((scenario.samples.at(-1)?.atMs ?? 0) / 1000);
     const said = `- ${what} for ${length} (\`${command}\`): ${verdictOf(scenario)}`;
     const link = `[chart](../../results/${file}.svg)`;

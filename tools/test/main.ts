@@ -18,7 +18,7 @@ import { readFileCosts, writeFileCosts } from './file-costs.ts';
 import type { Outcome } from './outcome.ts';
 import { runFiles } from './run-files.ts';
 import { Schedule } from './schedule.ts';
-import { chanceFailures, filesToRunAgain, totals } from './second-run.ts';
+import { flakyFailures, filesToRunAgain, totals } from './second-run.ts';
 import { expectedMinutes, filesNeedingPrograms, type Selection, selectFiles } from './selection.ts';
 
 const { positionals: filters, values: flags } = parseArgs({
@@ -37,7 +37,7 @@ const fewFiles = 10;
 const quickSeconds = 2;
 
 const costs = readFileCosts();
-const processors = availableParallelism();
+const cores = availableParallelism();
 // Node keeps what it compiled, where `bin/millrace.js` has it kept, too: most of a short file's time went into that.
 process.env.NODE_COMPILE_CACHE ??= join(tmpdir(), 'node-compile-cache');
 if (flags.long) process.env.MILLRACE_LONG_TESTS = '1';
@@ -54,10 +54,10 @@ function select(): string[] {
 /** Says what a run without a filter takes and how long that lasts; returns the files. */
 function announce(all: readonly string[], { short, needingPrograms, long }: Selection): readonly string[] {
   const chosen = flags.rest ? [...needingPrograms, ...long] : flags.all ? all : short;
-  const minutes = expectedMinutes(chosen, costs, processors);
+  const minutes = expectedMinutes(chosen, costs, cores);
   const kind = flags.all ? '' : ', those that need only Node and are not long';
   process.stdout.write(
-    `Runs ${chosen.length} of ${all.length} test files${kind}: about ${minutes} min on ${processors} processors.\n\n`,
+    `Runs ${chosen.length} of ${all.length} test files${kind}: about ${minutes} min on ${cores} processors.\n\n`,
   );
   return chosen;
 }
@@ -89,13 +89,13 @@ const matching = select();
 const selection = filters.length === 0 && !flags.long ? selectFiles(matching, filesNeedingPrograms(), costs) : null;
 const files = selection === null ? matching : announce(matching, selection);
 if (files.length === 0) process.stderr.write(`No file of tests matches: ${filters.join(' ')}\n`);
-const outcomes = await runFiles(new Schedule(files, costs, processors));
+const outcomes = await runFiles(new Schedule(files, costs, cores));
 if (files.length > fewFiles) nameSlowest(outcomes);
 const again = filters.length === 0 ? filesToRunAgain(outcomes) : [];
 if (again.length > 0) {
   process.stdout.write(`\nOnce more, alone, as a diagnosis: ${again.join(' ')}\n`);
-  const second = await runFiles(new Schedule(again, costs, processors, 1));
-  for (const line of chanceFailures(outcomes, second)) process.stdout.write(`flaky, passed only when alone: ${line}\n`);
+  const second = await runFiles(new Schedule(again, costs, cores, 1));
+  for (const line of flakyFailures(outcomes, second)) process.stdout.write(`flaky, passed only when alone: ${line}\n`);
 }
 // What the long forms cost says nothing about the short ones.
 if (flags.record && !flags.long) writeFileCosts(outcomes);

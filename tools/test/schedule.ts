@@ -5,7 +5,7 @@ import type { FileCosts } from './file-costs.ts';
 const minIdleCores = 0.5;
 
 export class Schedule {
-  private readonly processors: number;
+  private readonly cores: number;
   private readonly maxConcurrent: number;
   private readonly waiting: string[];
   private runningCount = 0;
@@ -14,8 +14,8 @@ export class Schedule {
    * @param cores how many there are to keep busy
    * @param mostAtOnce files that only wait still need memory, ports and a prompt response now and then
    */
-  constructor(files: readonly string[], costs: FileCosts, processors: number, maxConcurrent = 2 * processors) {
-    this.processors = processors;
+  constructor(files: readonly string[], costs: FileCosts, cores: number, maxConcurrent = 2 * cores) {
+    this.cores = cores;
     this.maxConcurrent = maxConcurrent;
     const wallSeconds = (file: string): number => costs.get(file)?.wallSeconds ?? 0;
     this.waiting = [...files].sort((a, b) => wallSeconds(b) - wallSeconds(a));
@@ -28,7 +28,7 @@ export class Schedule {
    * @param idleProcessors how many were idle of late
    */
   take(idleCores: number): readonly string[] {
-    const wanted = Math.max(this.processors, this.runningCount + (idleCores >= minIdleCores ? 1 : 0));
+    const wanted = Math.max(this.cores, this.runningCount + (idleCores >= minIdleCores ? 1 : 0));
     const files = this.waiting.splice(0, Math.min(wanted, this.maxConcurrent) - this.runningCount);
     this.runningCount += files.length;
     return files;

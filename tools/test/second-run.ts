@@ -26,7 +26,7 @@ export function totals(outcomes: readonly Outcome[]): string {
 }
 
 /** One line for each test that failed first and then passed. */
-export function chanceFailures(first: readonly Outcome[], second: readonly Outcome[]): readonly string[] {
+export function flakyFailures(first: readonly Outcome[], second: readonly Outcome[]): readonly string[] {
   return second.flatMap(({ file, failures }) =>
     (first.find((outcome) => outcome.file === file)?.failures ?? [])
       .filter((title) => !failures.includes(title))

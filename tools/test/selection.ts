@@ -63,10 +63,10 @@ export function filesNeedingPrograms(): ReadonlySet<string> {
 }
 
 /** How many minutes the files take together, by the table of costs. */
-export function expectedMinutes(files: readonly string[], costs: FileCosts, processors: number): number {
+export function expectedMinutes(files: readonly string[], costs: FileCosts, cores: number): number {
   const each = files.map((file) => costOf(file, costs));
   const cpuSeconds = each.reduce((sum, cost) => sum + cost.cpuSeconds, 0);
   const longestSeconds = Math.max(0, ...each.map(({ wallSeconds }) => wallSeconds));
-  const seconds = Math.max(cpuSeconds / processors / shareOfTimeUsed, longestSeconds);
+  const seconds = Math.max(cpuSeconds / cores / shareOfTimeUsed, longestSeconds);
   return Math.max(1, Math.round(seconds / 60));
 }

@@ -70,7 +70,7 @@ function expressionOf(separator: string): RegExp {
 export function recordOf(topic: string, line: string, lineNumber: number, format: LineFormat): ProducerRecord {
   const { parsesKey, parsesHeaders, nullMarker } = format;
   let at = 0;
-  const cut = (separator: string, name: string): string | null => {
+  const takeField = (separator: string, name: string): string | null => {
     const end = line.indexOf(separator, at);
     if (end < 0) {
       if (format.ignoresErrors) return null;
@@ -80,8 +80,8 @@ export function recordOf(topic: string, line: string, lineNumber: number, format
     at = end + separator.length;
     return part;
   };
-  const headers = parsesHeaders ? cut(format.headersDelimiter, 'headers delimiter') : null;
-  const key = parsesKey ? cut(format.keySeparator, 'key separator') : null;
+  const headers = parsesHeaders ? takeField(format.headersDelimiter, 'headers delimiter') : null;
+  const key = parsesKey ? takeField(format.keySeparator, 'key separator') : null;
   const value = at === 0 ? line : line.slice(at);
   return {
     topic,

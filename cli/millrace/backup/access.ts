@@ -1,5 +1,5 @@
 /** What a backup has of a cluster beside topics and groups. */
-import { allRules } from '../../../client/access-rules.ts';
+import { describeAcls } from '../../../client/access-rules.ts';
 import type { Client } from '../../../client/client.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { allQuotas } from '../../../client/quotas.ts';
@@ -25,7 +25,7 @@ export async function readAccess(client: Client, warn: (text: string) => void): 
       }
     }
   }
-  return { acls: await allRules(client), users, quotas: await allQuotas(client) };
+  return { acls: await describeAcls(client), users, quotas: await allQuotas(client) };
 }
 
 /** The highest producer id that a transactional id has; -1 if there is none. Throws KafkaError. */

@@ -10,12 +10,12 @@ import * as view from '../../../engine/protocol/records/batch-view.ts';
 import { StoredHeader } from '../../../engine/protocol/records/old-batches.ts';
 import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
-import type { TopicCut } from './cut.ts';
+import type { TopicPoint } from './cut.ts';
 import type { PartitionEntry, SegmentEntry } from './manifest.ts';
 import { storedSegment } from './place.ts';
 import { type Earlier, needsNewBase, type Present, reusable, sizeOf } from './reuse.ts';
 import { SegmentBuilder } from './segment-builder.ts';
-import { LogCut, type Reading, StartMoved, StoredLog } from './stored-log.ts';
+import { LogTruncated, type Reading, StartMoved, StoredLog } from './stored-log.ts';
 
 /** Indexes have offsets in 32 bits, relative to the segment's start. */
 const maxOffsetsInSegment = 0x7fff_ffff;
@@ -52,7 +52,7 @@ export interface CopiedPartition {
 
 export class PartitionCopy {
   private readonly copying: Copying;
-  private readonly topic: TopicCut['topic'];
+  private readonly topic: TopicPoint['topic'];
   private readonly partition: number;
   private readonly now: Present;
   private readonly log: StoredLog;
@@ -68,7 +68,7 @@ export class PartitionCopy {
   private upload: Promise<unknown> = Promise.resolve();
   private hasGaps = false;
 
-  constructor(copying: Copying, topic: TopicCut['topic'], partition: number, now: Present) {
+  constructor(copying: Copying, topic: TopicPoint['topic'], partition: number, now: Present) {
     this.copying = copying;
     this.topic = topic;
     this.partition = partition;
@@ -136,7 +136,7 @@ export class PartitionCopy {
       await this.fetchUpTo(this.now.endOffset);
       return true;
     } catch (error) {
-      if (!(error instanceof LogCut)) throw error;
+      if (!(error instanceof LogTruncated)) throw error;
       await this.closeSegment();
       return false;
     } finally {
@@ -206,7 +206,7 @@ export class PartitionCopy {
       const baseOffset = view.batchBaseOffset(header.bytes, header.at);
       const nextOffset = view.batchNextOffset(header.bytes, header.at);
       // Only the log's start can lie within a batch.
-      if (baseOffset < this.nextOffset && (this.builder !== null || this.segments.length > 0)) throw new LogCut();
+      if (baseOffset < this.nextOffset && (this.builder !== null || this.segments.length > 0)) throw new LogTruncated();
       const count = view.batchRecordCount(header.bytes, header.at);
       this.hasGaps ||= baseOffset > this.nextOffset || count < nextOffset - baseOffset;
       const { startOffset = this.nextOffset, sizeBytes = 0 } = this.builder ?? {};

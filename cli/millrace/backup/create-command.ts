@@ -14,8 +14,8 @@ import { type CommonOptions, type Context, printable } from '../context.ts';
 import { Progress } from '../progress.ts';
 import { BackupMetrics } from './backup-metrics.ts';
 import { type Created, type CreateOptions, createBackup } from './create.ts';
-import { type Properties, withPlace } from './open-place.ts';
-import type { BackupPlace } from './place.ts';
+import { type Properties, withDestination } from './open-place.ts';
+import type { BackupDestination } from './place.ts';
 
 /** For a daily job, with some time to spare. */
 const defaultLateAfterMs = 26 * 3_600_000;
@@ -43,7 +43,7 @@ export async function create(command: Command, context: Context): Promise<void> 
     throw new CommandError('--metrics needs --every; a command that ends writes them with --metrics-file');
   }
   const note = (text: string): void => void context.streams.stderr.write(`${printable(text)}\n`);
-  await withPlace(flags.to, flags.config, context, async (place, properties) => {
+  await withDestination(flags.to, flags.config, context, async (place, properties) => {
     const lateAfterMs = flags.lateAfter ?? (every === undefined ? defaultLateAfterMs : 3 * every);
     using metrics = new BackupMetrics(place.objects.address, flags.topics ?? null, lateAfterMs);
     using signals = new CommandSignals();
@@ -111,7 +111,7 @@ function openTier(properties: Properties, note: (text: string) => void): Segment
   return null;
 }
 
-function createOnce(command: Command, context: Context, place: BackupPlace, options: Omit<CreateOptions, 'progress'>) {
+function createOnce(command: Command, context: Context, place: BackupDestination, options: Omit<CreateOptions, 'progress'>) {
   return context.withClient(command, async (client, { format }) => {
     const progress = new Progress(context.streams.stderr, 'bytes read');
     const startMs = performance.now();

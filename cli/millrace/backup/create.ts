@@ -15,7 +15,7 @@ import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { highestTransactionalProducer, noAccess, readAccess } from './access.ts';
 import { type CopiedPartition, type Copying, PartitionCopy } from './copy-partition.ts';
-import { type Cut, type TopicCut, takeCut } from './cut.ts';
+import { type ConsistentPoint, type TopicPoint, takeConsistentPoint } from './cut.ts';
 import { EarlierBackups, type EarlierTopic } from './earlier.ts';
 import { isRebuilt } from './generations.ts';
 import { GroupReader } from './groups.ts';
@@ -23,7 +23,7 @@ import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import { Lock } from './locks.ts';
 import { lossesOf } from './losses.ts';
 import type { Manifest, PartitionEntry, SegmentEntry, TopicEntry } from './manifest.ts';
-import type { BackupPlace } from './place.ts';
+import type { BackupDestination } from './place.ts';
 import { sizeOf } from './reuse.ts';
 import { readSettings, type SavedSettings } from './settings.ts';
 import { type Reading, retryTimeoutMs, TopicGone } from './stored-log.ts';
@@ -62,7 +62,7 @@ export interface Created {
 }
 
 interface CopiedTopic {
-  readonly cut: TopicCut;
+  readonly point: TopicPoint;
   readonly settings: SavedSettings;
   /** In the backup before. */
   readonly saved: EarlierTopic | undefined;
@@ -73,7 +73,7 @@ interface CopiedTopic {
 }
 
 /** Throws CommandError, StoreError, KafkaError, NoResponse. Whatever it leaves behind then, prune clears. */
-export async function createBackup(client: Client, place: BackupPlace, options: CreateOptions): Promise<Created> {
+export async function createBackup(client: Client, place: BackupDestination, options: CreateOptions): Promise<Created> {
   await using lock = await Lock.take(place.objects, 'use', undefined, { signal: options.signal, onWait: options.note });
   const created = await new BackupRun(client, place, options).run();
   options.signal.throwIfAborted();
@@ -83,7 +83,7 @@ export async function createBackup(client: Client, place: BackupPlace, options: 
 }
 
 class BackupRun {
-  private readonly place: BackupPlace;
+  private readonly place: BackupDestination;
   private readonly options: CreateOptions;
   private readonly reading: Reading;
   private readonly earlier: EarlierBackups;
@@ -99,7 +99,7 @@ class BackupRun {
   private highestProducerId = -1n;
   private readonly rateLimiter: RateLimiter;
 
-  constructor(client: Client, place: BackupPlace, options: CreateOptions) {
+  constructor(client: Client, place: BackupDestination, options: CreateOptions) {
     this.place = place;
     this.options = options;
     this.permits = new Semaphore(() => options.parallel);
@@ -108,7 +108,7 @@ class BackupRun {
     this.earlier = new EarlierBackups(place, options.note);
     const fetchBytes = Math.ceil(Math.min(maxFetchBytes, options.segmentBytes, options.bytesPerSecond / 10));
     const signal = AbortSignal.any([options.signal, this.failed.signal]);
-    this.reading = { client, signal, fetchBytes, pace: (bytes) => this.pace(bytes) };
+    this.reading = { client, signal, fetchBytes, throttle: (bytes) => this.throttle(bytes) };
   }
 
   async run(): Promise<Created> {
@@ -120,10 +120,10 @@ class BackupRun {
     await this.earlier.read(clusterId, selection, this.options.isFull);
     this.sawProducer(this.earlier.highestProducerId);
     // Taking the consistent point is not throttled: commits may be waiting for it.
-    const unpaced = { client, signal, fetchBytes: maxFetchBytes, pace: async () => {} };
+    const unpaced = { client, signal, fetchBytes: maxFetchBytes, throttle: async () => {} };
     const groups = new GroupReader(unpaced, this.earlier.groups);
     const { takenAtMs, internalTopicIds } = await this.copyInRounds(unpaced, groups);
-    const cuts = [...this.topics.values()].map(({ cut }) => cut);
+    const cuts = [...this.topics.values()].map(({ point }) => point);
     const groupsPart = await this.retrying(() => groups.finish(cuts, selection === null, this.isWhole));
     this.sawProducer(await this.retrying(() => highestTransactionalProducer(client)));
     const topics = await this.writeTopics();
@@ -145,30 +145,30 @@ class BackupRun {
     return { manifest, groupCount: groupsPart.groups.length, fromTierBytes: this.fromTierBytes };
   }
 
-  private async copyInRounds(unpaced: Reading, groups: GroupReader): Promise<Cut> {
+  private async copyInRounds(unpaced: Reading, groups: GroupReader): Promise<ConsistentPoint> {
     const patterns = this.options.topics?.map(topicPattern);
     const isWanted = (name: string): boolean => patterns?.some((pattern) => pattern.test(name)) ?? true;
     for (let round = 1; ; round++) {
       await this.retrying(() => groups.readShareGroups());
-      const cut = await takeCut(unpaced, isWanted);
-      for (const name of cut.restoring) this.leaveOut(name, 'it is being restored');
-      this.checkSelection(cut);
+      const point = await takeConsistentPoint(unpaced, isWanted);
+      for (const name of point.restoring) this.leaveOut(name, 'it is being restored');
+      this.checkSelection(point);
       const doubts = new Map<string, CopiedPartition['doubt']>();
-      const ofGroups = await groups.readCommits(cut.offsets, cut.takenAtMs);
+      const ofGroups = await groups.readCommits(point.offsets, point.takenAtMs);
       if (ofGroups !== null) doubts.set('__consumer_offsets', ofGroups);
-      await this.copyTopics(cut, doubts);
-      if (doubts.size === 0) return cut;
+      await this.copyTopics(point, doubts);
+      if (doubts.size === 0) return point;
       if (round < maxRounds) continue;
       for (const [name, doubt] of doubts) {
         if (doubt === 'truncated') throw new CommandError(`The log of ${name} was truncated again and again during the backup`);
         this.warnings.add(`${name} was compacted faster than it was read: keys that changed just then may be missing`);
       }
-      return cut;
+      return point;
     }
   }
 
   /** A name that has never matched is taken for a typo. A topic that is gone must not stop the backups of the others. */
-  private checkSelection({ topics, restoring }: Cut): void {
+  private checkSelection({ topics, restoring }: ConsistentPoint): void {
     const names = topics.map(({ topic }) => topic.name);
     for (const wanted of this.options.topics ?? []) {
       const pattern = topicPattern(wanted);
@@ -184,11 +184,11 @@ class BackupRun {
   }
 
   private warnOfLosses(now: Pick<Manifest, 'topics' | 'internalTopicIds'>): void {
-    for (const { cut, settings, partitions, saved } of this.topics.values()) {
+    for (const { point, settings, partitions, saved } of this.topics.values()) {
       const topic = {
-        name: cut.topic.name,
+        name: point.topic.name,
         settings,
-        starts: cut.starts,
+        starts: point.starts,
         partitions,
         earlier: saved?.partitions ?? [],
       };
@@ -203,17 +203,17 @@ class BackupRun {
     }
   }
 
-  private async copyTopics(cut: Cut, doubts: Map<string, CopiedPartition['doubt']>): Promise<void> {
+  private async copyTopics(point: ConsistentPoint, doubts: Map<string, CopiedPartition['doubt']>): Promise<void> {
     const { client, signal } = this.reading;
     const { tier, parallel } = this.options;
-    const topics = await this.planTopics(cut);
+    const topics = await this.planTopics(point);
     const tiered = tier === null ? null : await tieredSegments(client, tier, this.place.segments, signal);
     // Compacted topics come first, which leaves the cleaner the least time.
     const work = [...topics.values()]
       .sort((a, b) => Number(b.settings.isCompacted) - Number(a.settings.isCompacted))
-      .flatMap((topic) => topic.cut.ends.map((_, partition) => ({ topic, partition })));
+      .flatMap((topic) => topic.point.ends.map((_, partition) => ({ topic, partition })));
     await inParallel(work, parallel + smallAtOnce, async ({ topic, partition }) => {
-      const { id, name } = topic.cut.topic;
+      const { id, name } = topic.point.topic;
       if (!topics.has(id)) return;
       try {
         const { entry, doubt } = await this.copyPartition(topic, partition, tiered);
@@ -231,55 +231,55 @@ class BackupRun {
     this.topics = topics;
   }
 
-  private async planTopics({ topics, takenAtMs }: Cut): Promise<Map<string, CopiedTopic>> {
+  private async planTopics({ topics, takenAtMs }: ConsistentPoint): Promise<Map<string, CopiedTopic>> {
     const names = topics.map(({ topic }) => topic.name);
     const all = await this.retrying(() => readSettings(this.reading.client, 'topic', names));
     const planned = new Map<string, CopiedTopic>();
-    await inParallel(topics, requestsAtOnce, async (cut) => {
-      const { id, name } = cut.topic;
+    await inParallel(topics, requestsAtOnce, async (point) => {
+      const { id, name } = point.topic;
       const settings = all.get(name);
       if (settings === undefined) return this.leaveOut(name, 'it was deleted during the backup');
       const last = this.topics.get(id);
       const saved = last === undefined ? await this.earlier.topic(id) : last.saved;
       const reused = this.options.isFull ? undefined : saved && { ...saved, isOwn: false };
       const earlier = last === undefined ? reused : { ...last, parts: last.earlier?.parts ?? [], isOwn: true };
-      planned.set(id, { cut, settings, saved, earlier, partitions: [], takenAtMs });
+      planned.set(id, { point, settings, saved, earlier, partitions: [], takenAtMs });
     });
     return planned;
   }
 
   private copyPartition(topic: CopiedTopic, partition: number, tiered: TieredSegments | null) {
-    const { cut, settings, earlier, takenAtMs } = topic;
+    const { point, settings, earlier, takenAtMs } = topic;
     const { segmentBytes } = this.options;
     const copying: Copying = {
       ...this.reading,
       store: this.place.segments,
       segmentBytes,
       permits: this.permits,
-      exists: (segment) => this.earlier.has(cut.topic.id, segment),
-      added: (segment) => this.added(cut.topic.id, segment),
+      exists: (segment) => this.earlier.has(point.topic.id, segment),
+      added: (segment) => this.added(point.topic.id, segment),
       sawProducer: (id) => this.sawProducer(id),
     };
-    const ends = { startOffset: cut.starts[partition]!, endOffset: cut.ends[partition]! };
+    const ends = { startOffset: point.starts[partition]!, endOffset: point.ends[partition]! };
     const now = { ...settings, ...ends, takenAtMs, smallBytes: segmentBytes * smallShare };
     const entry = earlier?.partitions[partition];
     // Only a look at the batches tells of gaps and of delayed records.
     const isPlain =
       !settings.isCompacted && !Object.keys(settings.own).some((key) => /^millrace\.(delayed|retry)\./.test(key));
-    return new PartitionCopy(copying, cut.topic, partition, now).run(
+    return new PartitionCopy(copying, point.topic, partition, now).run(
       entry && { entry, takenAtMs: earlier!.takenAtMs, isOwn: earlier!.isOwn },
-      (isPlain && tiered?.(cut.topic.id, partition)) || [],
+      (isPlain && tiered?.(point.topic.id, partition)) || [],
     );
   }
 
   private async writeTopics(): Promise<TopicEntry[]> {
     const entries: TopicEntry[] = [];
-    await inParallel(this.topics.values(), requestsAtOnce, async ({ cut, settings, partitions, earlier }) => {
+    await inParallel(this.topics.values(), requestsAtOnce, async ({ point, settings, partitions, earlier }) => {
       const segments = partitions.flatMap((each) => each.segments);
       // A partition that is being moved has more replicas than its topic.
-      const fewest = cut.topic.partitions.reduce((min, { replicas }) => Math.min(min, replicas.length), 0x7fff);
+      const fewest = point.topic.partitions.reduce((min, { replicas }) => Math.min(min, replicas.length), 0x7fff);
       const parts = await this.place.writePartitions(partitions, earlier?.parts);
-      const { name, id } = cut.topic;
+      const { name, id } = point.topic;
       const sizes = { partitionCount: partitions.length, sizeBytes: sizeOf(segments), segmentCount: segments.length };
       entries.push({ name, id, ...sizes, replicationFactor: fewest, configs: settings.own, parts });
     });
@@ -301,7 +301,7 @@ class BackupRun {
     if (id > this.highestProducerId) this.highestProducerId = id;
   }
 
-  private async pace(bytes: number): Promise<void> {
+  private async throttle(bytes: number): Promise<void> {
     this.options.progress(bytes);
     await this.rateLimiter.acquire(bytes, (ms) => sleep(ms, undefined, { signal: this.reading.signal }));
   }

@@ -20,50 +20,50 @@ import { maxCommitHoldMs } from '../../../engine/protocol/private-api-keys.ts';
 import { decodeTransactionRecord } from '../../../engine/transactions/transaction-records.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { restoreMarks } from '../restore/unfinished.ts';
-import { LogCut, type Reading, retryTimeoutMs, StartMoved, StoredLog } from './stored-log.ts';
+import { LogTruncated, type Reading, retryTimeoutMs, StartMoved, StoredLog } from './stored-log.ts';
 
 const offsetsTopic = '__consumer_offsets';
 
 /** How long commits that are under way may take to end, while new ones wait. */
 const drainMs = 2000;
 
-export interface TopicCut {
+export interface TopicPoint {
   readonly topic: KnownTopic;
   /** By partition. */
   readonly starts: readonly number[];
   readonly ends: readonly number[];
 }
 
-export interface Cut {
+export interface ConsistentPoint {
   readonly takenAtMs: number;
-  readonly topics: readonly TopicCut[];
+  readonly topics: readonly TopicPoint[];
   /** Wanted topics that are being restored. Their leaders do not tell their offsets. */
   readonly restoring: readonly string[];
   readonly internalTopicIds: readonly string[];
   /** Null: no group has committed yet. */
-  readonly offsets: TopicCut | null;
+  readonly offsets: TopicPoint | null;
 }
 
 type Ends = readonly Outcome<FoundOffset>[];
 
 /** Throws CommandError if there is no such moment for a minute. */
-export async function takeCut(reading: Reading, isWanted: (topic: string) => boolean): Promise<Cut> {
+export async function takeConsistentPoint(reading: Reading, isWanted: (topic: string) => boolean): Promise<ConsistentPoint> {
   const untilMs = performance.now() + retryTimeoutMs;
   // A backup has what the brokers' own topics say, and not their records.
   const isOfData = (name: string): boolean => !isBrokersTopic(name) && isWanted(name);
   for (let attempt = 0; ; attempt++) {
-    const cut = await tryCut(reading, isOfData, attempt > 0).catch((error: unknown) => {
+    const point = await tryConsistentPoint(reading, isOfData, attempt > 0).catch((error: unknown) => {
       if (isRetriable(error)) return (error as Error).message;
       throw error;
     });
-    if (typeof cut !== 'string') return cut;
-    if (performance.now() > untilMs) throw new CommandError(`The cluster has no consistent state to back up: ${cut}`);
+    if (typeof point !== 'string') return point;
+    if (performance.now() > untilMs) throw new CommandError(`The cluster has no consistent state to back up: ${point}`);
     await sleep(Math.min(attempt * 50, 2000), undefined, { signal: reading.signal });
   }
 }
 
 /** Returns the reason if it fails. */
-async function tryCut(reading: Reading, isOfData: (name: string) => boolean, holds: boolean): Promise<Cut | string> {
+async function tryConsistentPoint(reading: Reading, isOfData: (name: string) => boolean, holds: boolean): Promise<ConsistentPoint | string> {
   const { client } = reading;
   const marks = [...(await restoreMarks(client))];
   const restoring = new Set(marks.filter(([name, mark]) => mark !== '' && isOfData(name)).map(([name]) => name));
@@ -97,7 +97,7 @@ async function tryCut(reading: Reading, isOfData: (name: string) => boolean, hol
   const topics = seen.topics.filter(({ name, id }) => now.get(name)?.id === id);
   const all = offsets === null ? topics : [...topics, offsets];
   const starts = await offsetsAt(client, all, 'earliest');
-  const cuts = new Map<string, TopicCut>();
+  const cuts = new Map<string, TopicPoint>();
   for (const { name, partitions } of all) {
     const topic = { ...now.get(name)!, partitions: now.get(name)!.partitions.slice(0, partitions.length) };
     cuts.set(name, { topic, starts: offsetsOf(starts.get(name)), ends: offsetsOf(seen.ends.get(name)) });
@@ -174,7 +174,7 @@ async function hasCommit(reading: Reading, topic: KnownTopic, from: number[], to
     }
     return false;
   } catch (error) {
-    if (error instanceof LogCut || error instanceof StartMoved) return true;
+    if (error instanceof LogTruncated || error instanceof StartMoved) return true;
     throw error;
   }
 }

@@ -2,7 +2,7 @@
 import { DamagedBackup } from './documents.ts';
 import type { EarlierGroups } from './groups.ts';
 import type { Manifest, PartitionEntry, PartName, SegmentEntry, TopicEntry } from './manifest.ts';
-import type { BackupPlace } from './place.ts';
+import type { BackupDestination } from './place.ts';
 
 /** Backups of other topics or clusters may lie between two of a series. */
 const maxManifests = 100;
@@ -20,13 +20,13 @@ export class EarlierBackups {
   groups: EarlierGroups | null = null;
   /** The last backup with the same selection of topics. */
   previous: Manifest | null = null;
-  private readonly place: BackupPlace;
+  private readonly place: BackupDestination;
   private readonly note: (text: string) => void;
   /** By topic id, from the newest backup that has it. */
   private readonly topics = new Map<string, { readonly topic: TopicEntry; readonly takenAtMs: number }>();
   private readonly objectCounts = new Map<string, number>();
 
-  constructor(place: BackupPlace, note: (text: string) => void) {
+  constructor(place: BackupDestination, note: (text: string) => void) {
     this.place = place;
     this.note = note;
   }

@@ -3,12 +3,12 @@ import { resourceType } from '../../../client/describe-configs.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
-import type { TopicCut } from './cut.ts';
+import type { TopicPoint } from './cut.ts';
 import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import type { Commit, GroupEntry, GroupOffset, GroupsPart, Manifest } from './manifest.ts';
 import { type KnownOffset, OffsetReplay } from './offset-replay.ts';
 import { readSettings } from './settings.ts';
-import { LogCut, type Reading, StartMoved, StoredLog } from './stored-log.ts';
+import { LogTruncated, type Reading, StartMoved, StoredLog } from './stored-log.ts';
 
 const types = ['classic', 'consumer', 'streams', 'share'] as const;
 
@@ -23,7 +23,7 @@ export class GroupReader {
   private readonly earlier: EarlierGroups | null;
   private replay = new OffsetReplay();
   private historyFromMs = 0;
-  private log: TopicCut | null = null;
+  private log: TopicPoint | null = null;
   private listed: { name: string; type: GroupEntry['type'] }[] = [];
   private shared: KnownOffset[] = [];
 
@@ -56,7 +56,7 @@ export class GroupReader {
   }
 
   /** Reads the commits up to a consistent point. Returns a doubt, as the copy of a partition does. */
-  async readCommits(log: TopicCut | null, takenAtMs: number): Promise<'truncated' | 'compacted' | null> {
+  async readCommits(log: TopicPoint | null, takenAtMs: number): Promise<'truncated' | 'compacted' | null> {
     if (log === null) return null;
     const logs = log.ends.map((_, partition) => new StoredLog(this.reading, log.topic, partition));
     if (this.log === null) await this.resume(log, logs, takenAtMs);
@@ -66,14 +66,14 @@ export class GroupReader {
       await inParallel(logs.entries(), 4, async ([partition, stored]) => {
         const { offset, epoch } = this.replay.position(partition);
         const end = log.ends[partition]!;
-        if (!(await stored.agrees(epoch, offset))) throw new LogCut();
+        if (!(await stored.agrees(epoch, offset))) throw new LogTruncated();
         for await (const batches of stored.batches(Math.max(offset, log.starts[partition]!), end)) {
           if (this.replay.replay(partition, batches) && stored.highWatermark > end) isOvertaken = true;
         }
         if (this.replay.position(partition).offset < end && stored.highWatermark > end) isOvertaken = true;
       });
     } catch (error) {
-      if (!(error instanceof LogCut || error instanceof StartMoved)) throw error;
+      if (!(error instanceof LogTruncated || error instanceof StartMoved)) throw error;
       this.replay = new OffsetReplay();
       this.historyFromMs = 0;
       return 'truncated';
@@ -82,7 +82,7 @@ export class GroupReader {
   }
 
   /** Goes on from the backup before, unless tombstones may have come and gone since. */
-  private async resume({ topic }: TopicCut, logs: readonly StoredLog[], takenAtMs: number): Promise<void> {
+  private async resume({ topic }: TopicPoint, logs: readonly StoredLog[], takenAtMs: number): Promise<void> {
     const { manifest, part } = this.earlier ?? {};
     if (manifest === undefined || part?.resume?.topicId !== topic.id) return;
     const settings = (await readSettings(this.reading.client, 'topic', [topic.name])).get(topic.name);
@@ -101,13 +101,13 @@ export class GroupReader {
    *
    * @param canResume false if a topic was left out: the next backup would miss its offsets.
    */
-  async finish(topics: readonly TopicCut[], isOfAll: boolean, canResume: boolean): Promise<GroupsPart> {
+  async finish(topics: readonly TopicPoint[], isOfAll: boolean, canResume: boolean): Promise<GroupsPart> {
     const { client } = this.reading;
     const cuts = new Map(topics.map((each) => [each.topic.name, each]));
     const offsets = new Map<string, GroupOffset[]>();
     const endOf = ({ topic, topicId, partition }: Pick<KnownOffset, 'topic' | 'topicId' | 'partition'>) => {
-      const cut = cuts.get(topic);
-      return topicId === null || topicId === cut?.topic.id ? cut?.ends[partition] : undefined;
+      const point = cuts.get(topic);
+      return topicId === null || topicId === point?.topic.id ? point?.ends[partition] : undefined;
     };
     const upTo = (end: number, history: readonly Commit[]): Commit[] =>
       history.map((commit) => ({ ...commit, offset: Math.min(commit.offset, end) }));

@@ -8,7 +8,7 @@ import { listAll, type ObjectStore } from '../../../engine/base/object-store.ts'
 import { CommandError } from '../../kit/command-error.ts';
 import { encodeDocument } from './documents.ts';
 import type { Pin } from './manifest.ts';
-import { type BackupPlace, folders } from './place.ts';
+import { type BackupDestination, folders } from './place.ts';
 
 export type LockKind = 'use' | 'prune';
 
@@ -107,7 +107,7 @@ export class Lock implements AsyncDisposable {
 }
 
 /** Makes prune keep a backup, and returns the pin's name. Throws DamagedBackup if the backup is gone. */
-export async function pinBackup(place: BackupPlace, pin: Pin, times = defaultLockTimes): Promise<string> {
+export async function pinBackup(place: BackupDestination, pin: Pin, times = defaultLockTimes): Promise<string> {
   await using lock = await Lock.take(place.objects, 'use', times);
   await place.manifest(pin.backupId);
   const name = `${pin.backupId}-${randomBytes(4).toString('hex')}`;

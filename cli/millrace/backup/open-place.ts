@@ -4,16 +4,16 @@ import { openAddress, withOverrides } from '../../../engine/buckets/open-address
 import { CommandError } from '../../kit/command-error.ts';
 import { readPropertiesFile } from '../../kit/properties-file.ts';
 import { type Context, printable } from '../context.ts';
-import { BackupPlace } from './place.ts';
+import { BackupDestination } from './place.ts';
 
 export type Properties = ReadonlyMap<string, string>;
 
 /** `configFile` has the `rsm.config.*` keys of a broker. Throws CommandError, also for what the store refuses. */
-export async function withPlace<T>(
+export async function withDestination<T>(
   address: string,
   configFile: string | undefined,
   { streams }: Context,
-  work: (place: BackupPlace, properties: Properties) => Promise<T>,
+  work: (place: BackupDestination, properties: Properties) => Promise<T>,
 ): Promise<T> {
   const properties: Properties = configFile === undefined ? new Map() : readPropertiesFile(configFile);
   let objects: ObjectStore;
@@ -25,7 +25,7 @@ export async function withPlace<T>(
     throw new CommandError((error as Error).message);
   }
   try {
-    return await work(new BackupPlace(objects), properties);
+    return await work(new BackupDestination(objects), properties);
   } catch (error) {
     throw error instanceof StoreError ? new CommandError(error.message) : error;
   } finally {

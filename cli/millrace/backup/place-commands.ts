@@ -9,15 +9,15 @@ import { Progress } from '../progress.ts';
 import { DamagedBackup } from './documents.ts';
 import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import { Lock } from './locks.ts';
-import { withPlace } from './open-place.ts';
-import { type BackupPlace, folders } from './place.ts';
+import { withDestination } from './open-place.ts';
+import { type BackupDestination, folders } from './place.ts';
 import { prune as prunePlace } from './prune.ts';
 import { Verifier } from './verify.ts';
 
 /** Of one backup, in a terminal. */
 const maxFaultsShown = 20;
 
-export interface PlaceFlags extends CommonOptions {
+export interface DestinationFlags extends CommonOptions {
   readonly from: string;
   readonly config?: string;
   readonly all?: true;
@@ -34,17 +34,17 @@ function note(context: Context, text: string): void {
 }
 
 /** For people, or as a number for scripts. */
-function sizeCell(name: string, bytes: number, { format }: PlaceFlags): Row {
+function sizeCell(name: string, bytes: number, { format }: DestinationFlags): Row {
   return format === 'json' ? { [`${name}Bytes`]: bytes } : { [name]: sizeText(bytes) };
 }
 
-async function checkedId(place: BackupPlace, id: string): Promise<string> {
+async function checkedId(place: BackupDestination, id: string): Promise<string> {
   if ((await place.backupIds()).includes(id)) return id;
   throw new CommandError(`${place.objects.address} has no backup ${printable(id)}`);
 }
 
-export function list(id: string | undefined, flags: PlaceFlags, context: Context): Promise<void> {
-  return withPlace(flags.from, flags.config, context, async (place) => {
+export function list(id: string | undefined, flags: DestinationFlags, context: Context): Promise<void> {
+  return withDestination(flags.from, flags.config, context, async (place) => {
     if (id !== undefined) return listTopics(place, await checkedId(place, id), flags, context);
     const unlessDamaged = (error: unknown): null => {
       if (!(error instanceof DamagedBackup)) throw error;
@@ -76,7 +76,7 @@ export function list(id: string | undefined, flags: PlaceFlags, context: Context
   });
 }
 
-async function listTopics(place: BackupPlace, id: string, flags: PlaceFlags, context: Context): Promise<void> {
+async function listTopics(place: BackupDestination, id: string, flags: DestinationFlags, context: Context): Promise<void> {
   const { topics, warnings } = await place.manifest(id);
   const rows = topics.map(({ name, id, partitionCount, replicationFactor, segmentCount, sizeBytes }) => ({
     topic: name,
@@ -90,9 +90,9 @@ async function listTopics(place: BackupPlace, id: string, flags: PlaceFlags, con
   for (const warning of warnings) note(context, `Warning: ${warning}`);
 }
 
-export function verify(id: string | undefined, flags: PlaceFlags, context: Context): Promise<void> {
+export function verify(id: string | undefined, flags: DestinationFlags, context: Context): Promise<void> {
   if (id !== undefined && flags.all) throw new CommandError('name either a backup or --all');
-  return withPlace(flags.from, flags.config, context, async (place) => {
+  return withDestination(flags.from, flags.config, context, async (place) => {
     if ((await place.backupIds()).length === 0) throw new CommandError(`${place.objects.address} has no backup`);
     const waiting = { onWait: (text: string) => note(context, text) };
     await using _lock = await Lock.take(place.objects, 'use', undefined, waiting).catch((error: unknown) => {
@@ -120,15 +120,15 @@ export function verify(id: string | undefined, flags: PlaceFlags, context: Conte
 }
 
 /** A mistyped place would be created by the lock, and a daily prune of it would seem to work. */
-async function refuseUnused({ objects }: BackupPlace): Promise<void> {
+async function refuseUnused({ objects }: BackupDestination): Promise<void> {
   for (const folder of Object.values(folders)) if ((await objects.list(folder, null)).objects.length > 0) return;
   throw new CommandError(`${objects.address} has no backup`);
 }
 
-export function prune(flags: PlaceFlags, context: Context): Promise<void> {
+export function prune(flags: DestinationFlags, context: Context): Promise<void> {
   const { keepLast, keepDaily, keepWithin: keepWithinMs, remove = [], unpin = [] } = flags;
   const isDryRun = flags.dryRun === true;
-  return withPlace(flags.from, flags.config, context, async (place) => {
+  return withDestination(flags.from, flags.config, context, async (place) => {
     await refuseUnused(place);
     using signals = new CommandSignals();
     const options = { keepLast, keepDaily, keepWithinMs, remove, unpin, isDryRun, signal: signals.signal };

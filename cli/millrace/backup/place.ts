@@ -53,7 +53,7 @@ export const folders = {
 const entriesPerPart = 10_000;
 
 /** Methods throw StoreError, and DamagedBackup for an object that is missing or damaged. */
-export class BackupPlace {
+export class BackupDestination {
   readonly objects: ObjectStore;
   readonly segments: SegmentStore;
 
@@ -163,7 +163,7 @@ export class BackupPlace {
   }
 }
 
-/** The segment as `BackupPlace.segments` knows it. */
+/** The segment as `BackupDestination.segments` knows it. */
 export function storedSegment(
   topic: Pick<TopicEntry, 'name' | 'id'>,
   partition: number,

@@ -8,7 +8,7 @@ import { DamagedBackup } from './documents.ts';
 import { type BackupSummary, summariesOf } from './generations.ts';
 import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import { Lock } from './locks.ts';
-import { type BackupPlace, folders } from './place.ts';
+import { type BackupDestination, folders } from './place.ts';
 
 const dayMs = 86_400_000;
 
@@ -54,7 +54,7 @@ export function keptBy({ keepLast, keepWithinMs, keepDaily }: KeepRules, all: re
 }
 
 /** Throws CommandError, StoreError. */
-export async function prune(place: BackupPlace, options: PruneOptions): Promise<Pruned> {
+export async function prune(place: BackupDestination, options: PruneOptions): Promise<Pruned> {
   const { objects } = place;
   const waiting = { onWait: options.note, ...(options.signal && { signal: options.signal }) };
   await using lock = options.isDryRun ? null : await Lock.take(objects, 'prune', undefined, waiting);
@@ -85,7 +85,7 @@ export async function prune(place: BackupPlace, options: PruneOptions): Promise<
   return { ...plan, keptCount: kept.length, objectCount: unused.length, sizeBytes };
 }
 
-async function abortUploads({ objects }: BackupPlace, lock: Lock, { note }: PruneOptions): Promise<void> {
+async function abortUploads({ objects }: BackupDestination, lock: Lock, { note }: PruneOptions): Promise<void> {
   try {
     // Locks are being written by commands that wait for this one.
     for (const folder of [folders.backups, folders.parts, folders.segments, folders.pins]) {
@@ -101,7 +101,7 @@ async function abortUploads({ objects }: BackupPlace, lock: Lock, { note }: Prun
   }
 }
 
-async function planPrune(place: BackupPlace, options: PruneOptions) {
+async function planPrune(place: BackupDestination, options: PruneOptions) {
   const ids = await place.backupIds();
   const pinNames = await place.pinNames();
   for (const id of options.remove) if (!ids.includes(id)) throw new CommandError(`There is no backup ${id}`);
@@ -129,7 +129,7 @@ async function planPrune(place: BackupPlace, options: PruneOptions) {
 }
 
 /** The names of parts, and the topic ids with segment ids. Reads all parts, so that a damaged list stops the prune. */
-async function usedBy(place: BackupPlace, ids: readonly string[]): Promise<Set<string>> {
+async function usedBy(place: BackupDestination, ids: readonly string[]): Promise<Set<string>> {
   const used = new Set<string>();
   const read = new Set<string>();
   for (const id of ids) {

@@ -25,7 +25,7 @@ export const retryTimeoutMs = 60_000;
 /** The topic was deleted, and perhaps made again. */
 export class TopicGone extends Error {}
 /** The leader's log is no longer the one that was being read: an unclean election has truncated it. */
-export class LogCut extends Error {}
+export class LogTruncated extends Error {}
 
 /** Retention has deleted what was to be read next. */
 export class StartMoved extends Error {
@@ -42,7 +42,7 @@ export interface Reading {
   readonly signal: AbortSignal;
   readonly fetchBytes: number;
   /** Is told of all bytes that were read, and may wait. */
-  pace(bytes: number): Promise<void>;
+  throttle(bytes: number): Promise<void>;
 }
 
 export class StoredLog {
@@ -80,7 +80,7 @@ export class StoredLog {
         epoch = batchPartitionLeaderEpoch(header.bytes, header.at);
       }
       if (walk.stopped !== null && lengthBytes === 0) throw this.damaged(next);
-      await this.reading.pace(lengthBytes);
+      await this.reading.throttle(lengthBytes);
       // A view would keep the whole response in memory.
       const isSmall = 2 * lengthBytes < bytes.length;
       if (lengthBytes > 0) yield isSmall ? Buffer.copyBytesFrom(bytes, 0, lengthBytes) : bytes.subarray(0, lengthBytes);
@@ -125,13 +125,13 @@ export class StoredLog {
       if (data === undefined) return null;
       if (data.errorCode === errorCode.OFFSET_OUT_OF_RANGE) {
         const [start] = await client.admin.offsets([{ topic: topic.name, partition, at: 'earliest' }]);
-        throw start!.offset > offset ? new StartMoved(start!.offset) : new LogCut();
+        throw start!.offset > offset ? new StartMoved(start!.offset) : new LogTruncated();
       }
       refuseError(data.errorCode, `partition ${this.name} at offset ${offset}`);
-      if (data.divergingEpoch.epoch >= 0) throw new LogCut();
+      if (data.divergingEpoch.epoch >= 0) throw new LogTruncated();
       this.highWatermark = Math.max(this.highWatermark, Number(data.highWatermark));
       if (data.records?.length) return data.records;
-      if (data.highWatermark < endOffset) throw new LogCut();
+      if (data.highWatermark < endOffset) throw new LogTruncated();
       return null;
     });
   }

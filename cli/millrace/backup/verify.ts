@@ -3,7 +3,7 @@ import { checkSegment } from './check-segment.ts';
 import { DamagedBackup } from './documents.ts';
 import { inParallel } from './in-parallel.ts';
 import type { Manifest, TopicEntry } from './manifest.ts';
-import { type BackupPlace, storedSegment } from './place.ts';
+import { type BackupDestination, storedSegment } from './place.ts';
 
 const segmentsAtOnce = 4;
 
@@ -14,13 +14,13 @@ export interface Verified {
 }
 
 export class Verifier {
-  private readonly place: BackupPlace;
+  private readonly place: BackupDestination;
   private readonly progress: (bytes: number) => void;
   /** The fault of each segment that was read, or null. */
   private readonly checked = new Map<string, string | null>();
   private faults: string[] = [];
 
-  constructor(place: BackupPlace, progress: (bytes: number) => void) {
+  constructor(place: BackupDestination, progress: (bytes: number) => void) {
     this.place = place;
     this.progress = progress;
   }

@@ -5,20 +5,20 @@ import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { shortcomings } from './explain.ts';
 import { type BalancePlan, measures, sumOf, type TrafficRates, type WeighedCluster } from './model.ts';
-import type { MovableCluster } from './movable-cluster.ts';
-import { Mover } from './mover.ts';
+import type { ReassignableCluster } from './movable-cluster.ts';
+import { ReassignmentExecutor } from './mover.ts';
 import { planSummary, type RunSettings } from './once.ts';
 import { planBalance } from './planner.ts';
 
 /** The part of a partition's traffic that the newest measurement decides. */
 const newestPart = 0.3;
 /** After a run that had to stop, the next look comes so many times later. */
-const restAfterStop = 4;
+const pauseAfterStop = 4;
 
 /** Until the signal comes. It moves partitions only for an imbalance that two looks in a row have found. */
-export async function balanceAlways(cluster: MovableCluster, settings: RunSettings, everyMs: number): Promise<void> {
+export async function balanceContinuously(cluster: ReassignableCluster, settings: RunSettings, everyMs: number): Promise<void> {
   const { say, signal } = settings;
-  const mover = new Mover(cluster, settings);
+  const executor = new ReassignmentExecutor(cluster, settings);
   const traffic = new SmoothedTraffic();
   let last: BalancePlan | null = null;
   let wasUneven = false;
@@ -30,7 +30,7 @@ export async function balanceAlways(cluster: MovableCluster, settings: RunSettin
   const look = async (): Promise<void> => {
     // Reassignments in progress may be those of a `node drain`. If they are of a killed run, they end by themselves.
     if ((await cluster.glance([])).moving.size > 0) return sayOnce('Waiting for the moves that are under way.');
-    await cluster.withLease(() => mover.finishEarlierRun(0));
+    await cluster.withLease(() => executor.finishEarlierRun(0));
     const plan = planBalance(traffic.add(await cluster.weigh(settings.sampleMs)), settings);
     if (signal.aborted) return;
     const isUneven = plan.moves.length > 0 && (last === null || hasNews(plan, last, settings.tolerance));
@@ -41,8 +41,8 @@ export async function balanceAlways(cluster: MovableCluster, settings: RunSettin
     last = null;
     await cluster.withLease(async () => {
       // Another command may have begun moves during the measurement.
-      await mover.finishEarlierRun(0);
-      await mover.carryOut(plan.moves);
+      await executor.finishEarlierRun(0);
+      await executor.execute(plan.moves);
     });
     last = plan;
   };
@@ -54,7 +54,7 @@ export async function balanceAlways(cluster: MovableCluster, settings: RunSettin
       if (!isRecoverable(error)) throw error;
       sayOnce(error.message);
       wasUneven = false;
-      await cluster.sleep(restAfterStop * everyMs);
+      await cluster.sleep(pauseAfterStop * everyMs);
     }
   }
 }

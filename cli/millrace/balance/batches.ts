@@ -1,13 +1,13 @@
 /** Divides a plan into the groups of moves that run at the same time, and tells how long they take. */
-import { copiedBytes, gainers, type PlannedMove, sumOf } from './model.ts';
+import { copiedBytes, gainers, type PlannedReassignment, sumOf } from './model.ts';
 
 /** An interrupted batch is cancelled, so this is about the most work that is lost, or else one partition. */
 const batchSeconds = 60;
 /** The list of a topic's throttled replicas may have 32,767 characters. */
 const maxMoves = 200;
 
-export interface MoveBatch {
-  readonly moves: readonly PlannedMove[];
+export interface ReassignmentBatch {
+  readonly moves: readonly PlannedReassignment[];
   readonly bytes: number;
   /** The most that one broker sends or receives: the throttle holds for each broker, so this decides the time. */
   readonly busiestBytes: number;
@@ -19,7 +19,7 @@ class Flows {
   max = 0;
 
   /** False, and nothing is added, if a broker that has work already would get more than `limit`. */
-  add(move: PlannedMove, limit: number, size: (move: PlannedMove) => number): boolean {
+  add(move: PlannedReassignment, limit: number, size: (move: PlannedReassignment) => number): boolean {
     const gaining = gainers(move);
     const parts = gaining.map((id): [string, number] => [`to ${id}`, size(move)]);
     parts.push([`from ${move.of.leader}`, gaining.length * size(move)]);
@@ -34,9 +34,9 @@ class Flows {
 }
 
 /** The order stays, but a move may pass those that wait for other brokers. */
-export function batchesOf(moves: readonly PlannedMove[], bytesPerSecond: number): MoveBatch[] {
-  const batches: MoveBatch[] = [];
-  let waiting: PlannedMove[] = [];
+export function batchesOf(moves: readonly PlannedReassignment[], bytesPerSecond: number): ReassignmentBatch[] {
+  const batches: ReassignmentBatch[] = [];
+  let waiting: PlannedReassignment[] = [];
   for (let next = 0; next < moves.length || waiting.length > 0; ) {
     const offered = [...waiting, ...moves.slice(next, next + maxMoves - waiting.length)];
     next += offered.length - waiting.length;
@@ -48,13 +48,13 @@ export function batchesOf(moves: readonly PlannedMove[], bytesPerSecond: number)
   return batches;
 }
 
-const sizeOf = ({ of }: PlannedMove): number => of.sizeBytes;
+const sizeOf = ({ of }: PlannedReassignment): number => of.sizeBytes;
 
-export function batchOf(moves: readonly PlannedMove[]): MoveBatch {
+export function batchOf(moves: readonly PlannedReassignment[]): ReassignmentBatch {
   return { moves, bytes: sumOf(moves, copiedBytes), busiestBytes: busiest(moves, sizeOf) };
 }
 
-function busiest(moves: readonly PlannedMove[], size: (move: PlannedMove) => number): number {
+function busiest(moves: readonly PlannedReassignment[], size: (move: PlannedReassignment) => number): number {
   const flows = new Flows();
   for (const move of moves) flows.add(move, Infinity, size);
   return flows.max;
@@ -64,7 +64,7 @@ function busiest(moves: readonly PlannedMove[], size: (move: PlannedMove) => num
  * Brokers count what producers go on writing to a throttled partition against the throttle, for every follower. The
  * rate has to be higher by that much, or the new replica of a busy partition never catches up.
  */
-export function liveBytesPerSecond(moves: readonly PlannedMove[]): number {
+export function liveBytesPerSecond(moves: readonly PlannedReassignment[]): number {
   return busiest(moves, (move) => {
     const followers = move.of.replicas.length - 1 + gainers(move).length;
     return (move.of.inBytesPerSecond * followers) / Math.max(1, gainers(move).length);
@@ -72,6 +72,6 @@ export function liveBytesPerSecond(moves: readonly PlannedMove[]): number {
 }
 
 /** No run is quicker than its throttle allows. */
-export function minMs(batches: readonly MoveBatch[], bytesPerSecond: number): number {
+export function minMs(batches: readonly ReassignmentBatch[], bytesPerSecond: number): number {
   return (1000 * sumOf(batches, ({ busiestBytes }) => busiestBytes)) / bytesPerSecond;
 }

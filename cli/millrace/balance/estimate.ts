@@ -1,7 +1,7 @@
 /** How far a run is, and how long the rest will take. */
 
 import { sizeText } from '../../kit/size-text.ts';
-import { type MoveBatch, minMs } from './batches.ts';
+import { type ReassignmentBatch, minMs } from './batches.ts';
 import { timeText } from './explain.ts';
 import { sumOf } from './model.ts';
 
@@ -11,7 +11,7 @@ const minObservedMs = 5000;
 const memoryMs = 120_000;
 
 export class RunEstimate {
-  private readonly batches: readonly MoveBatch[];
+  private readonly batches: readonly ReassignmentBatch[];
   private at = 0;
   /** Of the present batch, from 0 to 1. */
   private donePart = 0;
@@ -21,7 +21,7 @@ export class RunEstimate {
   /** The time of the quickest batch: what even an empty one takes. */
   private overheadMs = Infinity;
 
-  constructor(batches: readonly MoveBatch[]) {
+  constructor(batches: readonly ReassignmentBatch[]) {
     this.batches = batches;
   }
 
@@ -47,7 +47,7 @@ export class RunEstimate {
 
   text(bytesPerSecond: number): string {
     const [done, rest] = [this.batches.slice(0, this.at), this.batches.slice(this.at)];
-    const count = (some: readonly MoveBatch[]): string => sumOf(some, ({ moves }) => moves.length).toLocaleString('en');
+    const count = (some: readonly ReassignmentBatch[]): string => sumOf(some, ({ moves }) => moves.length).toLocaleString('en');
     const copied = sumOf(done, ({ bytes }) => bytes) + this.donePart * (rest[0]?.bytes ?? 0);
     const all = sumOf(this.batches, ({ bytes }) => bytes);
     const progress = `${count(done)} of ${count(this.batches)} done, ${sizeText(copied)} of ${sizeText(all)} copied`;
@@ -60,7 +60,7 @@ export class RunEstimate {
     return Math.min(bytesPerSecond, (1000 * this.observedBytes) / this.observedMs);
   }
 
-  private restText(rest: readonly MoveBatch[], bytesPerSecond: number): string {
+  private restText(rest: readonly ReassignmentBatch[], bytesPerSecond: number): string {
     const bytes = sumOf(rest, ({ busiestBytes }) => busiestBytes) - this.donePart * rest[0].busiestBytes;
     const overheadMs = this.at === 0 ? 0 : this.overheadMs * rest.length;
     const leftAt = (speed: number): string => timeText(Math.max(1, (1000 * bytes) / speed + overheadMs));

@@ -8,8 +8,8 @@ import {
   gainers,
   type Imbalance,
   type LoadMeasure,
-  type MoveCause,
-  type PlannedMove,
+  type ReassignmentCause,
+  type PlannedReassignment,
   type StuckReplica,
   sumOf,
 } from './model.ts';
@@ -49,7 +49,7 @@ function imbalanceText({ broker, measure, load, share }: Imbalance, isFuture: bo
   return `broker ${broker} ${isFuture ? `would ${verb}` : `${verb}s`} ${what} (its share is ${amountText(measure, share)})`;
 }
 
-function causeText(cause: MoveCause): string {
+function causeText(cause: ReassignmentCause): string {
   switch (cause.kind) {
     case 'imbalance':
       return imbalanceText(cause, cause.isAfterMoves);
@@ -66,7 +66,7 @@ function causeText(cause: MoveCause): string {
   }
 }
 
-export function moveSentence(move: PlannedMove): string {
+export function moveSentence(move: PlannedReassignment): string {
   const { of, to, causes } = move;
   const gaining = gainers(move);
   const losing = of.replicas.filter((id) => !to.includes(id));
@@ -80,7 +80,7 @@ export function moveSentence(move: PlannedMove): string {
   return `${partitionName(of)} ${deeds.join(' and ')}, because ${reasons.join(', and ')}.`;
 }
 
-export function summaryText(moves: readonly PlannedMove[]): string {
+export function summaryText(moves: readonly PlannedReassignment[]): string {
   const copying = moves.filter((move) => gainers(move).length > 0).length;
   const leads = countText(moves.length - copying, 'change');
   return `${countText(copying, 'move')} with ${sizeText(sumOf(moves, copiedBytes))} to copy, and ${leads} of leader`;

@@ -11,8 +11,8 @@ import { pause } from '../../kit/pause.ts';
 import type { WithLease } from '../lease/cluster-lease.ts';
 import type { Lease } from '../lease/lease.ts';
 import { MarkedThrottle } from './marked-throttle.ts';
-import { type BalancedBroker, gainers, type PlannedMove, sumOf, type WeighedCluster } from './model.ts';
-import type { ClusterGlance, MovableCluster } from './movable-cluster.ts';
+import { type BalancedBroker, gainers, type PlannedReassignment, sumOf, type WeighedCluster } from './model.ts';
+import type { ClusterProgress, ReassignableCluster } from './movable-cluster.ts';
 import {
   askTimeoutMs,
   type BrokerDisks,
@@ -34,7 +34,7 @@ const harmlessInElections: ReadonlySet<number> = new Set([
 const noTraffic = { inBytesPerSecond: 0, outBytesPerSecond: 0 };
 const noDisks = { isCordoned: false, capacityBytes: null, roomBytes: 0 };
 
-export class LiveCluster implements MovableCluster {
+export class LiveCluster implements ReassignableCluster {
   private readonly client: Client;
   private readonly signal: AbortSignal;
   private readonly surveyor: Surveyor;
@@ -110,12 +110,12 @@ export class LiveCluster implements MovableCluster {
     return new Map(await Promise.all(brokers.map(async (id) => [id, await readDisks(this.client, id, null)] as const)));
   }
 
-  async glance(moves: readonly PlannedMove[]): Promise<ClusterGlance> {
+  async glance(moves: readonly PlannedReassignment[]): Promise<ClusterProgress> {
     // In this order, a move that has just ended is not taken for one that was cancelled.
     const moving = await listReassignments(this.client);
     const survey = await this.survey();
     const up = upIn(survey);
-    const responses = await Promise.all(up.map(async (broker) => ({ broker, ms: await this.respondToMs(broker) })));
+    const responses = await Promise.all(up.map(async (broker) => ({ broker, ms: await this.responseTimeMs(broker) })));
     const slowest = responses.reduce((a, b) => (b.ms > a.ms ? b : a), { broker: -1, ms: 0 });
     const copying = moves.filter(({ of }) => moving.has(partitionName(of)));
     const lackingBytes = await this.lackingBytes(copying, survey);
@@ -123,7 +123,7 @@ export class LiveCluster implements MovableCluster {
   }
 
   /** The request waits in the same queues as those of clients. */
-  private async respondToMs(node: number): Promise<number> {
+  private async responseTimeMs(node: number): Promise<number> {
     const startMs = performance.now();
     try {
       await this.client.call(apiKey.Metadata, { topics: [] }, { node, timeoutMs: askTimeoutMs });
@@ -134,8 +134,8 @@ export class LiveCluster implements MovableCluster {
     }
   }
 
-  private async lackingBytes(moves: readonly PlannedMove[], survey: ClusterSurvey): Promise<Map<string, number>> {
-    const leaderOf = ({ of }: PlannedMove): number => survey.partitions.get(partitionName(of))?.leader ?? -1;
+  private async lackingBytes(moves: readonly PlannedReassignment[], survey: ClusterSurvey): Promise<Map<string, number>> {
+    const leaderOf = ({ of }: PlannedReassignment): number => survey.partitions.get(partitionName(of))?.leader ?? -1;
     const sizes = new Map<number, ReadonlyMap<string, number>>();
     const read = async (node: number): Promise<void> => {
       const own = moves.filter((move) => leaderOf(move) === node || gainers(move).includes(node)).map(({ of }) => of);
@@ -156,7 +156,7 @@ export class LiveCluster implements MovableCluster {
     );
   }
 
-  async reassign(partitions: Parameters<MovableCluster['reassign']>[0]): Promise<RefusedReassignment[]> {
+  async reassign(partitions: Parameters<ReassignableCluster['reassign']>[0]): Promise<RefusedReassignment[]> {
     if (partitions.length === 0) return [];
     await this.confirmLease();
     return alterReassignments(this.client, partitions, true);
@@ -182,7 +182,7 @@ export class LiveCluster implements MovableCluster {
     return this.marked.find(topicsOf(await this.survey()));
   }
 
-  async throttle(moves: readonly PlannedMove[], bytesPerSecond: number): Promise<void> {
+  async throttle(moves: readonly PlannedReassignment[], bytesPerSecond: number): Promise<void> {
     await this.confirmLease();
     return this.marked.set(moves, bytesPerSecond);
   }

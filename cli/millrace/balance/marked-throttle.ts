@@ -10,7 +10,7 @@ import type { Client } from '../../../client/client.ts';
 import { configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { throttledLists as lists, throttledRates as rateKeys } from '../../kit/throttle-configs.ts';
-import { gainers, type PlannedMove } from './model.ts';
+import { gainers, type PlannedReassignment } from './model.ts';
 import { readTopicSettings } from './survey.ts';
 
 /** The last digits of a run's rate. */
@@ -70,12 +70,12 @@ export class MarkedThrottle {
     return names;
   }
 
-  async set(moves: readonly PlannedMove[], bytesPerSecond: number): Promise<void> {
+  async set(moves: readonly PlannedReassignment[], bytesPerSecond: number): Promise<void> {
     const byTopic = Map.groupBy(moves, ({ of }) => of.topic);
     for (const topic of byTopic.keys()) this.topics.add(topic);
     const settings = await readTopicSettings(this.client, [...this.topics], Object.values(lists));
     const topics = [...settings].map(([topic, values]) => {
-      const listed = (key: string, brokers: (move: PlannedMove) => readonly number[]) => {
+      const listed = (key: string, brokers: (move: PlannedReassignment) => readonly number[]) => {
         const entries = (byTopic.get(topic) ?? []).flatMap((move) =>
           brokers(move).map((id) => `${move.of.partition}:${id}`),
         );

@@ -64,18 +64,18 @@ export interface Imbalance {
   readonly isAfterMoves: boolean;
 }
 
-export type MoveCause =
+export type ReassignmentCause =
   | Imbalance
   | { readonly kind: 'leaving'; readonly broker: number }
   | { readonly kind: 'rack'; readonly rack: string | null }
   | { readonly kind: 'exchange'; readonly partner: TopicPartition }
   | { readonly kind: 'preferred' | 'unfinished' };
 
-export interface PlannedMove {
+export interface PlannedReassignment {
   /** As it is before the move. */
   readonly of: WeighedPartition;
   readonly to: readonly number[];
-  readonly causes: readonly MoveCause[];
+  readonly causes: readonly ReassignmentCause[];
 }
 
 /** A replica that cannot leave its broker. */
@@ -94,7 +94,7 @@ export interface BrokerWeights {
 
 export interface BalancePlan {
   /** Those that copy least come first. */
-  readonly moves: readonly PlannedMove[];
+  readonly moves: readonly PlannedReassignment[];
   readonly brokers: readonly BrokerWeights[];
   readonly stuck: readonly StuckReplica[];
   /** Imbalances that no reassignment can fix. */
@@ -106,11 +106,11 @@ export interface BalancePlan {
 }
 
 /** The brokers that get a copy of the partition. */
-export function gainers({ of, to }: PlannedMove): number[] {
+export function gainers({ of, to }: PlannedReassignment): number[] {
   return to.filter((id) => !of.replicas.includes(id));
 }
 
-export function copiedBytes(move: PlannedMove): number {
+export function copiedBytes(move: PlannedReassignment): number {
   return gainers(move).length * move.of.sizeBytes;
 }
 

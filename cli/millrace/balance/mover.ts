@@ -7,12 +7,12 @@ import { CommandError } from '../../kit/command-error.ts';
 import { countText } from '../../kit/count-text.ts';
 import { sizeText } from '../../kit/size-text.ts';
 import { LeaseLost } from '../lease/lease.ts';
-import { batchesOf, batchOf, liveBytesPerSecond, type MoveBatch } from './batches.ts';
+import { batchesOf, batchOf, liveBytesPerSecond, type ReassignmentBatch } from './batches.ts';
 import { RunEstimate } from './estimate.ts';
 import { moveSentence, namesText, timeText } from './explain.ts';
-import { gainers, isSameOrder, type PlannedMove, sumOf } from './model.ts';
-import type { ClusterGlance, MovableCluster } from './movable-cluster.ts';
-import { sufferingIn } from './suffering.ts';
+import { gainers, isSameOrder, type PlannedReassignment, sumOf } from './model.ts';
+import type { ClusterProgress, ReassignableCluster } from './movable-cluster.ts';
+import { healthProblemIn } from './suffering.ts';
 
 const firstPauseMs = 100;
 const longestPauseMs = 2000;
@@ -28,7 +28,7 @@ const maxHalvings = 4;
 /** A batch that has not come closer to its end for so long never will. */
 const stallMs = 600_000;
 
-export interface MoveSettings {
+export interface ReassignmentSettings {
   /** For each broker, in each direction. */
   readonly bytesPerSecond: number;
   readonly slowestResponseMs: number;
@@ -39,15 +39,15 @@ export interface MoveSettings {
 /** A run ended early, and has tidied up. */
 export class RunStopped extends CommandError {}
 
-export class Mover {
-  private readonly cluster: MovableCluster;
-  private readonly settings: MoveSettings;
+export class ReassignmentExecutor {
+  private readonly cluster: ReassignableCluster;
+  private readonly settings: ReassignmentSettings;
   private halvings = 0;
   private troubleSinceMs: number | null = null;
   private rateSinceMs = 0;
   private saidMs = 0;
 
-  constructor(cluster: MovableCluster, settings: MoveSettings) {
+  constructor(cluster: ReassignableCluster, settings: ReassignmentSettings) {
     this.cluster = cluster;
     this.settings = settings;
   }
@@ -68,7 +68,7 @@ export class Mover {
     }
     if (moving.size === 0) return cluster.throttle([], 0);
     this.settings.say(`An earlier run left ${countText(moving.size, 'move')} unfinished.`);
-    const moves = (await cluster.weigh(sampleMs)).partitions.flatMap((now): PlannedMove[] => {
+    const moves = (await cluster.weigh(sampleMs)).partitions.flatMap((now): PlannedReassignment[] => {
       const ongoing = moving.get(partitionName(now));
       if (ongoing === undefined) return [];
       const without = (ids: readonly number[]): number[] => ongoing.replicas.filter((id) => !ids.includes(id));
@@ -79,7 +79,7 @@ export class Mover {
   }
 
   /** Throws RunStopped, CommandError, KafkaError, NoResponse. */
-  async carryOut(moves: readonly PlannedMove[]): Promise<void> {
+  async execute(moves: readonly PlannedReassignment[]): Promise<void> {
     if (moves.length > 0) await this.run(batchesOf(moves, this.settings.bytesPerSecond));
   }
 
@@ -87,11 +87,11 @@ export class Mover {
     return this.settings.bytesPerSecond / 2 ** this.halvings;
   }
 
-  private async run(batches: readonly MoveBatch[]): Promise<void> {
+  private async run(batches: readonly ReassignmentBatch[]): Promise<void> {
     const { cluster } = this;
     const start = await cluster.glance([]);
     const estimate = new RunEstimate(batches);
-    let begun: readonly PlannedMove[] = [];
+    let begun: readonly PlannedReassignment[] = [];
     this.troubleSinceMs = null;
     this.saidMs = cluster.nowMs();
     try {
@@ -111,16 +111,16 @@ export class Mover {
     await cluster.throttle([], 0);
   }
 
-  private async whenWell(start: ClusterGlance): Promise<ClusterGlance> {
+  private async whenWell(start: ClusterProgress): Promise<ClusterProgress> {
     for (; ; await this.cluster.sleep(longestPauseMs)) {
       const now = await this.cluster.glance([]);
-      const trouble = sufferingIn(now, start, this.settings.slowestResponseMs);
+      const trouble = healthProblemIn(now, start, this.settings.slowestResponseMs);
       await this.react(trouble, []);
       if (trouble === null) return now;
     }
   }
 
-  private isStillPossible({ of, to, causes }: PlannedMove, { partitions, moving }: ClusterGlance): boolean {
+  private isStillPossible({ of, to, causes }: PlannedReassignment, { partitions, moving }: ClusterProgress): boolean {
     const name = partitionName(of);
     const replicas = partitions.get(name)?.replicas ?? [];
     const isAsPlanned = !moving.has(name) && (isSameOrder(replicas, of.replicas) || isSameOrder(replicas, to));
@@ -129,7 +129,7 @@ export class Mover {
     return false;
   }
 
-  private async begin(moves: readonly PlannedMove[], { moving }: ClusterGlance): Promise<void> {
+  private async begin(moves: readonly PlannedReassignment[], { moving }: ClusterProgress): Promise<void> {
     for (const move of moves) this.settings.say(moveSentence(move));
     await this.throttle(moves);
     const changed = moves.filter(({ of, to }) => !isSameOrder(of.replicas, to) && !moving.has(partitionName(of)));
@@ -138,13 +138,13 @@ export class Mover {
       throw stopped(`the controller refuses to move ${partitionName(refused)}: ${refused.text}`);
   }
 
-  private throttle(moves: readonly PlannedMove[]): Promise<void> {
+  private throttle(moves: readonly PlannedReassignment[]): Promise<void> {
     const copying = moves.filter((move) => gainers(move).length > 0);
     return this.cluster.throttle(copying, this.bytesPerSecond + liveBytesPerSecond(copying));
   }
 
   /** Until the partitions have their new replicas and leaders. */
-  private async follow(moves: readonly PlannedMove[], start: ClusterGlance, estimate: RunEstimate): Promise<void> {
+  private async follow(moves: readonly PlannedReassignment[], start: ClusterProgress, estimate: RunEstimate): Promise<void> {
     const { cluster } = this;
     let best = { work: Infinity, atMs: 0 };
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(longestPauseMs, pauseMs * 1.5)) {
@@ -163,7 +163,7 @@ export class Mover {
         throw stopped(`the moves have not come closer to their end for ${timeText(stallMs)}. Is the throttle too low?`);
       }
       const undone = astray.length === 0 ? null : `another command has changed ${partitionName(astray[0].of)}`;
-      await this.react(sufferingIn(now, start, this.settings.slowestResponseMs) ?? undone, copying);
+      await this.react(healthProblemIn(now, start, this.settings.slowestResponseMs) ?? undone, copying);
       if (nowMs - this.saidMs >= progressEveryMs) this.sayProgress(estimate);
       await cluster.sleep(Math.max(pauseMs, Math.min(progressEveryMs, pausePerLook * (nowMs - askedMs))));
     }
@@ -175,7 +175,7 @@ export class Mover {
   }
 
   /** Changes the throttle, or throws RunStopped. */
-  private async react(trouble: string | null, moves: readonly PlannedMove[]): Promise<void> {
+  private async react(trouble: string | null, moves: readonly PlannedReassignment[]): Promise<void> {
     if (this.settings.signal.aborted) throw stopped('the run was interrupted');
     const nowMs = this.cluster.nowMs();
     this.troubleSinceMs = trouble === null ? null : (this.troubleSinceMs ?? nowMs);
@@ -191,7 +191,7 @@ export class Mover {
   }
 
   /** Cancels what is under way, and removes the throttle. */
-  private async giveUp(moves: readonly PlannedMove[], cause: Error): Promise<void> {
+  private async giveUp(moves: readonly PlannedReassignment[], cause: Error): Promise<void> {
     const { cluster, settings } = this;
     try {
       const now = await cluster.glance([]);
@@ -216,7 +216,7 @@ function stopped(reason: string): RunStopped {
 }
 
 /** `astray` also for a moment after a change, until the broker that is asked has heard of it. */
-function stageOf({ of, to }: PlannedMove, now: ClusterGlance): 'copying' | 'electable' | 'astray' | 'done' {
+function stageOf({ of, to }: PlannedReassignment, now: ClusterProgress): 'copying' | 'electable' | 'astray' | 'done' {
   const name = partitionName(of);
   const found = now.partitions.get(name);
   if (found === undefined) return 'done';
@@ -226,7 +226,7 @@ function stageOf({ of, to }: PlannedMove, now: ClusterGlance): 'copying' | 'elec
 }
 
 /** Not if the old replicas alone would be fewer in sync than the minimum, and fewer than there are now. */
-function mayCancel({ of }: PlannedMove, { partitions }: ClusterGlance): boolean {
+function mayCancel({ of }: PlannedReassignment, { partitions }: ClusterProgress): boolean {
   const { inSync } = partitions.get(partitionName(of))!;
   return inSync.filter((id) => of.replicas.includes(id)).length >= Math.min(of.minInSync, inSync.length);
 }

@@ -4,14 +4,14 @@ import { sizeText } from '../../kit/size-text.ts';
 import { batchesOf, minMs } from './batches.ts';
 import { shortcomings, stuckSentences, summaryText, timeText } from './explain.ts';
 import type { BalanceGoals, BalancePlan, WeighedCluster } from './model.ts';
-import type { MovableCluster } from './movable-cluster.ts';
-import { Mover, type MoveSettings } from './mover.ts';
+import type { ReassignableCluster } from './movable-cluster.ts';
+import { ReassignmentExecutor, type ReassignmentSettings } from './mover.ts';
 import { planBalance } from './planner.ts';
 
 /** Topics may be created on a leaving broker while it is emptied, if it cannot be cordoned. */
 const maxPasses = 5;
 
-export interface RunSettings extends MoveSettings, BalanceGoals {
+export interface RunSettings extends ReassignmentSettings, BalanceGoals {
   readonly sampleMs: number;
 }
 
@@ -29,17 +29,17 @@ export function planSummary({ moves }: BalancePlan, bytesPerSecond: number): str
 }
 
 /** Throws CommandError unless the leaving brokers are empty in the end. */
-export async function balanceOnce(cluster: MovableCluster, settings: RunSettings): Promise<void> {
+export async function balanceOnce(cluster: ReassignableCluster, settings: RunSettings): Promise<void> {
   const { say, leaving, sampleMs } = settings;
-  const mover = new Mover(cluster, settings);
-  await mover.finishEarlierRun(sampleMs);
+  const executor = new ReassignmentExecutor(cluster, settings);
+  await executor.finishEarlierRun(sampleMs);
   if (sampleMs > 0) say(`Measuring the traffic for ${timeText(sampleMs)}.`);
   let plan = planFor(await cluster.weigh(sampleMs), settings);
   for (let pass = 0; pass < maxPasses; pass++) {
     if (plan.stuck.length > 0) throw new CommandError(stuckSentences(plan.stuck).join('\n'));
     if (pass > 0 && plan.moves.length === 0) return;
     for (const line of [...shortcomings(plan), planSummary(plan, settings.bytesPerSecond)]) say(line);
-    await mover.carryOut(plan.moves);
+    await executor.execute(plan.moves);
     if (leaving.length === 0) return;
     plan = planBalance(await cluster.weigh(0), { ...settings, evensOut: false });
   }

@@ -7,62 +7,62 @@ import {
   isSameOrder,
   type LoadMeasure,
   measures,
-  type PlannedMove,
+  type PlannedReassignment,
   type StuckReplica,
   type WeighedCluster,
   type WeighedPartition,
 } from './model.ts';
-import { firstOfLeader, Holder, Piece } from './scales.ts';
+import { firstOfLeader, BrokerLoadModel, PartitionLoad } from './scales.ts';
 import { setShares } from './shares.ts';
 
 export function planBalance(cluster: WeighedCluster, goals: BalanceGoals): BalancePlan {
-  const { holders, pieces } = layOut(cluster);
-  const isLeaving = ({ broker }: Holder): boolean => goals.leaving.includes(broker.id);
-  const members = holders.filter((each) => each.broker.isUp && !each.broker.isCordoned && !isLeaving(each));
-  const down = holders.filter((each) => !each.broker.isUp && each.pieces.size > 0 && !isLeaving(each));
-  const dealt = new Set([...members, ...holders.filter(isLeaving)]);
-  setShares(members, pieces, (holder) => dealt.has(holder), goals.tolerance);
-  const stuck = holders.filter(isLeaving).flatMap((holder) => empty(holder, members));
+  const { brokerLoads, partitionLoads } = layOut(cluster);
+  const isLeaving = ({ broker }: BrokerLoadModel): boolean => goals.leaving.includes(broker.id);
+  const members = brokerLoads.filter((each) => each.broker.isUp && !each.broker.isCordoned && !isLeaving(each));
+  const down = brokerLoads.filter((each) => !each.broker.isUp && each.partitionLoads.size > 0 && !isLeaving(each));
+  const dealt = new Set([...members, ...brokerLoads.filter(isLeaving)]);
+  setShares(members, partitionLoads, (brokerLoad) => dealt.has(brokerLoad), goals.tolerance);
+  const stuck = brokerLoads.filter(isLeaving).flatMap((brokerLoad) => empty(brokerLoad, members));
   // A broker that restarts would get its share back minutes after it was given away.
   const evensOut = goals.evensOut && down.length === 0;
   if (evensOut) {
-    for (const piece of pieces) if (piece.isWell) spreadOverRacks(piece, members);
+    for (const partitionLoad of partitionLoads) if (partitionLoad.isWell) spreadOverRacks(partitionLoad, members);
     evenOut(members);
   }
-  const moves = pieces.flatMap((piece) => moveOf(piece, evensOut) ?? []);
+  const moves = partitionLoads.flatMap((partitionLoad) => moveOf(partitionLoad, evensOut) ?? []);
   const bytes = new Map(moves.map((move) => [move, copiedBytes(move)]));
   return {
     moves: moves.sort((a, b) => bytes.get(a)! - bytes.get(b)!),
-    brokers: holders.map((each) => ({
+    brokers: brokerLoads.map((each) => ({
       id: each.broker.id,
       takesPart: each.takesPart,
       before: named(each.startLoad),
       after: named(each.load),
     })),
     stuck,
-    left: (evensOut ? members : []).flatMap((holder) =>
-      [...measures.keys()].filter((at) => !holder.isTolerated(at)).map((at) => imbalanceOf(holder, at)),
+    left: (evensOut ? members : []).flatMap((brokerLoad) =>
+      [...measures.keys()].filter((at) => !brokerLoad.isTolerated(at)).map((at) => imbalanceOf(brokerLoad, at)),
     ),
     down: down.map(({ broker }) => broker.id),
-    cordoned: holders.filter((each) => each.broker.isCordoned && !isLeaving(each)).map(({ broker }) => broker.id),
+    cordoned: brokerLoads.filter((each) => each.broker.isCordoned && !isLeaving(each)).map(({ broker }) => broker.id),
   };
 }
 
-function layOut({ brokers, partitions }: WeighedCluster): { holders: Holder[]; pieces: Piece[] } {
-  const holders = brokers.toSorted((a, b) => a.id - b.id).map((broker) => new Holder(broker));
-  const byId = new Map(holders.map((holder) => [holder.broker.id, holder]));
-  const pieces = partitions.toSorted(byName).map((partition, index) => {
+function layOut({ brokers, partitions }: WeighedCluster): { brokerLoads: BrokerLoadModel[]; partitionLoads: PartitionLoad[] } {
+  const brokerLoads = brokers.toSorted((a, b) => a.id - b.id).map((broker) => new BrokerLoadModel(broker));
+  const byId = new Map(brokerLoads.map((brokerLoad) => [brokerLoad.broker.id, brokerLoad]));
+  const partitionLoads = partitions.toSorted(byName).map((partition, index) => {
     const own = partition.replicas.map((id) => byId.get(id)!);
-    const piece = new Piece(partition, index, own);
-    for (const holder of own) {
-      holder.pieces.add(piece);
-      const end = holder === own[0] ? measures.length : firstOfLeader;
-      for (let at = 0; at < end; at++) holder.load[at] += piece.weights[at];
+    const partitionLoad = new PartitionLoad(partition, index, own);
+    for (const brokerLoad of own) {
+      brokerLoad.partitionLoads.add(partitionLoad);
+      const end = brokerLoad === own[0] ? measures.length : firstOfLeader;
+      for (let at = 0; at < end; at++) brokerLoad.load[at] += partitionLoad.weights[at];
     }
-    return piece;
+    return partitionLoad;
   });
-  for (const holder of holders) holder.startLoad = [...holder.load];
-  return { holders, pieces };
+  for (const brokerLoad of brokerLoads) brokerLoad.startLoad = [...brokerLoad.load];
+  return { brokerLoads, partitionLoads };
 }
 
 function byName(a: WeighedPartition, b: WeighedPartition): number {
@@ -76,16 +76,16 @@ function named(load: ArrayLike<number>): Record<LoadMeasure, number> {
 }
 
 /** The largest are placed first, because the small ones fill the gaps. Returns the replicas that must stay. */
-function empty(leaving: Holder, members: readonly Holder[]): StuckReplica[] {
+function empty(leaving: BrokerLoadModel, members: readonly BrokerLoadModel[]): StuckReplica[] {
   const { id: broker } = leaving.broker;
   const stuck: StuckReplica[] = [];
-  for (const piece of [...leaving.pieces].sort((a, b) => b.of.sizeBytes - a.of.sizeBytes)) {
-    const { topic, partition, leader } = piece.of;
-    const to = leader < 0 ? null : bestPlace(piece, leaving, members);
-    if (to !== null) piece.pass(leaving, to, { kind: 'leaving', broker });
+  for (const partitionLoad of [...leaving.partitionLoads].sort((a, b) => b.of.sizeBytes - a.of.sizeBytes)) {
+    const { topic, partition, leader } = partitionLoad.of;
+    const to = leader < 0 ? null : bestPlace(partitionLoad, leaving, members);
+    if (to !== null) partitionLoad.reassign(leaving, to, { kind: 'leaving', broker });
     else if (leader < 0) stuck.push({ topic, partition, broker, reason: 'offline' });
     else {
-      const reason = members.every((each) => piece.holders.includes(each)) ? 'brokers' : 'room';
+      const reason = members.every((each) => partitionLoad.brokerLoads.includes(each)) ? 'brokers' : 'room';
       stuck.push({ topic, partition, broker, reason });
     }
   }
@@ -93,37 +93,37 @@ function empty(leaving: Holder, members: readonly Holder[]): StuckReplica[] {
 }
 
 /** Moves replicas out of racks that have two more of them than another rack. */
-function spreadOverRacks(piece: Piece, members: readonly Holder[]): void {
+function spreadOverRacks(partitionLoad: PartitionLoad, members: readonly BrokerLoadModel[]): void {
   // From the last, so that the leader stays.
-  for (const from of piece.holders.toReversed()) {
-    const others = piece.inRackOf(from, from);
+  for (const from of partitionLoad.brokerLoads.toReversed()) {
+    const others = partitionLoad.inRackOf(from, from);
     if (others === 0 || !from.takesPart) continue;
-    const to = bestPlace(piece, from, members, others - 1);
-    if (to !== null) piece.pass(from, to, { kind: 'rack', rack: from.broker.rack });
+    const to = bestPlace(partitionLoad, from, members, others - 1);
+    if (to !== null) partitionLoad.reassign(from, to, { kind: 'rack', rack: from.broker.rack });
   }
 }
 
 /** In the rack with the fewest replicas of the partition, the broker that is furthest below its shares. */
-function bestPlace(piece: Piece, from: Holder, members: readonly Holder[], maxInRack = Infinity): Holder | null {
-  const end = piece.holders[0] === from ? measures.length : firstOfLeader;
-  let best: Holder | null = null;
+function bestPlace(partitionLoad: PartitionLoad, from: BrokerLoadModel, members: readonly BrokerLoadModel[], maxInRack = Infinity): BrokerLoadModel | null {
+  const end = partitionLoad.brokerLoads[0] === from ? measures.length : firstOfLeader;
+  let best: BrokerLoadModel | null = null;
   let [bestInRack, bestCost] = [maxInRack, Infinity];
   for (const to of members) {
-    const inRack = piece.inRackOf(to, from);
-    if (inRack > bestInRack || piece.holders.includes(to) || !to.hasRoomFor(piece)) continue;
+    const inRack = partitionLoad.inRackOf(to, from);
+    if (inRack > bestInRack || partitionLoad.brokerLoads.includes(to) || !to.hasRoomFor(partitionLoad)) continue;
     let cost = 0;
     for (let at = 0; at < end; at++) {
-      const level = to.level(at);
-      cost += (level + piece.weights[at] / to.aims[at].unit) ** 2 - level ** 2;
+      const level = to.relativeLoad(at);
+      cost += (level + partitionLoad.weights[at] / to.aims[at].unit) ** 2 - level ** 2;
     }
     if (inRack < bestInRack || cost < bestCost) [best, bestInRack, bestCost] = [to, inRack, cost];
   }
   return best;
 }
 
-function moveOf({ of, holders, causes, isWell }: Piece, elects: boolean): PlannedMove | null {
-  const to = holders.map(({ broker }) => broker.id);
+function moveOf({ of, brokerLoads, causes, isWell }: PartitionLoad, elects: boolean): PlannedReassignment | null {
+  const to = brokerLoads.map(({ broker }) => broker.id);
   if (!isSameOrder(to, of.replicas)) return { of, to, causes };
-  const { takesPart } = holders[0];
+  const { takesPart } = brokerLoads[0];
   return elects && isWell && takesPart && of.leader !== to[0] ? { of, to, causes: [{ kind: 'preferred' }] } : null;
 }

@@ -1,5 +1,5 @@
 /** The loads of the brokers while a plan is made, and what a step would do to them. */
-import { type BalancedBroker, type MoveCause, measures, type WeighedPartition } from './model.ts';
+import { type BalancedBroker, type ReassignmentCause, measures, type WeighedPartition } from './model.ts';
 
 /** Indexes into `measures` from here on are loads of the leader alone. */
 export const firstOfLeader = measures.indexOf('bytesOut');
@@ -14,56 +14,56 @@ const minGainPerHarm = 2;
 const minGain = 1e-12;
 
 /** A partition, and where the plan has put it so far. */
-export class Piece {
+export class PartitionLoad {
   readonly of: WeighedPartition;
   /** Its place among all partitions, which decides ties. */
   readonly index: number;
   /** By measure. */
   readonly weights: readonly number[];
   /** The first one leads. */
-  readonly holders: Holder[];
-  readonly causes: MoveCause[] = [];
+  readonly brokerLoads: BrokerLoadModel[];
+  readonly causes: ReassignmentCause[] = [];
   /** Only a partition with all replicas in sync moves for the sake of balance. */
   readonly isWell: boolean;
 
-  constructor(of: WeighedPartition, index: number, holders: Holder[]) {
+  constructor(of: WeighedPartition, index: number, brokerLoads: BrokerLoadModel[]) {
     const { sizeBytes, inBytesPerSecond, outBytesPerSecond, replicas, inSync, leader } = of;
     this.of = of;
     this.index = index;
     this.weights = [sizeBytes, inBytesPerSecond, 1, outBytesPerSecond + inBytesPerSecond * (replicas.length - 1), 1];
-    this.holders = holders;
+    this.brokerLoads = brokerLoads;
     this.isWell = leader >= 0 && replicas.every((id) => inSync.includes(id));
   }
 
   /** Its replicas in the rack of `holder`, without the one on `except`. */
-  inRackOf(holder: Holder, except: Holder): number {
+  inRackOf(brokerLoad: BrokerLoadModel, except: BrokerLoadModel): number {
     let count = 0;
-    for (const each of this.holders) if (each !== except && each.broker.rack === holder.broker.rack) count++;
+    for (const each of this.brokerLoads) if (each !== except && each.broker.rack === brokerLoad.broker.rack) count++;
     return count;
   }
 
   /** Whether `to` can take the part of `from`: as leader if it has a replica, otherwise by getting one. */
-  mayPass(from: Holder, to: Holder): boolean {
-    if (this.holders.includes(to)) return this.holders[0] === from;
-    if (!this.holders.includes(from) || !to.hasRoomFor(this)) return false;
+  mayReassign(from: BrokerLoadModel, to: BrokerLoadModel): boolean {
+    if (this.brokerLoads.includes(to)) return this.brokerLoads[0] === from;
+    if (!this.brokerLoads.includes(from) || !to.hasRoomFor(this)) return false;
     return this.inRackOf(to, from) <= this.inRackOf(from, from);
   }
 
   /** Adds the load that `pass` would take from `from` to `to`, times `sign`. */
-  addPassed(load: Float64Array, from: Holder, to: Holder, sign: number): void {
-    const end = this.holders[0] === from ? measures.length : firstOfLeader;
-    for (let at = this.holders.includes(to) ? firstOfLeader : 0; at < end; at++) load[at] += sign * this.weights[at];
+  addReassigned(load: Float64Array, from: BrokerLoadModel, to: BrokerLoadModel, sign: number): void {
+    const end = this.brokerLoads[0] === from ? measures.length : firstOfLeader;
+    for (let at = this.brokerLoads.includes(to) ? firstOfLeader : 0; at < end; at++) load[at] += sign * this.weights[at];
   }
 
-  pass(from: Holder, to: Holder, cause: MoveCause): void {
-    this.addPassed(from.load, from, to, -1);
-    this.addPassed(to.load, from, to, 1);
-    const [fromAt, toAt] = [this.holders.indexOf(from), this.holders.indexOf(to)];
-    this.holders[fromAt] = to;
-    if (toAt >= 0) this.holders[toAt] = from;
+  reassign(from: BrokerLoadModel, to: BrokerLoadModel, cause: ReassignmentCause): void {
+    this.addReassigned(from.load, from, to, -1);
+    this.addReassigned(to.load, from, to, 1);
+    const [fromAt, toAt] = [this.brokerLoads.indexOf(from), this.brokerLoads.indexOf(to)];
+    this.brokerLoads[fromAt] = to;
+    if (toAt >= 0) this.brokerLoads[toAt] = from;
     else {
-      from.pieces.delete(this);
-      to.pieces.add(this);
+      from.partitionLoads.delete(this);
+      to.partitionLoads.add(this);
       // What a broker has at the start frees no room: it may leave after the new replicas have come.
       if (!this.wasOn(from)) from.roomBytes += this.of.sizeBytes;
       if (!this.wasOn(to)) to.roomBytes -= this.of.sizeBytes;
@@ -71,7 +71,7 @@ export class Piece {
     this.causes.push(cause);
   }
 
-  wasOn({ broker }: Holder): boolean {
+  wasOn({ broker }: BrokerLoadModel): boolean {
     return this.of.replicas.includes(broker.id);
   }
 }
@@ -91,9 +91,9 @@ interface Aim extends Band {
 }
 
 /** A broker, and what the plan has given it so far. */
-export class Holder {
+export class BrokerLoadModel {
   readonly broker: BalancedBroker;
-  readonly pieces = new Set<Piece>();
+  readonly partitionLoads = new Set<PartitionLoad>();
   /** By measure. */
   readonly load = new Float64Array(measures.length);
   /** By measure; empty for a broker that takes no part in the balance. */
@@ -123,12 +123,12 @@ export class Holder {
     this.aims[measure] = { share, unit, ...band(tolerance / 2), tolerated: band(tolerance) };
   }
 
-  hasRoomFor(piece: Piece): boolean {
-    return piece.of.sizeBytes <= this.roomBytes || piece.wasOn(this);
+  hasRoomFor(partitionLoad: PartitionLoad): boolean {
+    return partitionLoad.of.sizeBytes <= this.roomBytes || partitionLoad.wasOn(this);
   }
 
   /** Above 0: it has more than its share. */
-  level(measure: number): number {
+  relativeLoad(measure: number): number {
     const { share, unit } = this.aims[measure];
     return (this.load[measure] - share) / unit;
   }
@@ -151,7 +151,7 @@ function sideOf(load: number, { low, high }: Band): number {
  * Whether passing this load is worth it. The cost of a layout is the sum of the squared distances of all loads from
  * their narrow bands. Each step lowers it, so every plan ends.
  */
-export function isWorthPassing(load: Float64Array, from: Holder, to: Holder): boolean {
+export function isWorthReassigning(load: Float64Array, from: BrokerLoadModel, to: BrokerLoadModel): boolean {
   let gain = 0;
   let harm = 0;
   const compare = (before: number, after: number, unit: number): void => {

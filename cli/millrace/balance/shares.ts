@@ -1,6 +1,6 @@
 /** How much of each measure a broker should have. */
 import { measures, sumOf } from './model.ts';
-import { firstOfLeader, type Holder, type Piece } from './scales.ts';
+import { firstOfLeader, type BrokerLoadModel, type PartitionLoad } from './scales.ts';
 
 /** Halvings of an interval, after which a double has no more digits. */
 const searchSteps = 64;
@@ -12,27 +12,27 @@ const searchSteps = 64;
  * @param isDealt whether the load of a broker is dealt out to the members.
  */
 export function setShares(
-  members: readonly Holder[],
-  pieces: readonly Piece[],
-  isDealt: (holder: Holder) => boolean,
+  members: readonly BrokerLoadModel[],
+  partitionLoads: readonly PartitionLoad[],
+  isDealt: (brokerLoad: BrokerLoadModel) => boolean,
   tolerance: number,
 ): void {
   const racks = [...Map.groupBy(members, ({ broker }) => broker.rack).values()];
   const knowsDisks = members.every(({ broker }) => (broker.capacityBytes ?? 0) > 0);
-  const dealtCounts = pieces.map(({ holders }) => holders.filter(isDealt).length);
+  const dealtCounts = partitionLoads.map(({ brokerLoads }) => brokerLoads.filter(isDealt).length);
   for (const [measure, name] of measures.entries()) {
-    const weightOf = ({ broker }: Holder): number => (name === 'disk' && knowsDisks ? broker.capacityBytes! : 1);
+    const weightOf = ({ broker }: BrokerLoadModel): number => (name === 'disk' && knowsDisks ? broker.capacityBytes! : 1);
     let [total, min, max] = [0, 0, 0];
-    for (const [at, { holders, weights }] of pieces.entries()) {
+    for (const [at, { brokerLoads, weights }] of partitionLoads.entries()) {
       const isOfLeader = measure >= firstOfLeader;
-      const count = isOfLeader ? Number(isDealt(holders[0])) : dealtCounts[at];
+      const count = isOfLeader ? Number(isDealt(brokerLoads[0])) : dealtCounts[at];
       total += weights[measure] * count;
       min += isOfLeader ? 0 : weights[measure] * Math.floor(count / racks.length);
       max += weights[measure] * Math.ceil(count / racks.length);
     }
     const rackWeights = racks.map((rack) => sumOf(rack, weightOf));
     for (const [at, part] of divide(total, rackWeights, min, max).entries()) {
-      for (const holder of racks[at]) holder.setShare(measure, (part * weightOf(holder)) / rackWeights[at], tolerance);
+      for (const brokerLoad of racks[at]) brokerLoad.setShare(measure, (part * weightOf(brokerLoad)) / rackWeights[at], tolerance);
     }
   }
 }

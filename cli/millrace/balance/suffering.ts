@@ -1,10 +1,10 @@
 /** Tells from what any client can see whether clients are worse off than at the start of a run. */
 import { countText } from '../../kit/count-text.ts';
 import { namesText } from './explain.ts';
-import type { ClusterGlance } from './movable-cluster.ts';
+import type { ClusterProgress } from './movable-cluster.ts';
 
 /** Null if they are not. */
-export function sufferingIn(now: ClusterGlance, start: ClusterGlance, slowestResponseMs: number): string | null {
+export function healthProblemIn(now: ClusterProgress, start: ClusterProgress, slowestResponseMs: number): string | null {
   const gone = [...start.up].find((id) => !now.up.has(id));
   if (gone !== undefined) return `broker ${gone} is down`;
   const offline: string[] = [];

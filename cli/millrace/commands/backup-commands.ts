@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { PlaceFlags } from '../backup/place-commands.ts';
+import type { DestinationFlags } from '../backup/place-commands.ts';
 import { type Context, wholeNumber } from '../context.ts';
 import { parseRate } from './balance.ts';
 
@@ -36,7 +36,7 @@ function parseListener(text: string): { host: string; port: number } {
 
 const words = (text: string, earlier: readonly string[] = []): string[] => [...earlier, ...text.split(',')];
 
-function withPlace(command: Command, flag: '--to' | '--from'): Command {
+function withDestination(command: Command, flag: '--to' | '--from'): Command {
   const place = new Option(`${flag} <place>`, 's3://BUCKET/PREFIX or a directory').env('MILLRACE_BACKUPS');
   return command
     .addOption(place.makeOptionMandatory())
@@ -48,7 +48,7 @@ export function addCreate(backup: Command, context: Context): void {
     '--segment-size <bytes>',
     'the segment size; two segments are buffered for each partition in progress',
   );
-  withPlace(backup.command('create'), '--to')
+  withDestination(backup.command('create'), '--to')
     .description('take an incremental backup of the running cluster')
     .option('--topics <a,b>', 'only these topics and their committed offsets; * is a wildcard', parseTopics)
     .option('--every <span>', 'keep running, and take a backup at this interval, such as 15m or 1h', (text) =>
@@ -72,22 +72,22 @@ export function addCreate(backup: Command, context: Context): void {
 
 export function addMaintenance(backup: Command, context: Context): void {
   const load = () => import('../backup/place-commands.ts');
-  const flagsOf = (command: Command) => command.optsWithGlobals<PlaceFlags>();
+  const flagsOf = (command: Command) => command.optsWithGlobals<DestinationFlags>();
 
-  withPlace(backup.command('list [id]'), '--from')
+  withDestination(backup.command('list [id]'), '--from')
     .description('list the backups in a location, or the topics in one backup')
     .action(async (id: string | undefined, _options: object, command: Command) => {
       await (await load()).list(id, flagsOf(command), context);
     });
 
-  withPlace(backup.command('verify [id]'), '--from')
+  withDestination(backup.command('verify [id]'), '--from')
     .description('verify the checksums and offsets of a backup, by default the latest')
     .option('--all', 'verify every backup')
     .action(async (id: string | undefined, _options: object, command: Command) => {
       await (await load()).verify(id, flagsOf(command), context);
     });
 
-  withPlace(backup.command('prune'), '--from')
+  withDestination(backup.command('prune'), '--from')
     .description('delete backups that no --keep option retains, and leftovers of interrupted backups')
     .option('--keep-last <count>', 'keep this many of the latest backups', wholeNumber(1))
     .option('--keep-within <span>', 'keep backups newer than this, such as 48h or 7d', (text) => parseSpan(text))

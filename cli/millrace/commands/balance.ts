@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { CommandError } from '../../kit/command-error.ts';
-import { balanceAlways } from '../balance/always.ts';
+import { balanceContinuously } from '../balance/always.ts';
 import { amountText, moveSentence, shortcomings } from '../balance/explain.ts';
 import { type BalancePlan, copiedBytes, measures } from '../balance/model.ts';
 import { balanceOnce, planFor, planSummary } from '../balance/once.ts';
@@ -101,7 +101,7 @@ export function addBalance(program: Command, context: Context): void {
     .action((flags: MoveFlags & { readonly every: number }, command: Command) =>
       withCluster(context, command, { waitMs: null, say: log }, async (cluster, signal) => {
         await warnOfOwnThrottles(cluster, log);
-        await balanceAlways(cluster, runSettings(flags, signal, log), 1000 * flags.every);
+        await balanceContinuously(cluster, runSettings(flags, signal, log), 1000 * flags.every);
       }),
     );
 }

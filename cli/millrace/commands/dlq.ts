@@ -143,7 +143,7 @@ function bytesCell(name: string, bytes: Uint8Array | null): Row {
 
 function letterRow(letter: DeadLetter, isShort: boolean): Row {
   const { source, message, target, refusal: error } = letter;
-  const isCut = isShort && message !== null && message.length > messageLength;
+  const isShortened = isShort && message !== null && message.length > messageLength;
   return {
     letter: placeText(letter),
     time: timeText(letter.timestampMs),
@@ -154,7 +154,7 @@ function letterRow(letter: DeadLetter, isShort: boolean): Row {
       : { target, refusal: error }),
     deliveries: letter.deliveryCount,
     replayed: letter.replayedMs === null ? null : timeText(letter.replayedMs),
-    message: isCut ? `${message.slice(0, messageLength - 1)}…` : message,
+    message: isShortened ? `${message.slice(0, messageLength - 1)}…` : message,
   };
 }
 

@@ -61,9 +61,9 @@ export function addNodeLife(program: Command, context: Context): void {
     .option(...timeout)
     .action((id: number, flags: MoveFlags & { readonly remove?: boolean }, command: Command) =>
       withWork(command, async (work) => {
-        const { drainNode } = await import('../node/drain.ts');
+        const { decommissionNode } = await import('../node/drain.ts');
         await warnOfOwnThrottles(work.cluster, say);
-        await drainNode(work, id, runSettings(flags, work.signal, say), flags.remove === true);
+        await decommissionNode(work, id, runSettings(flags, work.signal, say), flags.remove === true);
       }),
     );
 

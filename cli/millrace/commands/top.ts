@@ -5,7 +5,7 @@ import { NoResponse } from '../../../client/errors.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type Context, cellText, wholeNumber } from '../context.ts';
 import { LiveScreen } from '../top/live-screen.ts';
-import { ClusterWatch } from '../top/overview.ts';
+import { ClusterMonitor } from '../top/overview.ts';
 import { screenOf } from '../top/screen.ts';
 
 interface TopOptions {
@@ -28,7 +28,7 @@ export function addTop(program: Command, context: Context): void {
     .option('--once', 'print one view and exit, which is the default if the output is not a terminal')
     .action(async (options: TopOptions, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
-        const watch = new ClusterWatch(client);
+        const watch = new ClusterMonitor(client);
         const isLive = options.once !== true && format === 'table' && isTerminal(context.streams.stdout);
         if (isLive) await showLive(watch, options, context);
         else await printOnce(watch, options, format === 'json', context);
@@ -40,7 +40,7 @@ function isTerminal(stream: object): boolean {
   return 'isTTY' in stream && stream.isTTY === true;
 }
 
-async function printOnce(watch: ClusterWatch, options: TopOptions, asJson: boolean, context: Context): Promise<void> {
+async function printOnce(watch: ClusterMonitor, options: TopOptions, asJson: boolean, context: Context): Promise<void> {
   const { interval, rows = usualRows } = options;
   await watch.next();
   await sleep(1000 * interval);
@@ -54,7 +54,7 @@ async function printOnce(watch: ClusterWatch, options: TopOptions, asJson: boole
 }
 
 /** Ends at once when told to, also while a broker is silent. */
-async function showLive(watch: ClusterWatch, options: TopOptions, context: Context): Promise<void> {
+async function showLive(watch: ClusterMonitor, options: TopOptions, context: Context): Promise<void> {
   const { interval, rows = Number.POSITIVE_INFINITY } = options;
   const { stdin, stdout } = context.streams;
   const quit = new AbortController();

@@ -81,7 +81,7 @@ export async function apply(
     if (!(await isConfirmed(context.streams.stdin)))
       throw new CommandError('Nothing was changed. In scripts, add --yes.');
   }
-  await carryOutLeased(steps, withLease, tell);
+  await executeLeased(steps, withLease, tell);
   // A removal may have taken the user's own rights away.
   if (steps.length === additions.length) await settle({ ...planning, setsSecrets: false });
   tell(`${counted(changes.length, 'change')} made.`);
@@ -118,27 +118,27 @@ function show({ action, kind, name, details }: Difference, context: Context): vo
 }
 
 /** The lease is taken before the first change, so a rejection leaves the cluster as it was. */
-async function carryOutLeased(steps: readonly Step[], withLease: WithLease, tell: Say): Promise<void> {
+async function executeLeased(steps: readonly Step[], withLease: WithLease, tell: Say): Promise<void> {
   const leased = steps.filter(({ needsLease }) => needsLease);
-  if (leased.length === 0) return carryOut(steps, tell);
+  if (leased.length === 0) return execute(steps, tell);
   try {
     await withLease(async (lease) => {
       for (const step of leased) await step.check?.();
-      await carryOut(steps, tell, lease);
+      await execute(steps, tell, lease);
     });
   } catch (error) {
     if (!(error instanceof LeaseDenied)) throw error;
     // Alter on the cluster is enough for a reassignment, and existing pipelines may have no more than that.
     tell(`note: replicas are reassigned without the cluster's lease: ${error.text}`);
-    await carryOut(steps, tell);
+    await execute(steps, tell);
   }
 }
 
-async function carryOut(steps: readonly Step[], tell: Say, lease?: Lease): Promise<void> {
+async function execute(steps: readonly Step[], tell: Say, lease?: Lease): Promise<void> {
   for (const [at, step] of steps.entries()) {
     try {
       if (step.needsLease) await lease?.confirm();
-      await step.carryOut();
+      await step.execute();
     } catch (error) {
       const made = counted(changesOf(steps.slice(0, at)).length, 'change');
       const failed = namesText(step.changes.map(({ kind, name }) => printable(`${kind} ${name}`)));

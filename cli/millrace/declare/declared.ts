@@ -16,7 +16,7 @@ import type { Field } from './field.ts';
 import type { Secret } from './secrets.ts';
 
 /** Lists of principals and topics multiply. */
-const maxRules = 1_000_000;
+const maxAcls = 1_000_000;
 
 /** As Apache Kafka's commands write the entity that stands for all others. */
 export const defaultName = '<default>';
@@ -106,10 +106,10 @@ export class Declared {
     this.complete.add(kind);
   }
 
-  addRule(rule: AclContent): void {
+  addAcl(rule: AclContent): void {
     this.kinds.add('acls');
     this.rules.set(contentOf(rule), rule);
-    if (this.rules.size > maxRules) throw new CommandError(`the files make more than ${maxRules} ACLs`);
+    if (this.rules.size > maxAcls) throw new CommandError(`the files make more than ${maxAcls} ACLs`);
   }
 
   allow(principal: string, operations: readonly (AclOperation | 'All')[], resources: Resources): void {
@@ -117,7 +117,7 @@ export class Declared {
     const [type, resourceName, pattern = 'literal'] = resources;
     const where = { resourceType: aclResource[type], resourceName, patternType: aclPattern[pattern] };
     const who = { principal, host: wildcard, permissionType: aclPermission.allow };
-    for (const operation of operations) this.addRule({ ...where, ...who, operation: aclOperation[operation] });
+    for (const operation of operations) this.addAcl({ ...where, ...who, operation: aclOperation[operation] });
   }
 
   addQuota(quota: DeclaredQuota, at: Field): void {

@@ -2,7 +2,7 @@ import { stringify } from 'yaml';
 import type { Kind } from './declared.ts';
 import { exportBrokers, exportGroups, planBrokers, planGroups } from './kinds/configs.ts';
 import { exportQuotas, planQuotas } from './kinds/quotas.ts';
-import { exportRules, planRules } from './kinds/rules.ts';
+import { exportAcls, planAcls } from './kinds/rules.ts';
 import { exportSchemas, planSchemas } from './kinds/schemas.ts';
 import { exportTopics, planTopics } from './kinds/topics.ts';
 import { exportUsers, planUsers } from './kinds/users.ts';
@@ -22,7 +22,7 @@ const kinds: Readonly<Record<Kind, KindCalls>> = {
   schemas: { plan: planSchemas, export: exportSchemas },
   quotas: { plan: planQuotas, export: exportQuotas },
   users: { plan: planUsers, export: exportUsers },
-  acls: { plan: planRules, export: exportRules },
+  acls: { plan: planAcls, export: exportAcls },
 };
 
 export interface Plan {

@@ -19,7 +19,7 @@ export interface Step {
   readonly changes: readonly Difference[];
   /** Asks the cluster whether it would accept them. */
   check?(): Promise<void>;
-  carryOut(): Promise<void>;
+  execute(): Promise<void>;
   /** It reassigns replicas, so it needs the cluster's lease. `check` runs again under the lease. */
   readonly needsLease?: true;
   /** The user must confirm it, even without `--prune`. */
@@ -79,7 +79,7 @@ export function stepsOf<T>(things: readonly T[], { changeOf, send, validates, we
   return inRequests(things, weightOf).map((list) => ({
     changes: list.map(changeOf),
     ...(validates ? { check: () => send(list, true) } : {}),
-    carryOut: () => send(list, false),
+    execute: () => send(list, false),
   }));
 }
 

@@ -7,7 +7,7 @@ import { unregisterController } from '../../kit/change-voters.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { countText } from '../../kit/count-text.ts';
 import { stuckSentences } from '../balance/explain.ts';
-import { Mover } from '../balance/mover.ts';
+import { ReassignmentExecutor } from '../balance/mover.ts';
 import { balanceOnce, planFor, type RunSettings } from '../balance/once.ts';
 import type { ClusterSurvey } from '../balance/survey.ts';
 import type { NodeWork } from './node-work.ts';
@@ -24,9 +24,9 @@ import {
   untilSafeToStop,
 } from './steps.ts';
 import { localDaemon, runShell } from './switches.ts';
-import { mayChangeVoters, takeVote } from './votes.ts';
+import { mayChangeVoters, removeVoterOf } from './votes.ts';
 
-export async function drainNode(work: NodeWork, id: number, moving: RunSettings, removes: boolean): Promise<void> {
+export async function decommissionNode(work: NodeWork, id: number, moving: RunSettings, removes: boolean): Promise<void> {
   const [survey, members] = [await work.survey(), await work.members()];
   if (!isKnown(id, survey, members)) throw new CommandError(`The cluster has no node ${id}.`);
   const voters = votersIn(members);
@@ -52,7 +52,7 @@ export async function drainNode(work: NodeWork, id: number, moving: RunSettings,
       `Broker ${id} is down, so a cordon that it has stays. \`millrace node add ${id}\` removes it from a later broker ${id}.`,
     );
   if (isBroker) await refuseLateReplicas(work, id);
-  if (isVoter) await takeVote(work, id);
+  if (isVoter) await removeVoterOf(work, id);
   await unregister(work, id, isBroker, isVoter);
   work.say(`Node ${id} has left the cluster.`);
 }
@@ -75,7 +75,7 @@ async function refuseLateReplicas(work: NodeWork, id: number): Promise<void> {
 }
 
 async function emptyBroker(work: NodeWork, id: number, settings: RunSettings, isUp: boolean): Promise<void> {
-  await new Mover(work.cluster, settings).finishEarlierRun(settings.sampleMs);
+  await new ReassignmentExecutor(work.cluster, settings).finishEarlierRun(settings.sampleMs);
   // Nothing is changed for a drain that cannot end.
   const { stuck } = planFor(await work.cluster.weigh(0), settings);
   if (stuck.length > 0) throw new CommandError(stuckSentences(stuck).join('\n'));
@@ -100,7 +100,7 @@ async function giveUpOneOfTwo(work: NodeWork, id: number, isUp: boolean): Promis
   if (isUp && (await readSetting(work, id, key)) === 'true') {
     throw new CommandError(`Node ${id} is one of two voters, and would take its vote back. Restart it without ${key}.`);
   }
-  await takeVote(work, id);
+  await removeVoterOf(work, id);
 }
 
 async function stop(work: NodeWork, id: number, survey: ClusterSurvey, isBroker: boolean): Promise<void> {

@@ -12,7 +12,7 @@ import type { NodeWork } from './node-work.ts';
 import { partitionsText, votersIn } from './safety.ts';
 import { isKnown, isUpIn, uncordon, untilBrokerIs, untilWhole } from './steps.ts';
 import { runShell, startHere } from './switches.ts';
-import { giveVote, mayChangeVoters } from './votes.ts';
+import { addVoterFor, mayChangeVoters } from './votes.ts';
 
 /** A node on this machine, and the cluster, before anything was done. */
 interface Newcomer {
@@ -62,7 +62,7 @@ async function bringUp(work: NodeWork, { file, config, empty, survey, runs }: Ne
   else await runShell(work, startWith, id, hostOfOwn(config));
   if (!config.isController) return;
   const own = (await readDirectories(config)).find(({ path }) => path === resolve(config.metadataLogDir));
-  await giveVote(work, id, own!.meta!.directoryId, config.originals);
+  await addVoterFor(work, id, own!.meta!.directoryId, config.originals);
   work.say(`Node ${id} votes.`);
 }
 

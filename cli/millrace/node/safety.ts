@@ -62,7 +62,7 @@ export function isCaughtUp({ lag, role }: QuorumMember): boolean {
 }
 
 /** Its replicas that have a leader to copy from, and are not in sync. */
-export function behindOn(id: number, partitions: Iterable<ReplicaPlacement>): ReplicaPlacement[] {
+export function lagOn(id: number, partitions: Iterable<ReplicaPlacement>): ReplicaPlacement[] {
   return [...partitions].filter(
     ({ replicas, inSync, leader }) => leader >= 0 && replicas.includes(id) && !inSync.includes(id),
   );

@@ -7,7 +7,7 @@ import { CommandError } from '../../kit/command-error.ts';
 import { countText } from '../../kit/count-text.ts';
 import { type ClusterSurvey, readMinimums } from '../balance/survey.ts';
 import type { NodeWork } from './node-work.ts';
-import { behindOn, partitionsText, risksOfStop, type StopRisk, votersIn } from './safety.ts';
+import { lagOn, partitionsText, risksOfStop, type StopRisk, votersIn } from './safety.ts';
 
 export const cordonKey = 'cordoned.log.dirs';
 
@@ -81,7 +81,7 @@ export async function untilWhole(work: NodeWork, id: number): Promise<void> {
   work.say(`Broker ${id} serves. Its replicas are catching up.`);
   await work.waitFor(`broker ${id} is in sync`, async () => {
     const survey = await work.survey();
-    const behind = behindOn(id, survey.partitions.values());
+    const behind = lagOn(id, survey.partitions.values());
     if (!isUpIn(survey, id)) return 'it is down again';
     return behind.length === 0 ? null : `it lags in ${partitionsText(behind)}`;
   });

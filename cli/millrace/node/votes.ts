@@ -26,7 +26,7 @@ async function removeVote(work: NodeWork, { id, directoryId }: QuorumMember): Pr
 }
 
 /** Until the controller with this configuration votes, in place of any former directory of its node. */
-export function giveVote(
+export function addVoterFor(
   work: NodeWork,
   id: number,
   directoryId: string | null,
@@ -48,7 +48,7 @@ export function giveVote(
 }
 
 /** Until the node has no vote. It waits while the voters that stay have no majority that works. */
-export function takeVote(work: NodeWork, id: number): Promise<void> {
+export function removeVoterOf(work: NodeWork, id: number): Promise<void> {
   return work.waitFor(`node ${id} has no vote`, async () => {
     const members = await work.members();
     const voter = votersIn(members).find((each) => each.id === id);

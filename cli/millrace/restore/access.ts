@@ -1,5 +1,5 @@
 /** Users, quotas and permissions. What the cluster has by now is never changed. */
-import { allRules, createRules } from '../../../client/access-rules.ts';
+import { describeAcls, createAcls } from '../../../client/access-rules.ts';
 import type { Client } from '../../../client/client.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { allQuotas, changeQuotas, type EntityLimits } from '../../../client/quotas.ts';
@@ -32,7 +32,7 @@ const entityKey = ({ entity }: EntityLimits): string => JSON.stringify(Object.en
 /** What the cluster lacks. */
 export async function planAccess(client: Client, part: AccessPart, notes: string[]): Promise<PlannedAccess> {
   const [rules, credentials, limits] = await Promise.all([
-    allRules(client),
+    describeAcls(client),
     describeCredentials(client),
     allQuotas(client),
   ]);
@@ -62,7 +62,7 @@ export async function restoreAccess(client: Client, { acls, users, quotas }: Pla
     for (const some of inPieces(ofMechanism)) await setCredentials(client, some);
   }
   for (const some of inPieces(quotas)) await changeQuotas(client, some);
-  for (const some of inPieces(acls, 10 * changesPerRequest)) await createRules(client, some);
+  for (const some of inPieces(acls, 10 * changesPerRequest)) await createAcls(client, some);
 }
 
 async function setCredentials(client: Client, users: readonly UserCredential[]): Promise<void> {

@@ -1,6 +1,6 @@
 /** The backups that a restore may use. Each manifest and each list of groups is read once. */
 import type { GroupsPart, Manifest } from '../backup/manifest.ts';
-import type { BackupPlace } from '../backup/place.ts';
+import type { BackupDestination } from '../backup/place.ts';
 import type { Backups } from './choose.ts';
 import { historyOf } from './history.ts';
 import { BackedPartition } from './source.ts';
@@ -9,7 +9,7 @@ export interface ReadBackups extends Backups {
   groups(manifest: Manifest): Promise<GroupsPart>;
 }
 
-export function backupsOf(place: BackupPlace, ids: readonly string[]): ReadBackups {
+export function backupsOf(place: BackupDestination, ids: readonly string[]): ReadBackups {
   const manifests = new Map<string, Promise<Manifest>>();
   const groups = new Map<string, Promise<GroupsPart>>();
   return {

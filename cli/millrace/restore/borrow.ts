@@ -16,7 +16,7 @@ import { type RemoteSegment, segmentState } from '../../../engine/remote/segment
 import { CommandError } from '../../kit/command-error.ts';
 import { pinBackup } from '../backup/locks.ts';
 import type { SegmentEntry } from '../backup/manifest.ts';
-import { type BackupPlace, folders } from '../backup/place.ts';
+import { type BackupDestination, folders } from '../backup/place.ts';
 import type { History } from './history.ts';
 import type { PlannedTopic, RestorePlan } from './plan.ts';
 import type { BackedPartition } from './source.ts';
@@ -25,7 +25,7 @@ const trialMs = 30_000;
 const random = new SystemRandom();
 
 /** Null if a topic's segments can be borrowed. */
-export function whyNotAtOnce(
+export function whyNotInstant(
   configs: ReadonlyMap<string, string>,
   sources: readonly BackedPartition[],
   address: string,
@@ -56,7 +56,7 @@ export function borrowable({ segments, startOffset, indexedOffset }: History, en
 }
 
 /** Keeps prune away from the backups that the cluster will read. Returns the names of the pins. */
-export async function pin(place: BackupPlace, { topics, target: { clusterId } }: RestorePlan): Promise<string[]> {
+export async function pin(place: BackupDestination, { topics, target: { clusterId } }: RestorePlan): Promise<string[]> {
   const uses = topics.flatMap(({ name, isAtOnce, chosen: { manifest, before } }) =>
     isAtOnce ? [manifest.id, ...(before === null ? [] : [before.manifest.id])].map((id) => ({ id, name })) : [],
   );
@@ -81,7 +81,7 @@ function explainReadOnly(error: unknown): never {
 /** Enters the borrowed segments that `__remote_log_metadata` lacks. `ids`: those of the new topics. */
 export async function publish(
   client: Client,
-  place: BackupPlace,
+  place: BackupDestination,
   plan: RestorePlan,
   ids: ReadonlyMap<PlannedTopic, string>,
 ) {

@@ -2,7 +2,7 @@
 import type { Client } from '../../../client/client.ts';
 import { withRetries } from '../../../client/with-retries.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
-import type { BackupPlace } from '../backup/place.ts';
+import type { BackupDestination } from '../backup/place.ts';
 import { inPieces, restoreAccess } from './access.ts';
 import { pin, publish, tryReading } from './borrow.ts';
 import { fill } from './fill.ts';
@@ -20,18 +20,18 @@ export interface RestoreOutcome {
   readonly problems: readonly string[];
 }
 
-export interface Watcher {
+export interface RestoreListener {
   copied(bytes: number): void;
   /** Whether there are topics that wait for the rest of their restore. */
   closed(areClosed: boolean): void;
 }
 
 /** A broker takes one step at a time from a connection, so each of `lanes` fills one partition after the other. */
-export async function carryOut(
+export async function execute(
   lanes: readonly Client[],
-  place: BackupPlace,
+  place: BackupDestination,
   plan: RestorePlan,
-  watcher: Watcher,
+  watcher: RestoreListener,
 ): Promise<RestoreOutcome> {
   const client = lanes[0]!;
   const error = plan.nextProducerId === null ? null : await skipProducerIds(client, plan.nextProducerId);

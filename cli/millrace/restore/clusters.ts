@@ -7,14 +7,14 @@ import { DamagedBackup } from '../backup/documents.ts';
 import { sharesTopics, summariesOf } from '../backup/generations.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { Manifest } from '../backup/manifest.ts';
-import type { BackupPlace } from '../backup/place.ts';
+import type { BackupDestination } from '../backup/place.ts';
 import { topicPattern } from '../backup/topic-patterns.ts';
 import type { Choice } from './choose.ts';
 import type { RestoreDifference } from './differences.ts';
 import { timeText } from './time.ts';
 
 /** Null if the manifest is damaged; that is reported if the restore needs it. */
-async function unlessDamaged(place: BackupPlace, id: string): Promise<Manifest | null> {
+async function unlessDamaged(place: BackupDestination, id: string): Promise<Manifest | null> {
   try {
     return await place.manifest(id);
   } catch (error) {
@@ -23,12 +23,12 @@ async function unlessDamaged(place: BackupPlace, id: string): Promise<Manifest |
   }
 }
 
-async function clusterOf(place: BackupPlace, id: string): Promise<string | null> {
+async function clusterOf(place: BackupDestination, id: string): Promise<string | null> {
   return (await unlessDamaged(place, id))?.clusterId ?? null;
 }
 
 /** Oldest first. `clusterId` null: those of all clusters. Throws CommandError if the cluster has none. */
-export async function backupIdsOf(place: BackupPlace, clusterId: string | null): Promise<string[]> {
+export async function backupIdsOf(place: BackupDestination, clusterId: string | null): Promise<string[]> {
   const ids = await place.backupIds();
   if (clusterId === null) return ids;
   const clusters = new Map<string, string | null>();
@@ -40,7 +40,7 @@ export async function backupIdsOf(place: BackupPlace, clusterId: string | null):
 }
 
 /** A sentence if the oldest backup and the newest few are not all of one cluster. The others are not read. */
-export async function mixedClusters(place: BackupPlace, ids: readonly string[]): Promise<string | null> {
+export async function mixedClusters(place: BackupDestination, ids: readonly string[]): Promise<string | null> {
   const found = await Promise.all([...new Set([ids[0]!, ...ids.slice(-4)])].map((id) => clusterOf(place, id)));
   const clusters = new Set(found.filter((each) => each !== null));
   if (clusters.size < 2) return null;
@@ -53,7 +53,7 @@ export async function mixedClusters(place: BackupPlace, ids: readonly string[]):
  * topic that has been restored from there does not count. `wanted`: the names of `--topics`.
  */
 export async function displacedBackup(
-  place: BackupPlace,
+  place: BackupDestination,
   ids: readonly string[],
   { topics, whole }: Choice,
   wanted: readonly string[] | null,

@@ -6,11 +6,11 @@ import { isReadOnlyError } from '../../../engine/base/object-store.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { DamagedBackup } from '../backup/documents.ts';
 import { Lock } from '../backup/locks.ts';
-import { withPlace } from '../backup/open-place.ts';
-import type { BackupPlace } from '../backup/place.ts';
+import { withDestination } from '../backup/open-place.ts';
+import type { BackupDestination } from '../backup/place.ts';
 import type { CommonOptions, Context } from '../context.ts';
 import { Progress } from '../progress.ts';
-import { carryOut } from './carry-out.ts';
+import { execute } from './carry-out.ts';
 import { mixedClusters } from './clusters.ts';
 import { makePlan, type RestoreOptions, type RestorePlan } from './plan.ts';
 import { RestoreReport } from './report.ts';
@@ -37,7 +37,7 @@ interface Flags extends CommonOptions {
 /** Partitions that are filled at a time. Each holds some 20 MB. */
 const copyLanes = 4;
 /** If they only wait for their logs to begin. */
-const atOnceLanes = 16;
+const instantLanes = 16;
 
 export async function restore(command: Command, context: Context): Promise<void> {
   const flags = command.optsWithGlobals<Flags>();
@@ -59,7 +59,7 @@ export async function restore(command: Command, context: Context): Promise<void>
     skipActiveGroups: flags.skipActiveGroups === true,
     keepRetention: flags.keepRetention === true,
   };
-  await withPlace(flags.from, flags.config, context, async (place) => {
+  await withDestination(flags.from, flags.config, context, async (place) => {
     // A lock would create a directory whose name was mistyped.
     const ids = await place.backupIds();
     if (ids.length === 0) throw new CommandError(`${place.objects.address} has no backup`);
@@ -75,7 +75,7 @@ export async function restore(command: Command, context: Context): Promise<void>
         throw new CommandError('Nothing was restored. To go on with the differences above, add --accept-differences');
       }
       const partitionCount = plan.topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
-      const maxLanes = plan.topics.every(({ isAtOnce }) => isAtOnce) ? atOnceLanes : copyLanes;
+      const maxLanes = plan.topics.every(({ isAtOnce }) => isAtOnce) ? instantLanes : copyLanes;
       const withLanes = (lanes: readonly Client[]): Promise<void> =>
         lanes.length >= Math.min(maxLanes, partitionCount)
           ? run(lanes, place, plan, report, context)
@@ -86,7 +86,7 @@ export async function restore(command: Command, context: Context): Promise<void>
 }
 
 /** Null if the place can only be read, as a snapshot or with the keys of a reader. */
-async function lockOf({ objects }: BackupPlace, report: RestoreReport): Promise<Lock | null> {
+async function lockOf({ objects }: BackupDestination, report: RestoreReport): Promise<Lock | null> {
   try {
     return await Lock.take(objects, 'use', undefined, { onWait: (text) => report.say(text) });
   } catch (error) {
@@ -98,7 +98,7 @@ async function lockOf({ objects }: BackupPlace, report: RestoreReport): Promise<
 
 async function run(
   lanes: readonly Client[],
-  place: BackupPlace,
+  place: BackupDestination,
   plan: RestorePlan,
   report: RestoreReport,
   context: Context,
@@ -106,7 +106,7 @@ async function run(
   const shown = new Progress(context.streams.stderr, 'bytes copied');
   let hasClosedTopics = false;
   try {
-    const outcome = await carryOut(lanes, place, plan, {
+    const outcome = await execute(lanes, place, plan, {
       copied: (bytes) => shown.add(bytes),
       closed: (areClosed) => (hasClosedTopics = areClosed),
     });

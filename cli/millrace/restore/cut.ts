@@ -20,7 +20,7 @@ export interface Closing {
   readonly isCommit: boolean;
 }
 
-export interface PartitionCut {
+export interface RestorePoint {
   /** Exclusive. The markers follow from here on. */
   readonly endOffset: number;
   readonly closings: readonly Closing[];
@@ -46,7 +46,7 @@ const maxTailBatches = 100_000;
 const isMarker = ({ kind }: BatchFacts): boolean => kind === 'commit' || kind === 'abort';
 
 /** Takes the batches of a partition in order, from a place that is known to lie before the time. */
-export class Cutter {
+export class RestorePointFinder {
   /** A batch with a later timestamp has been seen. */
   isPast = false;
   /** As of `endOffset`. */
@@ -116,7 +116,7 @@ export class Cutter {
   }
 
   /** Adds the markers that the transactions of this partition lack. */
-  finish(outcomes: Outcomes): PartitionCut {
+  finish(outcomes: Outcomes): RestorePoint {
     const committed = new Map([...this.pending()].filter(([id, each]) => outcomes.wasCommitted(id, each)));
     for (const { endOffset } of committed.values()) this.moveTo(endOffset);
     const closings: Closing[] = [];

@@ -2,7 +2,7 @@
 import { checkSegment } from '../backup/check-segment.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { SegmentEntry } from '../backup/manifest.ts';
-import type { BackupPlace } from '../backup/place.ts';
+import type { BackupDestination } from '../backup/place.ts';
 import type { BackedPartition } from './source.ts';
 
 /** With more partitions, one listing of the whole place takes fewer requests than one for each. */
@@ -19,7 +19,7 @@ export interface Checks {
   readonly reads: boolean;
 }
 
-export async function findDamage(place: BackupPlace, sources: readonly BackedPartition[], checks: Checks) {
+export async function findDamage(place: BackupDestination, sources: readonly BackedPartition[], checks: Checks) {
   const sizes = new Map<string, number>();
   const used = sources.filter(({ history }) => history.segments.length > 0);
   const listings =

@@ -41,7 +41,7 @@ export async function fill(
   copied: (bytes: number) => void,
 ): Promise<void> {
   const target = targetOf(topic, partition);
-  const finalOffset = partition.cut.endOffset + partition.cut.closings.length;
+  const finalOffset = partition.restorePoint.endOffset + partition.restorePoint.closings.length;
   let [bestOffset, bestMs, round] = [-1, 0, 0];
   for (;;) {
     const fromOffset = await begin(client, topic, partition);
@@ -98,16 +98,16 @@ function endOf(batches: Uint8Array): number {
 }
 
 /** Everything that the log must have from `fromOffset` on. */
-async function* remaining({ timeMs }: PlannedTopic, { records, cut }: PlannedPartition, fromOffset: number) {
+async function* remaining({ timeMs }: PlannedTopic, { records, restorePoint }: PlannedPartition, fromOffset: number) {
   let nextOffset = fromOffset;
-  for await (const run of records.batches(Math.max(fromOffset, records.history.startOffset), cut.endOffset)) {
+  for await (const run of records.batches(Math.max(fromOffset, records.history.startOffset), restorePoint.endOffset)) {
     nextOffset = endOf(run);
     yield run;
   }
-  const epoch = epochAt(records.history.segments, cut.endOffset - 1);
-  const made = cut.closings
-    .map((closing, index) => markerBatch(closing, cut.endOffset + index, epoch, timeMs))
-    .slice(Math.max(0, nextOffset - cut.endOffset));
-  if (nextOffset < cut.endOffset) made.unshift(emptyBatch(cut.endOffset - 1, epoch, timeMs));
+  const epoch = epochAt(records.history.segments, restorePoint.endOffset - 1);
+  const made = restorePoint.closings
+    .map((closing, index) => markerBatch(closing, restorePoint.endOffset + index, epoch, timeMs))
+    .slice(Math.max(0, nextOffset - restorePoint.endOffset));
+  if (nextOffset < restorePoint.endOffset) made.unshift(emptyBatch(restorePoint.endOffset - 1, epoch, timeMs));
   if (made.length > 0) yield Buffer.concat(made);
 }

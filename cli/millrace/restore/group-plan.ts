@@ -31,7 +31,7 @@ export async function planGroups(topics: readonly PlannedTopic[], whole: Manifes
     const byTopic = Map.groupBy(positionsAt(part, earlier, atMs, facts.outcomes), ({ topic }) => topic);
     for (const { name, chosen, partitions } of own) {
       const positions = (byTopic.get(chosen.entry.name) ?? []).filter(({ partition }) => partition < partitions.length);
-      for (const each of positions) addOffset(planned, each, name, partitions[each.partition]!.cut.endOffset);
+      for (const each of positions) addOffset(planned, each, name, partitions[each.partition]!.restorePoint.endOffset);
       facts.differences.push(...inexact(chosen.entry.name, positions));
     }
     const names = new Set(own.map(({ chosen }) => chosen.entry.name));

@@ -7,16 +7,16 @@ import type { RestoredTopic } from '../../../engine/protocol/generated/create-to
 import { CommandError } from '../../kit/command-error.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { SegmentEntry } from '../backup/manifest.ts';
-import type { BackupPlace } from '../backup/place.ts';
+import type { BackupDestination } from '../backup/place.ts';
 import { topicPattern } from '../backup/topic-patterns.ts';
 import { noAccess, type PlannedAccess, planAccess } from './access.ts';
 import { backupWarnings, earlierStates, hasTransactions } from './backup-differences.ts';
 import { backupsOf } from './backups.ts';
-import { borrowable, whyNotAtOnce } from './borrow.ts';
+import { borrowable, whyNotInstant } from './borrow.ts';
 import { type ChosenTopic, choose } from './choose.ts';
 import { backupIdsOf, displacedBackup } from './clusters.ts';
 import { type Contents, checkedSubjects, fitted, threats } from './configs.ts';
-import type { PartitionCut } from './cut.ts';
+import type { RestorePoint } from './cut.ts';
 import { differenceText, type RestoreDifference } from './differences.ts';
 import { planGroups } from './group-plan.ts';
 import { activeGroups, type PlannedGroup } from './groups.ts';
@@ -48,7 +48,7 @@ export interface RestoreOptions {
 
 export interface PlannedPartition {
   readonly records: BackedPartition;
-  readonly cut: PartitionCut;
+  readonly restorePoint: RestorePoint;
   /** The first segments, which stay in the backup; the rest is copied. */
   readonly borrowed: readonly SegmentEntry[];
 }
@@ -86,7 +86,7 @@ export interface RestorePlan {
 }
 
 /** Throws CommandError, DamagedBackup, StoreError and the client's errors. */
-export async function makePlan(client: Client, place: BackupPlace, options: RestoreOptions): Promise<RestorePlan> {
+export async function makePlan(client: Client, place: BackupDestination, options: RestoreOptions): Promise<RestorePlan> {
   const target = await survey(client);
   const ids = await idsToUse(place, target, options);
   const { atMs } = options;
@@ -142,7 +142,7 @@ export async function makePlan(client: Client, place: BackupPlace, options: Rest
 }
 
 /** A restore that goes on must choose as it did at its beginning, whatever backups were taken since. */
-async function idsToUse(place: BackupPlace, { topics }: TargetCluster, options: RestoreOptions): Promise<string[]> {
+async function idsToUse(place: BackupDestination, { topics }: TargetCluster, options: RestoreOptions): Promise<string[]> {
   const ids = await backupIdsOf(place, options.clusterId);
   if (options.backupId !== null) {
     if (ids.includes(options.backupId)) return [options.backupId];
@@ -206,14 +206,14 @@ function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], fa
   notes.push(...targetNotes(chosen, replicationFactor, configs, facts));
   const begun = readMark(target.topics.get(name) ?? '');
   const mayBorrow = begun?.isAtOnce ?? (!options.copy && target.tierAddress !== null);
-  const hindrance = mayBorrow ? whyNotAtOnce(configs, sources, facts.address, target.tierAddress) : null;
+  const hindrance = mayBorrow ? whyNotInstant(configs, sources, facts.address, target.tierAddress) : null;
   if (hindrance !== null && begun !== null) throw new CommandError(`The restore of ${name} cannot go on: ${hindrance}`);
   if (hindrance !== null) notes.push(`its records are copied, because ${hindrance}`);
-  const partitions = planned.map(({ records, cut }) => {
+  const partitions = planned.map(({ records, restorePoint }) => {
     return {
       records,
-      cut,
-      borrowed: mayBorrow && hindrance === null ? borrowable(records.history, cut.endOffset) : [],
+      restorePoint,
+      borrowed: mayBorrow && hindrance === null ? borrowable(records.history, restorePoint.endOffset) : [],
     };
   });
   const isAtOnce = partitions.some(({ borrowed }) => borrowed.length > 0);
@@ -284,10 +284,10 @@ function whyNewId({ entry, manifest }: ChosenTopic, name: string, configs: Map<s
 
 export function contentsOf({ partitions, timeMs }: PlannedTopic): Contents & { readonly totalBytes: number } {
   let [oldestMs, sizeBytes, totalBytes] = [Number.POSITIVE_INFINITY, 0, 0];
-  for (const { records, cut } of partitions) {
+  for (const { records, restorePoint } of partitions) {
     const { segments, startOffset } = records.history;
     const kept = segments.filter(
-      (each) => each.endOffset >= startOffset && Math.max(each.startOffset, startOffset) < cut.endOffset,
+      (each) => each.endOffset >= startOffset && Math.max(each.startOffset, startOffset) < restorePoint.endOffset,
     );
     const oldest = kept.find(({ maxTimestampMs }) => maxTimestampMs >= 0);
     if (oldest !== undefined) oldestMs = Math.min(oldestMs, oldest.maxTimestampMs, timeMs);

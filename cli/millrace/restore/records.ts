@@ -2,10 +2,10 @@
 import { DamagedBackup } from '../backup/documents.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { GroupsPart, Manifest, PartitionEntry, SegmentEntry } from '../backup/manifest.ts';
-import type { BackupPlace } from '../backup/place.ts';
+import type { BackupDestination } from '../backup/place.ts';
 import type { ChosenTopic } from './choose.ts';
 import { evidenceIn } from './commits.ts';
-import type { PartitionCut } from './cut.ts';
+import type { RestorePoint } from './cut.ts';
 import { type Damage, findDamage } from './damage.ts';
 import { historyOf, joined } from './history.ts';
 import { BackedPartition, type Scan } from './source.ts';
@@ -17,7 +17,7 @@ const maxVerifiedBytes = 64 * 1024 * 1024;
 export interface PartitionRecords {
   /** Without the damaged segments. */
   readonly records: BackedPartition;
-  readonly cut: PartitionCut;
+  readonly restorePoint: RestorePoint;
   /** In the chosen backup, and in the one before the time. */
   readonly entry: PartitionEntry;
   readonly before: PartitionEntry | undefined;
@@ -48,7 +48,7 @@ interface Source extends Pick<PartitionRecords, 'records' | 'entry' | 'before'> 
   readonly topic: ChosenTopic;
 }
 
-export async function planRecords(place: BackupPlace, chosen: readonly ChosenTopic[], options: RecordPlanOptions) {
+export async function planRecords(place: BackupDestination, chosen: readonly ChosenTopic[], options: RecordPlanOptions) {
   const { atMs, mayBorrow } = options;
   const listed = await sourcesOf(place, chosen, atMs);
   const segments = listed.flatMap(({ records }) => records.history.segments);
@@ -66,7 +66,7 @@ export async function planRecords(place: BackupPlace, chosen: readonly ChosenTop
     await inParallel(sources, requestsAtOnce, async (source) => {
       scans.set(source, await source.records.scan(atMs, isCompacted(source.topic)).catch(adviseVerify));
     });
-    for (const { cutter } of scans.values()) evidence.push(cutter.evidence());
+    for (const { finder } of scans.values()) evidence.push(finder.evidence());
     for (const manifest of new Set(chosen.map((each) => each.manifest))) {
       if (manifest.takenAtMs > atMs) evidence.push([...evidenceIn(await options.groups(manifest), atMs)]);
     }
@@ -75,21 +75,21 @@ export async function planRecords(place: BackupPlace, chosen: readonly ChosenTop
   const topics = new Map<ChosenTopic, PartitionRecords[]>(chosen.map((topic) => [topic, []]));
   for (const source of sources) {
     const {
-      cutter,
+      finder,
       firstGapOffset = Number.POSITIVE_INFINITY,
       oldestMs = Number.POSITIVE_INFINITY,
     } = scans.get(source) ?? {};
-    const doubtful = (cutter?.evidence() ?? []).flatMap(({ producerId, pending }) =>
+    const doubtful = (finder?.evidence() ?? []).flatMap(({ producerId, pending }) =>
       pending !== null && !outcomes.isCertain(producerId) ? producerId : [],
     );
-    const cut = cutter?.finish(outcomes) ?? wholeOf(source.records);
-    topics.get(source.topic)!.push({ ...source, cut, firstGapOffset, oldestMs, doubtful });
+    const restorePoint = finder?.finish(outcomes) ?? wholeOf(source.records);
+    topics.get(source.topic)!.push({ ...source, restorePoint, firstGapOffset, oldestMs, doubtful });
   }
   for (const [topic, partitions] of topics) topics.set(topic, withoutLaterPartitions(topic, partitions));
   return { topics, outcomes, isVerified: checks.reads } satisfies PlannedRecords;
 }
 
-async function sourcesOf(place: BackupPlace, topics: readonly ChosenTopic[], atMs: number | null): Promise<Source[]> {
+async function sourcesOf(place: BackupDestination, topics: readonly ChosenTopic[], atMs: number | null): Promise<Source[]> {
   const sources: Source[] = [];
   await inParallel(topics, requestsAtOnce, async (topic) => {
     const earlier = topic.before === null ? [] : await place.partitions(topic.before.entry);
@@ -119,7 +119,7 @@ function isCompacted({ entry, before }: ChosenTopic): boolean {
   return [entry, before?.entry].some((each) => each?.configs['cleanup.policy']?.includes('compact'));
 }
 
-function wholeOf({ history: { endOffset, openTransactions } }: BackedPartition): PartitionCut {
+function wholeOf({ history: { endOffset, openTransactions } }: BackedPartition): RestorePoint {
   const closings = openTransactions.map(({ producerId, producerEpoch }) => {
     return { producerId: BigInt(producerId), producerEpoch, isCommit: false };
   });
@@ -129,7 +129,7 @@ function wholeOf({ history: { endOffset, openTransactions } }: BackedPartition):
 /** Partitions that were added between the two backups are taken for later ones, unless one may have had records. */
 function withoutLaterPartitions({ before }: ChosenTopic, partitions: PartitionRecords[]): PartitionRecords[] {
   const count = before?.entry.partitionCount ?? partitions.length;
-  const isUnused = ({ cut, firstGapOffset, damaged }: PartitionRecords): boolean =>
-    cut.endOffset === 0 && firstGapOffset > 0 && damaged.length === 0;
+  const isUnused = ({ restorePoint, firstGapOffset, damaged }: PartitionRecords): boolean =>
+    restorePoint.endOffset === 0 && firstGapOffset > 0 && damaged.length === 0;
   return partitions.slice(count).every(isUnused) ? partitions.slice(0, count) : partitions;
 }

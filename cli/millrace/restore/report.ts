@@ -63,7 +63,7 @@ export class RestoreReport {
 }
 
 function topicRow(topic: PlannedTopic) {
-  const closings = topic.partitions.flatMap(({ cut }) => cut.closings);
+  const closings = topic.partitions.flatMap(({ restorePoint }) => restorePoint.closings);
   return {
     topic: topic.name,
     backup: topic.chosen.manifest.id,
@@ -77,9 +77,9 @@ function topicRow(topic: PlannedTopic) {
   };
 }
 
-function offsetCount({ cut, records: { history } }: PlannedPartition): number {
-  const sizes = holesOf(history).map((hole) => Math.max(0, Math.min(hole.endOffset, cut.endOffset) - hole.startOffset));
-  return sizes.reduce((count, size) => count - size, cut.endOffset - history.startOffset);
+function offsetCount({ restorePoint, records: { history } }: PlannedPartition): number {
+  const sizes = holesOf(history).map((hole) => Math.max(0, Math.min(hole.endOffset, restorePoint.endOffset) - hole.startOffset));
+  return sizes.reduce((count, size) => count - size, restorePoint.endOffset - history.startOffset);
 }
 
 function countsOf({ groups, access }: RestorePlan) {

@@ -11,7 +11,7 @@ import { checksum } from '../../../native-bindings/checksum.ts';
 import { DamagedBackup } from '../backup/documents.ts';
 import type { SegmentEntry, TopicEntry } from '../backup/manifest.ts';
 import { storedSegment } from '../backup/place.ts';
-import { type BatchFacts, Cutter, type ProducerFacts } from './cut.ts';
+import { type BatchFacts, RestorePointFinder, type ProducerFacts } from './cut.ts';
 import type { OffsetInterval } from './differences.ts';
 import { epochAt, type History } from './history.ts';
 import { markerBatch } from './made-batches.ts';
@@ -22,7 +22,7 @@ const chunkBytes = 4 * 1024 * 1024;
 const maxBatchBytes = 100 * 1024 * 1024;
 
 export interface Scan {
-  readonly cutter: Cutter;
+  readonly finder: RestorePointFinder;
   /** The first offset from `certainOffset` on that compaction has removed; infinite if none was seen. */
   readonly firstGapOffset: number;
   /** The oldest timestamp among the last batches before the time that the earlier backup does not have. */
@@ -124,7 +124,7 @@ export class BackedPartition {
     const producers = await this.producersAfter(segments[first - 1]);
     const fromOffset = Math.max((segments[first - 1]?.endOffset ?? -1) + 1, startOffset);
     const hasTransactions = first < segments.length && (await this.hasTransactions());
-    const cutter = new Cutter(atMs, fromOffset, producers, hasTransactions);
+    const finder = new RestorePointFinder(atMs, fromOffset, producers, hasTransactions);
     const gaps = new GapFinder(this.history, fromOffset);
     const header = new StoredHeader();
     let oldestMs = Number.POSITIVE_INFINITY;
@@ -133,13 +133,13 @@ export class BackedPartition {
         const { bytes, at, isOld } = header.open(run, walk.at, 0);
         gaps.take(bytes, at, isOld);
         const facts = factsOf(bytes, at);
-        const goesOn = cutter.take(facts);
-        if (!cutter.isPast && facts.kind === 'plain') oldestMs = Math.min(oldestMs, facts.timeMs);
-        if (!goesOn) return { cutter, firstGapOffset: gaps.firstOffset, oldestMs };
+        const goesOn = finder.take(facts);
+        if (!finder.isPast && facts.kind === 'plain') oldestMs = Math.min(oldestMs, facts.timeMs);
+        if (!goesOn) return { finder, firstGapOffset: gaps.firstOffset, oldestMs };
       }
     }
     gaps.reach(endOffset);
-    return { cutter, firstGapOffset: gaps.firstOffset, oldestMs };
+    return { finder, firstGapOffset: gaps.firstOffset, oldestMs };
   }
 
   /** The transactional ones. */

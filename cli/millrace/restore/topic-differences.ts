@@ -16,7 +16,7 @@ export function topicDifferences(topics: PlannedRecords['topics'], atMs: number 
 }
 
 function isEmpty(partitions: readonly PartitionRecords[]): boolean {
-  return partitions.every(({ cut, records }) => cut.endOffset <= records.history.startOffset);
+  return partitions.every(({ restorePoint, records }) => restorePoint.endOffset <= records.history.startOffset);
 }
 
 function differencesOf(
@@ -48,9 +48,9 @@ interface Rule {
 const damageRule: Rule = {
   kind: 'damaged',
   needsFlag: true,
-  detail({ entry, cut, damaged }) {
+  detail({ entry, restorePoint, damaged }) {
     // A segment after the restore point matters only for the markers of transactions that are open there.
-    const needed = damaged.filter(([{ startOffset }]) => startOffset <= cut.endOffset || cut.closings.length > 0);
+    const needed = damaged.filter(([{ startOffset }]) => startOffset <= restorePoint.endOffset || restorePoint.closings.length > 0);
     const texts = needed.map(([{ startOffset, endOffset }, cause]) => {
       return `${rangeText(entry.partition, { startOffset, endOffset: endOffset + 1 })} (${cause})`;
     });
@@ -67,9 +67,9 @@ function recordRules({ before: earlier, manifest }: ChosenTopic): Rule[] {
     {
       kind: 'missing-records',
       needsFlag: true,
-      detail({ entry: { partition, startOffset }, before, cut }) {
+      detail({ entry: { partition, startOffset }, before, restorePoint }) {
         const savedEnd = before?.endOffset ?? 0;
-        const isLost = startOffset > savedEnd && (earlier !== null || cut.endOffset <= startOffset);
+        const isLost = startOffset > savedEnd && (earlier !== null || restorePoint.endOffset <= startOffset);
         return isLost && rangeText(partition, { startOffset: savedEnd, endOffset: startOffset });
       },
       text: (details) => `offsets ${details} were deleted before a backup had copied them. ${advice}`,
@@ -77,7 +77,7 @@ function recordRules({ before: earlier, manifest }: ChosenTopic): Rule[] {
     {
       kind: 'missing-records',
       needsFlag: false,
-      detail: ({ entry, cut }) => earlier === null && entry.startOffset > 0 && cut.endOffset > entry.startOffset && '-',
+      detail: ({ entry, restorePoint }) => earlier === null && entry.startOffset > 0 && restorePoint.endOffset > entry.startOffset && '-',
       text: () => 'no backup is from before that time, so records that were deleted after it do not come back',
     },
     {
@@ -103,10 +103,10 @@ function recordRules({ before: earlier, manifest }: ChosenTopic): Rule[] {
     {
       kind: 'compacted',
       needsFlag: true,
-      detail({ entry, before, cut, firstGapOffset }) {
+      detail({ entry, before, restorePoint, firstGapOffset }) {
         // A whole log also has the records that replaced the removed ones.
-        const isWhole = before === undefined && cut.endOffset === entry.endOffset && cut.closings.length === 0;
-        return firstGapOffset <= cut.endOffset && !isWhole && `${firstGapOffset} of partition ${entry.partition}`;
+        const isWhole = before === undefined && restorePoint.endOffset === entry.endOffset && restorePoint.closings.length === 0;
+        return firstGapOffset <= restorePoint.endOffset && !isWhole && `${firstGapOffset} of partition ${entry.partition}`;
       },
       text: (details) =>
         `compaction has removed records that no backup has, from offset ${details} on. Keys that were written again after that time may have an older value or none, and deleted keys may come back. ${advice}`,

@@ -42,8 +42,8 @@ export class LiveScreen implements Disposable {
     const [columns, rows] = [this.output.columns || 80, this.output.rows || 24];
     const lines = this.linesFor(rows).slice(0, rows);
     const texts = lines.map(({ text, isHeading }) => {
-      const cut = text.slice(0, columns);
-      return clearLine + (isHeading ? styleText('inverse', cut.padEnd(columns), { stream: this.output }) : cut);
+      const visible = text.slice(0, columns);
+      return clearLine + (isHeading ? styleText('inverse', visible.padEnd(columns), { stream: this.output }) : visible);
     });
     this.output.write(`${home}${texts.join('\r\n')}${lines.length < rows ? `\r\n${clearRest}` : ''}`);
   };

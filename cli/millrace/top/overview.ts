@@ -34,7 +34,7 @@ export interface Overview {
 const timeoutMs = 10_000;
 
 /** Reads the load of all brokers. Each overview covers the time since the one before, so the first has no rates. */
-export class ClusterWatch {
+export class ClusterMonitor {
   private readonly client: Client;
   private readonly last = new Map<number, BrokerLoad>();
 

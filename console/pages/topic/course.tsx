@@ -28,7 +28,7 @@ const maxLines = 8;
 const maxEvents = 200;
 
 /** The last hours of a topic on one time axis. */
-export function Scenario({ topic }: { readonly topic: string }) {
+export function Timeline({ topic }: { readonly topic: string }) {
   const load = () => ask<TopicTimeline>(path`/console/api/topics/${topic}/history`);
   const { value, problem } = useData(load, [topic], 10_000);
   return (
@@ -40,7 +40,7 @@ export function Scenario({ topic }: { readonly topic: string }) {
           <p class="soft">No history yet. This server samples its topics every 30 seconds.</p>
         </Card>
       )}
-      {value !== undefined && value.atMs.length >= 2 && <Charts topic={topic} course={value} />}
+      {value !== undefined && value.atMs.length >= 2 && <Charts topic={topic} timeline={value} />}
       <LeftOut reason="Groups that you are not authorized to describe are hidden" names={value?.deniedGroups} />
     </>
   );
@@ -49,7 +49,7 @@ export function Scenario({ topic }: { readonly topic: string }) {
 const whole = (value: number): string => count(Math.round(value));
 const highest = (values: Values): number => values.reduce<number>((max, value) => Math.max(max, value ?? 0), 0);
 
-function Charts({ topic, course: timeline }: { readonly topic: string; readonly course: TopicTimeline }) {
+function Charts({ topic, timeline }: { readonly topic: string; readonly timeline: TopicTimeline }) {
   const { atMs, written, groups, nodes } = timeline;
   const furthest = groups.toSorted((a, b) => highest(b.behind) - highest(a.behind)).slice(0, maxLines);
   const shared = { atMs, sync: topic };
@@ -78,13 +78,13 @@ function Charts({ topic, course: timeline }: { readonly topic: string; readonly 
         show={whole}
         isStepped
       />
-      <Events course={timeline} />
+      <Events timeline={timeline} />
       <p class="soft">This server keeps twelve hours of history in memory, until it restarts.</p>
     </>
   );
 }
 
-function Events({ course: { changes, rebalances } }: { readonly course: TopicTimeline }) {
+function Events({ timeline: { changes, rebalances } }: { readonly timeline: TopicTimeline }) {
   const nodeText = (node: number): string => (node < 0 ? 'no leader' : `node ${node}`);
   const events = [
     ...changes.map(({ atMs, partition, from, to }) => ({

@@ -4,7 +4,7 @@ import { Changes, ReadOnly } from '../../caller.tsx';
 import { useData } from '../../data.ts';
 import { Problem, Tabs } from '../../parts.tsx';
 import { Messages } from '../messages/page.tsx';
-import { Scenario } from './course.tsx';
+import { Timeline } from './course.tsx';
 import { Deletion } from './deletion.tsx';
 import { Partitions } from './partitions.tsx';
 import { Readers } from './readers.tsx';
@@ -36,7 +36,7 @@ export function TopicPage({ name, part }: { readonly name: string; readonly part
       {current === 'Settings' && <TopicSettings topic={name} />}
       <ReadOnly isReadOnly={kind.value?.isInternal !== false}>
         {current === 'Messages' && <Messages topic={name} />}
-        {current === 'History' && <Scenario topic={name} />}
+        {current === 'History' && <Timeline topic={name} />}
         {current === 'Groups' && <Readers topic={name} />}
         {current === 'Partitions' && <Partitions topic={name} />}
         {current === 'Settings' && (

@@ -40,11 +40,11 @@ export function progressOf(group: Reading, ranges: Ranges): Progress[] {
 }
 
 /** Null if the lag of a partition is not known: a sum of the others would look better than it is. */
-export function totalBehind(progress: readonly Progress[]): number | null {
+export function totalLag(progress: readonly Progress[]): number | null {
   return progress.some(({ behind }) => behind === null) ? null : progress.reduce((sum, { behind }) => sum + behind!, 0);
 }
 
 /** The total lag of a listed group; null if it is not known. */
 export function lagOf(group: KnownGroup, ranges: Ranges): number | null {
-  return group.hasUnknownOffsets === true ? null : totalBehind(progressOf(group, ranges));
+  return group.hasUnknownOffsets === true ? null : totalLag(progressOf(group, ranges));
 }

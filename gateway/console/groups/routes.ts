@@ -11,7 +11,7 @@ import { neededText } from '../query.ts';
 import { rangesOf } from '../ranges.ts';
 import type { ConsoleServices } from '../services.ts';
 import { allGroups } from './all-groups.ts';
-import { lagOf, partitionsOf, progressOf, totalBehind } from './progress.ts';
+import { lagOf, partitionsOf, progressOf, totalLag } from './progress.ts';
 import { moveOffsets, newOffsets, plannedOffsets } from './set-offsets.ts';
 
 /** How routes name their group. */
@@ -101,7 +101,7 @@ async function details(client: Client, name: string): Promise<object> {
   const memberOf = assignedMembers(group.members);
   const lags = progressOf(reading, ranges).map((each) => ({ ...each, member: memberOf(each)?.memberId ?? null }));
   const { type, state, assignor, members } = group;
-  return { name, type, state, assignor, members, behind: totalBehind(lags), lags, rebalances: rebalances ?? [] };
+  return { name, type, state, assignor, members, behind: totalLag(lags), lags, rebalances: rebalances ?? [] };
 }
 
 async function shareDetails(
@@ -118,7 +118,7 @@ async function shareDetails(
     type,
     state,
     assignor,
-    behind: totalBehind(lags),
+    behind: totalLag(lags),
     lags,
     rebalances: [],
     queues,

@@ -24,7 +24,7 @@ export function historyRoutes({ client, history }: ConsoleServices): Route[] {
         const known = history.of(topic);
         const readers = [...(known?.behind.keys() ?? [])].filter((name) => listed.has(name));
         const deniedGroups = await deniedAmong(connected, readers);
-        const scenario = describedScenario(known, listed.difference(new Set(deniedGroups)));
+        const scenario = describedTimeline(known, listed.difference(new Set(deniedGroups)));
         const names = scenario.groups.slice(0, maxGroups).map(({ name }) => name);
         return { ...scenario, deniedGroups, rebalances: await rebalancesIn(connected, names, scenario.atMs[0] ?? 0) };
       },
@@ -42,7 +42,7 @@ async function deniedAmong(client: Client, groups: string[]): Promise<string[]> 
 
 type Values = readonly (number | null)[];
 
-interface DescribedScenario {
+interface DescribedTimeline {
   readonly atMs: readonly number[];
   /** Records per second since the moment before. */
   readonly written: Values;
@@ -60,7 +60,7 @@ interface LeaderChange {
 }
 
 /** `visible`: the groups that the caller may see. */
-export function describedScenario(scenario: TopicTimeline | null, visible: ReadonlySet<string>): DescribedScenario {
+export function describedTimeline(scenario: TopicTimeline | null, visible: ReadonlySet<string>): DescribedTimeline {
   if (scenario === null) return { atMs: [], written: [], groups: [], nodes: [], changes: [] };
   const { atMs, written, behind, leaders } = scenario;
   return {
@@ -83,7 +83,7 @@ export function describedScenario(scenario: TopicTimeline | null, visible: Reado
 function leadership(
   atMs: readonly number[],
   leaders: TopicTimeline['leaders'],
-): Pick<DescribedScenario, 'nodes' | 'changes'> {
+): Pick<DescribedTimeline, 'nodes' | 'changes'> {
   const counts = new Map<number, number[]>();
   const changes: LeaderChange[] = [];
   for (const [partition, series] of leaders.entries()) {

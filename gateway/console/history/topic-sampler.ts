@@ -15,7 +15,7 @@ const partitionsAtOnce = 1000;
 /** After a look that takes long, the pause is so many times as long, but at most so many usual pauses. */
 const pauseFactor = 10;
 /** While a node is away, the others are looked at all the same. */
-const impatient = { connectTimeoutMs: 3000, requestTimeoutMs: 5000, callTimeoutMs: 5000 };
+const shortTimeouts = { connectTimeoutMs: 3000, requestTimeoutMs: 5000, callTimeoutMs: 5000 };
 
 export interface SamplerOptions {
   /** In the gateway's own name. What callers may see is decided when they ask. */
@@ -67,7 +67,7 @@ export class TopicSampler implements AsyncDisposable {
   private async look(): Promise<void> {
     const startMs = performance.now();
     try {
-      this.client ??= await connect({ ...impatient, ...this.options.cluster });
+      this.client ??= await connect({ ...shortTimeouts, ...this.options.cluster });
       const topics = await this.sample(this.client);
       this.options.history.note(Date.now(), topics);
     } catch (error) {

@@ -5,7 +5,7 @@ import type { AclContent } from '../../../engine/security/rule-filter.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
 import { listOf, object, optional, text, type ValueOf } from '../../http/shapes.ts';
-import { aclNames, codeOfName, namedRule } from '../../shared/acl-names.ts';
+import { aclNames, codeOfName, namedAcl } from '../../shared/acl-names.ts';
 import type { RestServices } from '../v2/topics.ts';
 import { type ClusterCall, ofCluster } from './services.ts';
 
@@ -124,5 +124,5 @@ async function create({ client }: ClusterCall, given: readonly Permission[]): Pr
 }
 
 function described({ links }: ClusterCall, rule: AclContent): object {
-  return links.resource('KafkaAcl', ['acls'], namedRule(rule));
+  return links.resource('KafkaAcl', ['acls'], namedAcl(rule));
 }

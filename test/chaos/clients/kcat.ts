@@ -16,7 +16,7 @@ const failed = /^% Delivery failed for message: (.*)/;
 const fatal = /^% FATAL.*/;
 
 /** It ends where the first metadata take longer. */
-const patienceSeconds = '600';
+const waitTimeoutSeconds = '600';
 
 const settings = {
   'socket.timeout.ms': 4000,
@@ -60,7 +60,7 @@ class KcatClient implements LibraryClient {
     let hasSeen = false;
     return new ClientProcess({
       file: programPath(),
-      args: ['-C', '-E', '-m', patienceSeconds, '-b', brokers.join(','), '-t', topic, ...how],
+      args: ['-C', '-E', '-m', waitTimeoutSeconds, '-b', brokers.join(','), '-t', topic, ...how],
       line: (text) => {
         const [word, partition, offset, value] = text.split(' ');
         if (word !== 'seen') return;

@@ -4,7 +4,7 @@ import { readAll } from '#engine/base/object-store.ts';
 import { TransactionIndex } from '#engine/log/transaction-index.ts';
 import { type CreateOptions, createBackup } from '../../../cli/millrace/backup/create.ts';
 import type { Manifest, PartitionEntry } from '../../../cli/millrace/backup/manifest.ts';
-import { BackupPlace, storedSegment } from '../../../cli/millrace/backup/place.ts';
+import { BackupDestination, storedSegment } from '../../../cli/millrace/backup/place.ts';
 import { Verifier } from '../../../cli/millrace/backup/verify.ts';
 import type { Client } from '../../../client/client.ts';
 import { type ReadRecord, readRecords } from '../../../client/read-records.ts';
@@ -17,7 +17,7 @@ export interface ReadPartition {
   readonly committed: readonly ReadRecord[];
 }
 
-export async function readPartitions(place: BackupPlace, manifest: Manifest, name: string): Promise<ReadPartition[]> {
+export async function readPartitions(place: BackupDestination, manifest: Manifest, name: string): Promise<ReadPartition[]> {
   const topic = manifest.topics.find((each) => each.name === name)!;
   const all: ReadPartition[] = [];
   for (const entry of await place.partitions(topic)) {
@@ -49,7 +49,7 @@ export const textOf = (bytes: Uint8Array | null): string => Buffer.from(bytes ??
 /** Backups of a cluster in a bucket in memory, with small segments. */
 export class Backups {
   readonly bucket = new MemoryBucket();
-  readonly place = new BackupPlace(this.bucket);
+  readonly place = new BackupDestination(this.bucket);
   readonly notes: string[] = [];
   private readonly client: Client;
   private readonly topics: readonly string[] | null;

@@ -10,7 +10,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import { scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
 import { offsetAt } from '../../../cli/millrace/backup/manifest.ts';
-import { createRules } from '../../../client/access-rules.ts';
+import { createAcls } from '../../../client/access-rules.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { connect } from '../../../client/client.ts';
 import { resourceType } from '../../../client/describe-configs.ts';
@@ -60,7 +60,7 @@ test('a backup has topics, waiting records, groups, ACLs, users and quotas', asy
   const set = new Map([['share.record.lock.duration.ms', '20000']]);
   await alterConfigs(client, { type: resourceType.group, name: 'workers' }, { set });
   const rule = ruleFor('alice', 'Describe', 'Cluster');
-  await createRules(client, [rule]);
+  await createAcls(client, [rule]);
   await alterCredentials(client, 'bob', { set: [{ mechanism: scramMechanisms[0]!, password: 'bob-secret' }] });
   const quota = { entity: { user: 'bob' }, limits: { producer_byte_rate: 1000 } };
   await changeQuotas(client, [quota]);
@@ -116,7 +116,7 @@ test('keys of users and the hold on commits need ClusterAction, and the document
   const refused = errorCode.CLUSTER_AUTHORIZATION_FAILED;
   assert.deepEqual([keys.errorCode, keys.results, hold.errorCode], [refused, [], refused]);
   await assert.rejects(new Backups(alice, null).create(), /SCRAM users: CLUSTER_AUTHORIZATION_FAILED/);
-  await createRules(client, [
+  await createAcls(client, [
     ...(['ClusterAction', 'DescribeConfigs'] as const).map((each) => ruleFor('alice', each, 'Cluster')),
     ...(['Read', 'DescribeConfigs'] as const).map((each) => ruleFor('alice', each, 'Topic')),
     ...(['Describe', 'DescribeConfigs'] as const).map((each) => ruleFor('alice', each, 'Group')),

@@ -9,7 +9,7 @@ import { type TestContext, test } from 'node:test';
 import { StoreError } from '#engine/base/object-store.ts';
 import { DirectoryStore } from '#engine/buckets/directory-store.ts';
 import { pinBackup } from '../../../cli/millrace/backup/locks.ts';
-import { BackupPlace, folders } from '../../../cli/millrace/backup/place.ts';
+import { BackupDestination, folders } from '../../../cli/millrace/backup/place.ts';
 import { prune } from '../../../cli/millrace/backup/prune.ts';
 import { Verifier } from '../../../cli/millrace/backup/verify.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
@@ -46,7 +46,7 @@ test('verify finds a changed, shortened or missing object of every kind', async 
     for (const [index, damaged] of damages.entries()) {
       if (damaged === null) contents.delete(key);
       else contents.set(key, { bytes: damaged, modifiedMs });
-      const { faults } = await new Verifier(new BackupPlace(backups.bucket), () => {}).verify(manifest.id);
+      const { faults } = await new Verifier(new BackupDestination(backups.bucket), () => {}).verify(manifest.id);
       assert.equal(faults.length, 1, `${key}, damage ${index}`);
     }
     contents.set(key, { bytes, modifiedMs });
@@ -132,7 +132,7 @@ test('create, list, verify and prune, with a pin', async (t) => {
   assert.match(summary, /^Backup \S+: \d+ topics, \d+ partitions, \d+ groups, [\d.]+ MB\. Copied .* s\.\n$/);
   assert.match(readFileSync(`${place}/backup.prom`, 'utf8'), /success_timestamp_seconds\{.*topics="\*"\} [1-9]/);
   const pinned = { backupId: ids[0]!, clusterId: 'other', topics: ['kept'], createdAtMs: 1 };
-  const pin = await pinBackup(new BackupPlace(new DirectoryStore(place)), pinned);
+  const pin = await pinBackup(new BackupDestination(new DirectoryStore(place)), pinned);
   assert.match(await millrace(`backup list --from ${place}`), new RegExp(`^ID .*\n${ids[0]} .* kept .* ${pin}\n`));
   assert.match(await millrace(`backup list ${ids[1]} --from ${place}`), /\nkept .* 2\.\d\d? MB\n$/);
   const before = filesIn(place);

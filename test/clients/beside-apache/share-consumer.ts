@@ -11,7 +11,7 @@ import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from '../
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
 import { joinAsStreams } from '../../support/clients/streams-member.ts';
-import { patienceMs, until } from '../../support/nodes/until.ts';
+import { waitTimeoutMs, until } from '../../support/nodes/until.ts';
 import { nodes } from './pair.ts';
 
 const brokers = () => [nodes.theirs, nodes.ours];
@@ -29,7 +29,7 @@ async function fill(client: Client, name: string, partitions: number, count: num
   await setShareGroupOffsets(client, name, places);
 }
 
-const read = (consumer: ShareConsumer): Promise<LockedRecord[]> => consumer.read({ maxWaitMs: patienceMs });
+const read = (consumer: ShareConsumer): Promise<LockedRecord[]> => consumer.read({ maxWaitMs: waitTimeoutMs });
 const seen = (records: readonly LockedRecord[]) => records.map((each) => `${each.offset}x${each.deliveryCount}`);
 
 /** Apache Kafka stores a start offset with the next change, so only the lag tells at once. */

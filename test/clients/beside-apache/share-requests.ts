@@ -14,12 +14,12 @@ import { informed } from '../../support/clients/quorum-calls.ts';
 import { RawProducer } from '../../support/clients/raw-producer.ts';
 import { type Batch, rangesOf, ShareMember } from '../../support/clients/share-member.ts';
 import { byLength, isLongRun } from '../../support/nodes/run-length.ts';
-import { patienceMs, until } from '../../support/nodes/until.ts';
+import { waitTimeoutMs, until } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { nodes } from './pair.ts';
 
 const { gap, accept, release, reject, renew } = acknowledgeType;
-const patient = { maxWaitMs: patienceMs / 2 };
+const longTimeouts = { maxWaitMs: waitTimeoutMs / 2 };
 
 interface Side {
   readonly node: NodeClient;
@@ -45,7 +45,7 @@ function prepare(t: TestContext, name: string, configs: Record<string, string> =
       const { wire } = await NodeClient.connect(port, t);
       members.push(new ShareMember(wire.call.bind(wire), name, memberId, topicId));
     }
-    assert.equal(await members[0]!.take(patient), '0-0x1');
+    assert.equal(await members[0]!.take(longTimeouts), '0-0x1');
     // The last one stays, so that the leader does not read the state again when the others have closed their sessions.
     for (const member of members.slice(1)) await member.fetch();
     return { node, members };
@@ -140,7 +140,7 @@ test('a share group that reads committed records gets none of an open or aborted
       await producer.write(identity, 0, 0);
       assert.equal(await member.take(), '');
       await producer.end(identity, isCommitted);
-      assert.equal(await member.take(patient), isCommitted ? '3-4x1' : '2-2x1');
+      assert.equal(await member.take(longTimeouts), isCommitted ? '3-4x1' : '2-2x1');
     }
   }
 });
@@ -189,7 +189,7 @@ async function fetchOnBoth(
   const [ours, theirs] = sides.map(({ members }) => members[index]!);
   const ranges = await ours!.take(fields);
   steps.push(`${index} fetches ${JSON.stringify(fields)}: ${ranges}`);
-  const expected = await theirs!.take(ranges === '' ? fields : { ...fields, ...patient });
+  const expected = await theirs!.take(ranges === '' ? fields : { ...fields, ...longTimeouts });
   assert.equal(ranges, expected, `${steps.join('\n')}, and Apache Kafka ${expected}`);
   return [...ranges.matchAll(/(\d+)-(\d+)/g)].flatMap(([, first, last]) => {
     return Array.from({ length: +last! - +first! + 1 }, (_, at) => +first! + at);

@@ -7,7 +7,7 @@ import type { Producer } from '../../../client/producer.ts';
 import type { ReadRecord } from '../../../client/read-records.ts';
 import { readStored } from '../../../client/read-stored.ts';
 import { retryOf } from '../../../client/retries.ts';
-import { eventually, patienceMs, until } from '../../support/nodes/until.ts';
+import { eventually, waitTimeoutMs, until } from '../../support/nodes/until.ts';
 import type { Failure, Kind } from './model.ts';
 
 export const partitions = [0, 1];
@@ -113,7 +113,7 @@ export class TrialQueue {
     if (this.kind === 'retry') return this.workOnRetries(application);
     await using consumer = this.client.shareConsumer({ group: this.name, topics: [this.name], fetchWaitMs: 10 });
     while (this.unread.length > 0) {
-      const records = await consumer.read({ maxWaitMs: patienceMs });
+      const records = await consumer.read({ maxWaitMs: waitTimeoutMs });
       assert.ok(records.length > 0, `${this.name} delivers ${this.unread}`);
       for (const record of records) {
         this.take(record);

@@ -16,7 +16,7 @@ import { freePorts } from '../../support/nodes/free-port.ts';
 import { type Scrape, scrape } from '../../support/nodes/read-metrics.ts';
 import { mountSmall, unmount } from '../../support/nodes/small-file-system.ts';
 import { makeTempDir, removeTempDir } from '../../support/nodes/temp-dir.ts';
-import { eventually, patienceMs } from '../../support/nodes/until.ts';
+import { eventually, waitTimeoutMs } from '../../support/nodes/until.ts';
 
 /** The last export of each node, and the status of the response to the next one. */
 export const collector = {
@@ -71,7 +71,7 @@ export const cluster = await TestCluster.start(
   { after },
 );
 
-export const client = await connect({ bootstrap: cluster.bootstrap(), clientId: 'shop', callTimeoutMs: patienceMs });
+export const client = await connect({ bootstrap: cluster.bootstrap(), clientId: 'shop', callTimeoutMs: waitTimeoutMs });
 after(async () => {
   await client.close();
   server.closeAllConnections();
@@ -88,7 +88,7 @@ export async function createTopic(
   const assignments = replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds: [...brokerIds] }));
   const settings = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
   const topic = { name, numPartitions: -1, replicationFactor: -1, assignments, configs: settings };
-  const response = await client.call(apiKey.CreateTopics, { topics: [topic], timeoutMs: patienceMs });
+  const response = await client.call(apiKey.CreateTopics, { topics: [topic], timeoutMs: waitTimeoutMs });
   refuseError(response.topics[0].errorCode, name, response.topics[0].errorMessage);
   await cluster.informed();
 }

@@ -6,7 +6,7 @@ import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } fro
 import { scramMechanism, scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
 import { Registry } from '../../../cli/millrace/declare/registry.ts';
 import { run } from '../../../cli/millrace/main.ts';
-import { allRules, createRules, deleteRules } from '../../../client/access-rules.ts';
+import { describeAcls, createAcls, deleteAcls } from '../../../client/access-rules.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { type Client, connect } from '../../../client/client.ts';
 import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
@@ -84,7 +84,7 @@ export class PruneTrials {
       resourceName: clusterName,
       operation: aclOperation.ClusterAction,
     };
-    await createRules(client, [{ ...ruleOf('User:broker'), ...asBroker }]);
+    await createAcls(client, [{ ...ruleOf('User:broker'), ...asBroker }]);
     // The registry creates `_schemas` for its first subject.
     await untilResponds(`http://${address}`);
     await trials.change({ kind: 'subject', name: subjects[0] }, true);
@@ -137,7 +137,7 @@ export class PruneTrials {
     const credentials = (await describeCredentials(client)).flatMap(({ name, credentials: own }) =>
       own.map(({ mechanism }) => `${name} ${mechanism!.name}`),
     );
-    const rules = (await allRules(client))!.filter(({ resourceName }) => resourceName === 'foreign');
+    const rules = (await describeAcls(client))!.filter(({ resourceName }) => resourceName === 'foreign');
     const quotas = (await allQuotas(client)).flatMap(({ entity }) => Object.entries(entity));
     return [
       ...ofKind('topic', await client.admin.topics()),
@@ -157,10 +157,10 @@ export class PruneTrials {
   /** Also removes what the previous file has added, so that a seed gives the same result alone. */
   private async fill(wanted: readonly Thing[]): Promise<void> {
     const { client } = this;
-    const added = (await allRules(client))!.filter(
+    const added = (await describeAcls(client))!.filter(
       (each) => each.resourceName !== 'foreign' && each.principal !== 'User:broker',
     );
-    if (added.length > 0) await deleteRules(client, added);
+    if (added.length > 0) await deleteAcls(client, added);
     const [present, names] = [await this.contents(), wanted].map((things) => new Set(things.map(textOf)));
     for (const thing of candidates) {
       const [isThere, isWanted] = [present.has(textOf(thing)), names.has(textOf(thing))];
@@ -176,7 +176,7 @@ export class PruneTrials {
     const { client, registry } = this;
     const [first, second] = name.split(' ');
     if (kind === 'topic') await (adds ? client.admin.createTopic({ name }) : client.admin.deleteTopic(name));
-    else if (kind === 'acl') await (adds ? createRules : deleteRules)(client, [ruleOf(name)]);
+    else if (kind === 'acl') await (adds ? createAcls : deleteAcls)(client, [ruleOf(name)]);
     else if (kind === 'user') {
       const mechanism = scramMechanism(second)!;
       await alterCredentials(client, first, adds ? { set: [{ mechanism, password }] } : { remove: [mechanism] });

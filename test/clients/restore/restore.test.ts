@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test';
 import { sendStep } from '../../../cli/millrace/restore/leader.ts';
 import { skipProducerIds } from '../../../cli/millrace/restore/producer-ids.ts';
 import { unfinishedRestores } from '../../../cli/millrace/restore/unfinished.ts';
-import { allRules, createRules } from '../../../client/access-rules.ts';
+import { describeAcls, createAcls } from '../../../client/access-rules.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { anyGroupOffsets } from '../../../client/any-group.ts';
 import { type Client, connect } from '../../../client/client.ts';
@@ -133,7 +133,7 @@ test('a deleted topic is back with one command: its batches, start, configuratio
 
 test('a user without Alter on the cluster can neither restore nor send its requests', async () => {
   const allowed = { principal: 'User:alice', host: '*', permissionType: 3, patternType: 3 };
-  await createRules(client, [{ ...allowed, resourceType: 2, resourceName: '*', operation: 2 }]);
+  await createAcls(client, [{ ...allowed, resourceType: 2, resourceName: '*', operation: 2 }]);
   assert.match(await restore('--topics orders --as hers', 1, 'alice'), /needs the permission Alter on the cluster/);
   await using hers = await connect({ bootstrap: node.bootstrap, authenticate: ownAuthentication('PLAIN', alice) });
   const restoredTopic = { topicId: zeroUuid, leaderEpoch: 5, nextProducerId: 1n << 40n };
@@ -295,7 +295,7 @@ test('after a total loss a new node has all of the old one', async () => {
     topics: await Promise.all(names.map(async (name) => [(await client.admin.topic(name)).id, await ownConfigs(name)])),
     stored: await Promise.all(names.map((name) => storedOf(client, first(name)))),
     committed: await Promise.all(names.map((name) => committedOf(client, first(name)))),
-    access: [await allRules(client), await allQuotas(client)],
+    access: [await describeAcls(client), await allQuotas(client)],
     groups: [await anyGroupOffsets(client, 'workers'), await groupOffsets(client, `of-random-${seeds[0]}`)],
   });
   const old = await look();

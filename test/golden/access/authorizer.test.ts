@@ -7,7 +7,7 @@ import { type AclOperation, type AclResource, aclOperation, aclResource } from '
 import { Authorizer } from '../../../engine/security/authorizer.ts';
 import { requireApacheKafka, runTool } from '../../support/apache/apache-kafka.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
-import { type AccessRequest, randomRequest, randomRule, userAt } from '../../support/samples/random-rules.ts';
+import { type AccessRequest, randomRequest, randomAcl, userAt } from '../../support/samples/random-rules.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 
 const sets = byLength(3000, 100_000);
@@ -22,7 +22,7 @@ interface Case {
 function randomCase(random: SeededRandom): Case {
   return {
     everyone: random.oneIn(2),
-    rules: distinct(Array.from({ length: random.below(9) }, (_, index) => randomRule(random, String(index)))),
+    rules: distinct(Array.from({ length: random.below(9) }, (_, index) => randomAcl(random, String(index)))),
     requests: Array.from({ length: 8 }, () => randomRequest(random)),
   };
 }

@@ -13,7 +13,7 @@ const nobody: Leader = { leader: -1, leaderEpoch: -1 };
  * The leaders of a topic's partitions as the newest committed metadata has them. Brokers know of it later: one that
  * does not know yet that it is none any more responds from its memory what may be old, as Apache Kafka's do.
  */
-export class LeaderWatch {
+export class LeaderMonitor {
   readonly #topic: string;
   readonly #newest: Leader[] = [];
 

@@ -14,7 +14,7 @@ import type { QuorumPart } from './quorum-part.ts';
 const readBytes = 1 << 20;
 
 /** Follows one life of a node's metadata log, and tells the checkers. */
-export class LogWatch implements LogObserver, MetadataListener {
+export class LogMonitor implements LogObserver, MetadataListener {
   readonly isInTransaction = false;
   readonly #world: World;
   readonly #node: Observed;

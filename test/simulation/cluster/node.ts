@@ -26,7 +26,7 @@ import type { World } from '../world/world.ts';
 import { type BrokerEnvironment, BrokerPart } from './broker-part.ts';
 import { ControllerPart } from './controller-part.ts';
 import { LogShadow } from './log-shadow.ts';
-import { LogWatch } from './log-watch.ts';
+import { LogMonitor } from './log-watch.ts';
 import { openQuorumPart, type QuorumPart } from './quorum-part.ts';
 import type { Setup } from './setup.ts';
 import { ShardPart } from './shard-part.ts';
@@ -64,7 +64,7 @@ export class SimulatedNode {
   data: ShardPart | null = null;
   /** Of a controller that is no broker. */
   #controllerPart: ControllerPart | null = null;
-  #watch: LogWatch | null = null;
+  #watch: LogMonitor | null = null;
   observed: (Observed & { readonly shadow: LogShadow }) | null = null;
 
   constructor(id: number, setup: Setup, world: World, network: Network, nodeOf: (id: number) => SimulatedNode) {
@@ -151,7 +151,7 @@ export class SimulatedNode {
       failed: (error) => this.#failed(life, error),
     });
     this.observed = { nodeId: this.id, life: life.number, shadow: new LogShadow() };
-    const watch = new LogWatch(this.#world, this.observed, quorum);
+    const watch = new LogMonitor(this.#world, this.observed, quorum);
     if (checkers.isOn) await watch.open();
     if (this.observed.shadow.end.endOffset < this.#lastEnd) coverage.count('log shorter after a restart');
     if (quorum.storage.election?.leaderId === this.id) coverage.count('leader starts again');

@@ -4,7 +4,7 @@ import type { Coverage } from '../coverage.ts';
 import { topicOf, uncleanTopic } from '../workload/records.ts';
 
 /** Counts what becomes of the partitions of both topics, as the newest committed image has it. */
-export class PartitionWatch {
+export class PartitionMonitor {
   readonly #last = new Map<number, PartitionState>();
   readonly #lastUnclean = new Map<number, PartitionState>();
 

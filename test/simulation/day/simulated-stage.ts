@@ -1,7 +1,7 @@
 /** The cluster of a soak (bench/soak) in the simulator: hours pass in minutes, and memory is weighed exactly. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { type Scenario, Soak } from '../../../bench/soak/soak.ts';
+import { type Timeline, Soak } from '../../../bench/soak/soak.ts';
 import { type Link, lastingNode, nodeIds, type Stage, soakProperties } from '../../../bench/soak/stage.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { drawSetup, type Setup } from '../cluster/setup.ts';
@@ -29,7 +29,7 @@ export interface DayOptions {
 }
 
 /** Throws what a node has failed with. */
-export async function simulateSoak(options: DayOptions): Promise<Scenario> {
+export async function simulateSoak(options: DayOptions): Promise<Timeline> {
   const world = new World(options.seed, null);
   const { scheduler } = world;
   const stage = new SimulatedStage(world, options);

@@ -26,7 +26,7 @@ export const damagePaths = [
 ] as const;
 
 /** After the last fault, brokers have this long to find damage themselves. */
-const patienceMs = 10_000;
+const waitTimeoutMs = 10_000;
 
 const lookEveryMs = 50;
 
@@ -71,7 +71,7 @@ export class Damage {
   async repair(look: () => void): Promise<void> {
     const { scheduler } = this.cluster.world;
     const isOver = (): boolean => this.cluster.isSettled && [...this.victims.values()].every(isWhole);
-    await scheduler.run(scheduler.nowMs + patienceMs, look, isOver);
+    await scheduler.run(scheduler.nowMs + waitTimeoutMs, look, isOver);
     for (const victim of this.victims.values()) {
       if (isWhole(victim)) continue;
       this.cluster.world.trace.note(`${victim.node.id}: the operator removes ${victim.directory}`);

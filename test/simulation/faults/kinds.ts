@@ -40,7 +40,7 @@ const begins = {
     const node = anyUp(cluster, random);
     // Records are acknowledged from memory: what no other replica in sync has is lost with the power, as it may be.
     if (node === null || (cluster.hasData && !cluster.isSettled)) return null;
-    if (!cluster.hasData && random.oneIn(2)) return cutAfterKill(cluster, node, random.below(4));
+    if (!cluster.hasData && random.oneIn(2)) return powerFailureAfterKill(cluster, node, random.below(4));
     node.powerOff();
     return () => node.start();
   },
@@ -169,7 +169,7 @@ const begins = {
 const lookMs = 0.5;
 
 /** The power fails just after a new process has started with data that the earlier one had not flushed. */
-function cutAfterKill(cluster: Cluster, node: SimulatedNode, afterMs: number): End {
+function powerFailureAfterKill(cluster: Cluster, node: SimulatedNode, afterMs: number): End {
   const { world } = cluster;
   let isOver = false;
   const later = (delayMs: number, act: () => void): void => {

@@ -15,7 +15,7 @@ export const sleepPaths = [
 ] as const;
 
 const lookEveryMs = 100;
-const patienceMs = 60_000;
+const waitTimeoutMs = 60_000;
 
 interface Seen {
   readonly isOpen: boolean;
@@ -24,7 +24,7 @@ interface Seen {
 }
 
 /** Leaves partitions of the data topic alone for long enough that they fall asleep, and watches them do so. */
-export class Naps {
+export class IdlePeriods {
   private readonly cluster: Cluster;
   private readonly random: SeededRandom;
   /** For each partition: when its next nap begins, and when that ends. */
@@ -64,14 +64,14 @@ export class Naps {
   async check(records: Records, look: () => void): Promise<void> {
     const { cluster } = this;
     const { scheduler, partitions, coverage } = cluster.world;
-    await scheduler.run(scheduler.nowMs + patienceMs, look, () => this.whatIsAwake() === null);
+    await scheduler.run(scheduler.nowMs + waitTimeoutMs, look, () => this.whatIsAwake() === null);
     const awake = this.whatIsAwake();
     if (awake !== null) throw new InvariantViolated('idle partitions fall asleep', awake);
     for (const index of this.naps.keys()) {
       const before = partitions.newest(index)!;
       let code: number | undefined;
       records.produceAt(before.leader, index, (responded) => (code = responded));
-      await scheduler.run(scheduler.nowMs + patienceMs, look, () => code !== undefined);
+      await scheduler.run(scheduler.nowMs + waitTimeoutMs, look, () => code !== undefined);
       const after = partitions.newest(index)!;
       // The controller may have given the lead back to the preferred replica.
       if (after.leaderEpoch !== before.leaderEpoch) continue;

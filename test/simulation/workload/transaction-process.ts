@@ -20,7 +20,7 @@ export interface TransactionProcessOptions {
   readonly committed: () => void;
 }
 
-const patientMs = 2_500;
+const longTimeoutMs = 2_500;
 
 /** Errors for a producer whose transaction was ended by its time limit or by another client. */
 const fencing: ReadonlySet<number | null> = new Set([
@@ -53,7 +53,7 @@ export class TransactionProcess {
     this.#isNew = random.oneIn(2);
     const shortMs = Math.round(surroundings.setup.pace * (1_500 + random.below(3_000)));
     // At the end of a run every client must be able to commit, even with slow networks and disks.
-    const timeoutMs = (): number => (surroundings.world.isCalm ? patientMs : shortMs);
+    const timeoutMs = (): number => (surroundings.world.isCalm ? longTimeoutMs : shortMs);
     const isNew = this.#isNew;
     this.#client = new TransactionClient({ surroundings, life, random, transactionalId, clientId, isNew, timeoutMs });
   }

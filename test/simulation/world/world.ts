@@ -4,8 +4,8 @@ import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { Checkers } from '../checkers/all.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
-import { LeaderWatch } from '../cluster/leader-watch.ts';
-import { PartitionWatch } from '../cluster/partition-watch.ts';
+import { LeaderMonitor } from '../cluster/leader-watch.ts';
+import { PartitionMonitor } from '../cluster/partition-watch.ts';
 import { Coverage } from '../coverage.ts';
 import type { Damage } from '../faults/damage.ts';
 import type { SlotMoves } from '../handoffs/slot-moves.ts';
@@ -21,9 +21,9 @@ export class World {
   readonly scheduler = new Scheduler();
   readonly coverage = new Coverage();
   readonly checkers = new Checkers();
-  readonly partitions = new PartitionWatch();
-  readonly leaders = new LeaderWatch(dataTopic);
-  readonly coordinators = new LeaderWatch(offsetsTopic);
+  readonly partitions = new PartitionMonitor();
+  readonly leaders = new LeaderMonitor(dataTopic);
+  readonly coordinators = new LeaderMonitor(offsetsTopic);
   readonly trace: Trace;
   /** What a node, a promise or a checker reported out of turn: ends the run. */
   failure: unknown = null;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { freePorts } from '../nodes/free-port.ts';
 import { dieWithUs } from '../nodes/run-command.ts';
 import { makeTempDir, removeTempDir } from '../nodes/temp-dir.ts';
-import { patienceMs } from '../nodes/until.ts';
+import { waitTimeoutMs } from '../nodes/until.ts';
 import { apacheKafkaClasspath, javaFlags, type KafkaRelease } from './apache-kafka.ts';
 import { javaProgram } from './java-program.ts';
 import { plainNode } from './plain-node.ts';
@@ -90,7 +90,7 @@ export async function startApacheKafka(options: ApacheKafkaOptions = {}): Promis
   child.stderr.on('data', keep);
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
   try {
-    await listening(child, options.listensOn ?? port, 2 * patienceMs);
+    await listening(child, options.listensOn ?? port, 2 * waitTimeoutMs);
   } catch (error) {
     child.kill('SIGKILL');
     throw new Error(`${(error as Error).message}\n${output}`);

@@ -2,7 +2,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { tempDirFor } from '../nodes/temp-dir.ts';
 import { apacheKafkaClasspath, javaFlags } from './apache-kafka.ts';
-import { patientProducer, tool } from './apache-tools.ts';
+import { retryingProducer, tool } from './apache-tools.ts';
 
 const classes = {
   'kafka-topics.sh': tool.topics,
@@ -18,7 +18,7 @@ export function apacheScripts(t: { after(run: () => void): void }): string {
   const directory = tempDirFor(t);
   for (const [name, mainClass] of Object.entries(classes)) {
     const command = ['java', ...javaFlags(128), '-cp', apacheKafkaClasspath()!, mainClass];
-    const patience = mainClass === tool.consoleProducer ? patientProducer : [];
+    const patience = mainClass === tool.consoleProducer ? retryingProducer : [];
     const [begin, end] = [command, patience].map((words) => words.map((word) => `'${word}'`).join(' '));
     writeFileSync(join(directory, name), `#!/bin/sh\nexec ${begin} "$@" ${end}\n`);
     chmodSync(join(directory, name), 0o755);

@@ -3,7 +3,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { dieWithUs } from '../nodes/run-command.ts';
-import { patienceMs } from '../nodes/until.ts';
+import { waitTimeoutMs } from '../nodes/until.ts';
 import { apacheKafkaClasspath, javaFlags } from './apache-kafka.ts';
 import { javaProgram } from './java-program.ts';
 
@@ -55,7 +55,7 @@ export const tool = {
  * The console producer gives each request a second and a half, and each record three more tries within one: what did not
  * get through then is missing, and the tool ends well all the same.
  */
-export const patientProducer = ['--request-timeout-ms', '60000', '--message-send-max-retries', '1000000'] as const;
+export const retryingProducer = ['--request-timeout-ms', '60000', '--message-send-max-retries', '1000000'] as const;
 
 interface Call {
   resolve(result: ToolResult): void;
@@ -74,13 +74,13 @@ export class ApacheTools {
     const child = (this.#child ??= this.#start());
     const what = `${mainClass} ${args.join(' ')}`;
     return new Promise((resolve, reject) => {
-      const timeoutMs = options.timeoutMs ?? 2 * patienceMs;
+      const timeoutMs = options.timeoutMs ?? 2 * waitTimeoutMs;
       const timer = setTimeout(() => {
         this.#fail(new Error(`${what}: no end within ${timeoutMs} ms\n${this.#log}`));
         this.close();
       }, timeoutMs);
       this.#calls.push({ resolve, reject, what, timer });
-      const patience = mainClass === tool.consoleProducer ? patientProducer : [];
+      const patience = mainClass === tool.consoleProducer ? retryingProducer : [];
       child.stdin.write(`${[mainClass, options.input ?? '', ...args, ...patience].map(wordOf).join(' ')}\n`);
     });
   }

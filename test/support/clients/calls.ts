@@ -14,7 +14,7 @@ import type { InitProducerIdResponse } from '#engine/protocol/generated/init-pro
 import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import type { PartitionProduceResponse, ProduceResponse } from '#engine/protocol/generated/produce-response.js';
-import { patienceMs } from '../nodes/until.ts';
+import { waitTimeoutMs } from '../nodes/until.ts';
 import { testBatch } from '../worlds/log-fixture.ts';
 import {
   type FetchOptions,
@@ -241,7 +241,7 @@ export async function listTopics(port: number): Promise<string[]> {
 export async function readAll(port: number, topic: string, partition: number): Promise<Buffer[]> {
   return once(port, async ({ wire }) => {
     const values: Buffer[] = [];
-    const deadline = performance.now() + patienceMs;
+    const deadline = performance.now() + waitTimeoutMs;
     for (;;) {
       const response = await fetch(wire, topic, new Map([[partition, values.length]]), { maxWaitMs: 0 });
       const found = response.responses[0].partitions[0];

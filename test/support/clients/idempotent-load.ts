@@ -92,7 +92,7 @@ export class IdempotentLoad {
 }
 
 /** Watches the high watermarks of a topic: the partitions of which one went back. */
-export class WatermarkWatch {
+export class WatermarkMonitor {
   readonly wentBack: string[] = [];
   looks = 0;
   private isStopping = false;

@@ -5,10 +5,10 @@ import type { ApiKey } from '../../../client/api.ts';
 import { ClientConnection } from '../../../client/connection.ts';
 import { NoResponse } from '../../../client/errors.ts';
 import { defaultSettings } from '../../../client/settings.ts';
-import { patienceMs } from '../nodes/until.ts';
+import { waitTimeoutMs } from '../nodes/until.ts';
 
 const clientId = 'test-wire';
-const options = { ...defaultSettings, clientId, requestTimeoutMs: patienceMs, maxResponseBytes: 0x7fff_ffff };
+const options = { ...defaultSettings, clientId, requestTimeoutMs: waitTimeoutMs, maxResponseBytes: 0x7fff_ffff };
 
 /** One connection of the client. It asks for no versions: tests count and order what brokers are sent. */
 export class TestConnection {

@@ -14,7 +14,7 @@ import { MemoryLogger } from '../worlds/memory-logger.ts';
 import { type Fault, faultChannel } from './faulty-shard.ts';
 import { freePorts } from './free-port.ts';
 import { makeTempDir, removeTempDir } from './temp-dir.ts';
-import { patienceMs } from './until.ts';
+import { waitTimeoutMs } from './until.ts';
 
 /** A file system in memory, where there is one: thousands of logs are made and flushed. */
 const sharedMemory = '/dev/shm';
@@ -128,7 +128,7 @@ export class EmbeddedNode {
   }
 
   /** What the shards hold once nothing moves any more: two looks in a row that are the same. */
-  async quietStats(withinMs = patienceMs): Promise<ShardStats[]> {
+  async quietStats(withinMs = waitTimeoutMs): Promise<ShardStats[]> {
     const deadline = performance.now() + withinMs;
     let last = '';
     while (performance.now() < deadline) {

@@ -34,7 +34,7 @@ export interface KillSummary {
   readonly acknowledgedRecords: number;
   readonly recordsInLogs: number;
   readonly segments: number;
-  readonly tornTailsCut: number;
+  readonly tornTailsTruncated: number;
   readonly topicsMade: number;
   readonly topicsDeleted: number;
   readonly filesChecked: number;
@@ -69,7 +69,7 @@ class Run {
   });
   #configs: Readonly<Record<string, string>> = {};
   #flushedRounds = 0;
-  #tornTailsCut = 0;
+  #tornTailsTruncated = 0;
   #filesChecked = 0;
 
   constructor(node: Millrace, directories: readonly string[], random: SeededRandom, t: Cleanup) {
@@ -106,7 +106,7 @@ class Run {
     await node.restart();
     await this.#checkNode(maxUnaccounted);
     assert.ok(statSync(torn).size < tornBytes, `round ${round}: the torn tail of ${torn} is cut`);
-    this.#tornTailsCut++;
+    this.#tornTailsTruncated++;
     if (round % roundsBetweenStops < roundsBetweenStops - 1) this.#checkFiles(false);
     else {
       // A closed log knows one batch of each producer: what is to be sent again is sent before.
@@ -134,7 +134,7 @@ class Run {
       acknowledgedRecords: acknowledged,
       recordsInLogs: checked.reduce((sum, { endOffset }) => sum + endOffset, 0),
       segments: checked.reduce((sum, { segments }) => sum + segments, 0),
-      tornTailsCut: this.#tornTailsCut,
+      tornTailsTruncated: this.#tornTailsTruncated,
       topicsMade: this.#maker.made.size,
       topicsDeleted: this.#maker.deleted.size,
       filesChecked: this.#filesChecked,

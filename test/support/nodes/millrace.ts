@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { freePorts } from './free-port.ts';
 import { dieWithUs } from './run-command.ts';
 import { makeTempDir, removeTempDir } from './temp-dir.ts';
-import { patienceMs } from './until.ts';
+import { waitTimeoutMs } from './until.ts';
 
 const root = join(import.meta.dirname, '../../..');
 
@@ -164,7 +164,7 @@ export class Millrace {
   async serving(): Promise<this> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error(`no service in ${patienceMs} ms\n${this.output()}`)), patienceMs);
+      timer = setTimeout(() => reject(new Error(`no service in ${waitTimeoutMs} ms\n${this.output()}`)), waitTimeoutMs);
     });
     try {
       await Promise.race([this.#process.serving, late]);
@@ -184,14 +184,14 @@ export class Millrace {
   /** SIGTERM; throws unless the process ends with status 0. */
   async stop(): Promise<void> {
     this.#process.child.kill('SIGTERM');
-    const { code } = await this.#process.end(patienceMs);
+    const { code } = await this.#process.end(waitTimeoutMs);
     if (code !== 0) throw new Error(`the node ended with status ${code}\n${this.output()}`);
   }
 
   /** SIGKILL, and waits for the end. */
   async kill(): Promise<void> {
     this.#process.child.kill('SIGKILL');
-    await this.#process.end(patienceMs);
+    await this.#process.end(waitTimeoutMs);
   }
 
   /** Starts the process again, with the same files; it must have ended. */
@@ -230,7 +230,7 @@ export async function runRefusedMillrace(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): Promise<EndedNode> {
-  return new NodeProcess(args, env).end(patienceMs);
+  return new NodeProcess(args, env).end(waitTimeoutMs);
 }
 
 export function propertiesText(properties: Readonly<Record<string, string>>): string {

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { patienceMs } from './until.ts';
+import { waitTimeoutMs } from './until.ts';
 
 export interface CommandOptions {
   /** Written to standard input, which is then closed. */
@@ -51,7 +51,7 @@ export function runCommand(
     child.stdout.on('data', (chunk: Buffer) => out.push(chunk));
     child.stderr.on('data', (chunk: Buffer) => err.push(chunk));
     let late = false;
-    const timeoutMs = options.timeoutMs ?? 2 * patienceMs;
+    const timeoutMs = options.timeoutMs ?? 2 * waitTimeoutMs;
     const timer = setTimeout(() => {
       late = true;
       child.kill('SIGKILL');

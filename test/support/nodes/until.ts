@@ -3,13 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { KafkaError } from '../../../client/errors.ts';
 
 /** How long a test waits for what is to come: far more than it takes on the slowest machine. */
-export const patienceMs = 120_000;
+export const waitTimeoutMs = 120_000;
 
 /** Waits until it is so. */
 export async function until(isSo: () => boolean | Promise<boolean>, what = String(isSo)): Promise<void> {
-  const giveUpAtMs = performance.now() + patienceMs;
+  const giveUpAtMs = performance.now() + waitTimeoutMs;
   while (!(await isSo())) {
-    if (performance.now() > giveUpAtMs) throw new Error(`not within ${patienceMs} ms: ${what}`);
+    if (performance.now() > giveUpAtMs) throw new Error(`not within ${waitTimeoutMs} ms: ${what}`);
     await sleep(10);
   }
 }
@@ -24,7 +24,7 @@ export async function eventually<T>(
   ask: () => Promise<T | NoResponseYet> | T | NoResponseYet,
   what = String(ask),
 ): Promise<T> {
-  const giveUpAtMs = performance.now() + patienceMs;
+  const giveUpAtMs = performance.now() + waitTimeoutMs;
   for (let cause: unknown; ; await sleep(20)) {
     try {
       const response = await ask();
@@ -33,7 +33,7 @@ export async function eventually<T>(
       if (error instanceof AssertionError || error instanceof KafkaError) throw error;
       cause = error;
     }
-    if (performance.now() > giveUpAtMs) throw new Error(`not within ${patienceMs} ms: ${what}`, { cause });
+    if (performance.now() > giveUpAtMs) throw new Error(`not within ${waitTimeoutMs} ms: ${what}`, { cause });
   }
 }
 

@@ -28,7 +28,7 @@ export function userAt(name: string, host: string): Identity {
   return { ...ownIdentity, principal: { type: 'User', name, fromToken: false }, host };
 }
 
-export function randomRule(random: SeededRandom, id: string): StandardAcl {
+export function randomAcl(random: SeededRandom, id: string): StandardAcl {
   return {
     id,
     resourceType: pick(random, types),

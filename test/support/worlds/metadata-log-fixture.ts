@@ -9,7 +9,7 @@ import { openRaftStorage } from '../../../engine/quorum/raft-startup.ts';
 import { defaultSnapshotSettings, type SnapshotSettings } from '../../../engine/quorum/snapshot-keeper.ts';
 import { defaultRaftTimings, type Voter } from '../../../engine/raft/types.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
-import { patienceMs } from '../nodes/until.ts';
+import { waitTimeoutMs } from '../nodes/until.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { MemoryLogger } from './memory-logger.ts';
 import { SteppedClock } from './stepped-clock.ts';
@@ -157,13 +157,13 @@ export async function openNode(disk: Disk, options: NodeOptions = {}): Promise<T
 
 /** On a real disk: the clock follows, at a millisecond a turn. */
 export async function eventually(node: TestNode, isDone: () => boolean): Promise<void> {
-  const giveUpAtMs = performance.now() + patienceMs;
+  const giveUpAtMs = performance.now() + waitTimeoutMs;
   while (performance.now() < giveUpAtMs) {
     node.clock.advance(1);
     if (isDone()) return;
     await delay(1);
   }
-  throw new Error(`not within ${patienceMs} ms; failures: ${node.failures.join(', ')}`);
+  throw new Error(`not within ${waitTimeoutMs} ms; failures: ${node.failures.join(', ')}`);
 }
 
 /** Lets disk and clock go on until `isDone`, some turns at the most. */

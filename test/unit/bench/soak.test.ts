@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { soakChart } from '../../../bench/soak/chart.ts';
 import { complaintsOf, verdictOf } from '../../../bench/soak/level.ts';
-import type { Scenario } from '../../../bench/soak/soak.ts';
+import type { Timeline } from '../../../bench/soak/soak.ts';
 
 /** One series, sampled every ten seconds. */
-function scenarioOf(name: string, valueAt: (sample: number) => number, count = 400): Scenario {
+function scenarioOf(name: string, valueAt: (sample: number) => number, count = 400): Timeline {
   const samples = Array.from({ length: count }, (_, at) => ({ atMs: at * 10_000, values: { [name]: valueAt(at) } }));
   return { beatMs: 1000, samples, restartsAtMs: [150_000], tallies: {} };
 }

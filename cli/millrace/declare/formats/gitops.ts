@@ -2,7 +2,7 @@
 import { clusterName, wildcard } from '../../../../engine/security/acl-codes.ts';
 import type { Declared } from '../declared.ts';
 import { Field, parseFields, readText } from '../field.ts';
-import { addRules, principalOf, resourceTypes } from './parts.ts';
+import { addAcls, principalOf, resourceTypes } from './parts.ts';
 
 /** `settings.files` puts sections into files of their own. */
 export function withNamedFiles(root: Field): Field {
@@ -110,14 +110,14 @@ export function readRoles(user: Field, declared: Declared): void {
   for (const role of user.get('roles').list()) role.oneOf(roles)();
 }
 
-export function readCustomRules(section: Field, owners: Field, declared: Declared): void {
+export function readCustomAcls(section: Field, owners: Field, declared: Declared): void {
   for (const [owner, rules] of section.entries()) {
     if (!owners.entries().has(owner)) rules.refuse(`has ACLs, and is not among the ${owners.name}`);
     for (const rule of rules.entries().values()) {
       const fields = rule.only('name', 'type', 'pattern', 'host', 'principal', 'operation', 'permission');
       const principal = fields.principal.isAbsent ? ownerOf(owners.get(owner)) : principalOf(fields.principal);
       declared.addComplete('acls');
-      addRules(declared, {
+      addAcls(declared, {
         ...fields,
         principal,
         type: fields.type.oneOf(resourceTypes),

@@ -4,8 +4,8 @@ import { scramMechanisms } from '../../../../engine/security/sasl/mechanisms.ts'
 import { type Declared, defaultName, type SchemaVersion } from '../declared.ts';
 import type { Field } from '../field.ts';
 import { secretOf } from '../secrets.ts';
-import { readCustomRules, readRoles, readServices, withNamedFiles } from './gitops.ts';
-import { addRules, compatibilityOf, limitOf, principalOf, schemaOf, settingsOf, topicOf } from './parts.ts';
+import { readCustomAcls, readRoles, readServices, withNamedFiles } from './gitops.ts';
+import { addAcls, compatibilityOf, limitOf, principalOf, schemaOf, settingsOf, topicOf } from './parts.ts';
 
 const kinds = ['topics', 'brokers', 'groups', 'schemas', 'quotas', 'acls'] as const;
 
@@ -39,10 +39,10 @@ export function readOwn(file: Field, declared: Declared): void {
   for (const subject of sections.schemas.entries().values()) readSubject(subject, declared);
   for (const quota of sections.quotas.list()) readQuota(quota, declared);
   for (const user of sections.users.entries().values()) readUser(user, declared);
-  for (const rule of sections.acls.list()) readRule(rule, declared);
+  for (const rule of sections.acls.list()) readAcl(rule, declared);
   readServices(sections.services, settings.services, declared);
-  readCustomRules(sections.customServiceAcls, sections.services, declared);
-  readCustomRules(sections.customUserAcls, sections.users, declared);
+  readCustomAcls(sections.customServiceAcls, sections.services, declared);
+  readCustomAcls(sections.customUserAcls, sections.users, declared);
 }
 
 function readTopics(topics: Field, settings: Field, declared: Declared): void {
@@ -140,7 +140,7 @@ export const resourceKeys = {
   user: 'User',
 } as const;
 
-function readRule(rule: Field, declared: Declared): void {
+function readAcl(rule: Field, declared: Declared): void {
   const keys = Object.keys(resourceKeys) as (keyof typeof resourceKeys)[];
   const fields = rule.only('principal', 'operations', 'pattern', 'host', 'permission', ...keys);
   const named = keys.filter((key) => !fields[key].isAbsent && (key !== 'cluster' || fields.cluster.isTrue()));
@@ -149,7 +149,7 @@ function readRule(rule: Field, declared: Declared): void {
   for (const principal of principals.map(principalOf)) {
     for (const key of named) {
       for (const name of fields[key].list())
-        addRules(declared, { ...fields, principal, type: resourceKeys[key], name });
+        addAcls(declared, { ...fields, principal, type: resourceKeys[key], name });
     }
   }
 }

@@ -47,7 +47,7 @@ export function limitOf(field: Field): number {
 
 export const resourceTypes = Object.fromEntries(Object.keys(aclResource).map((type) => [type, type as AclResource]));
 
-export interface RuleFields {
+export interface AclFields {
   readonly principal: string;
   readonly type: AclResource;
   /** The cluster needs none. */
@@ -59,7 +59,7 @@ export interface RuleFields {
 }
 
 /** Adds one ACL for each operation. */
-export function addRules(declared: Declared, fields: RuleFields): void {
+export function addAcls(declared: Declared, fields: AclFields): void {
   const { principal, type, name, operations } = fields;
   const resourceType = aclResource[type];
   const rule: Omit<AclContent, 'operation'> = {
@@ -73,7 +73,7 @@ export function addRules(declared: Declared, fields: RuleFields): void {
   if (operations.list().length === 0) {
     operations.refuse(`is missing; it may name ${[...operationsOn[resourceType]!, 'All'].join(', ')}`);
   }
-  for (const each of operations.list()) declared.addRule({ ...rule, operation: each.oneOf<number>(aclOperation) });
+  for (const each of operations.list()) declared.addAcl({ ...rule, operation: each.oneOf<number>(aclOperation) });
 }
 
 const schemaTypes = { AVRO: 'AVRO', JSON: 'JSON', PROTOBUF: 'PROTOBUF' };

@@ -4,7 +4,7 @@ import { scramMechanism } from '../../../../engine/security/sasl/mechanisms.ts';
 import type { Declared } from '../declared.ts';
 import type { Field } from '../field.ts';
 import { type Secret, secretInFile } from '../secrets.ts';
-import { addRules, limitOf, resourceTypes, settingsOf, topicOf } from './parts.ts';
+import { addAcls, limitOf, resourceTypes, settingsOf, topicOf } from './parts.ts';
 
 export function isKubernetes(root: Field): boolean {
   return root.entries().has('apiVersion') && root.entries().has('kind');
@@ -78,7 +78,7 @@ function readUser(resource: Field, declared: Declared, secrets?: string): void {
   for (const rule of spec.authorization.only('type', 'acls').acls.list()) {
     const fields = rule.only('resource', 'type', 'host', 'operation', 'operations');
     const { type: resourceType, name, patternType } = fields.resource.only('type', 'name', 'patternType');
-    addRules(declared, {
+    addAcls(declared, {
       principal: `User:${user}`,
       type: resourceType.oneOf(resourceTypes),
       name,

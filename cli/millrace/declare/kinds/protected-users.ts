@@ -1,5 +1,5 @@
 /** Users without which the cluster or `apply` itself would be locked out. */
-import { allRules } from '../../../../client/access-rules.ts';
+import { describeAcls } from '../../../../client/access-rules.ts';
 import { describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
 import { KafkaError } from '../../../../client/errors.ts';
 import type { AclContent } from '../../../../engine/metadata/access-rules.ts';
@@ -13,7 +13,7 @@ export const protectedFlag = '--prune-protected';
 export type UserProtection = (principal: string) => string | undefined;
 
 /** The principals that these ACLs allow to act as a broker, and the one that `apply` runs as. */
-export function protectionByRules(
+export function protectionByAcls(
   { ownUser, prunesProtected }: Planning,
   rules: readonly AclContent[],
 ): UserProtection {
@@ -32,9 +32,9 @@ export function protectionByRules(
 /** @param users all that have SCRAM credentials. */
 export async function protectionOfUsers(planning: Planning, users: readonly string[]): Promise<UserProtection> {
   if (planning.prunesProtected) return () => undefined;
-  const rules = (await allRules(planning.client)) ?? [];
-  const byRules = protectionByRules(planning, rules);
-  const asBroker = protectionByRules({ ...planning, ownUser: undefined }, rules);
+  const rules = (await describeAcls(planning.client)) ?? [];
+  const byRules = protectionByAcls(planning, rules);
+  const asBroker = protectionByAcls({ ...planning, ownUser: undefined }, rules);
   const brokers = await readBrokers(planning);
   if (brokers === null) return (principal) => byRules(principal) ?? 'super.users cannot be read, and may name it';
   const { superUsers, usesScram } = brokers;

@@ -85,7 +85,7 @@ export async function replicationSteps(
         count < Math.max(2, minInSync) && { question: `Leave topic ${topic.name} with ${risk}?` }),
       // One check covers all topics.
       ...(at === 0 && { check: () => refuseChanged(client, topics) }),
-      carryOut: async () => {
+      execute: async () => {
         for (const some of inRequests(moves)) {
           const [refused] = await alterReassignments(client, some, true);
           if (refused !== undefined) throw new CommandError(`partition ${partitionName(refused)}: ${refused.text}`);

@@ -1,5 +1,5 @@
 /** Access control lists. */
-import { allRules, createRules, deleteRules } from '../../../../client/access-rules.ts';
+import { describeAcls, createAcls, deleteAcls } from '../../../../client/access-rules.ts';
 import { contentOf, type AclContent } from '../../../../engine/metadata/access-rules.ts';
 import {
   aclOperation,
@@ -12,18 +12,18 @@ import { CommandError } from '../../../kit/command-error.ts';
 import type { Declared } from '../declared.ts';
 import { resourceKeys } from '../formats/own.ts';
 import { byName, type Difference, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
-import { protectedFlag, protectionByRules } from './protected-users.ts';
+import { protectedFlag, protectionByAcls } from './protected-users.ts';
 
-export async function planRules(planning: Planning): Promise<Step[]> {
+export async function planAcls(planning: Planning): Promise<Step[]> {
   const { client, declared } = planning;
   for (const rule of declared.rules.values()) noteLikelyMistakes(rule, planning);
-  const present = await allRules(client);
+  const present = await describeAcls(client);
   if (present === null && declared.rules.size > 0) {
     throw new CommandError('ACLs are declared, and the cluster checks none: its nodes need authorizer.class.name');
   }
   const contents = new Set(present?.map(contentOf));
   const missing = [...declared.rules].filter(([content]) => !contents.has(content)).map(([, rule]) => rule);
-  const protection = protectionByRules(planning, present ?? []);
+  const protection = protectionByAcls(planning, present ?? []);
   const others = (present ?? []).filter((rule) => {
     if (!isUndeclared(declared, rule)) return false;
     const reason = protection(rule.principal);
@@ -32,8 +32,8 @@ export async function planRules(planning: Planning): Promise<Step[]> {
     return reason === undefined;
   });
   return [
-    ...stepsOf(missing, { changeOf: (rule) => changeOf('add', rule), send: (some) => createRules(client, some) }),
-    ...stepsOf(others, { changeOf: (rule) => changeOf('remove', rule), send: (some) => deleteRules(client, some) }),
+    ...stepsOf(missing, { changeOf: (rule) => changeOf('add', rule), send: (some) => createAcls(client, some) }),
+    ...stepsOf(others, { changeOf: (rule) => changeOf('remove', rule), send: (some) => deleteAcls(client, some) }),
   ];
 }
 
@@ -77,8 +77,8 @@ function changeOf(action: Difference['action'], rule: AclContent): Difference {
   return { action, kind: 'acl', name, details: [] };
 }
 
-export async function exportRules({ client }: Sources): Promise<object | undefined> {
-  const rules = await allRules(client);
+export async function exportAcls({ client }: Sources): Promise<object | undefined> {
+  const rules = await describeAcls(client);
   if (rules === null) return undefined;
   const alike = Map.groupBy(rules, (rule) => `${rule.principal}\0${contentOf({ ...rule, operation: 0 })}`);
   return Array.from(byName(alike).values(), (some) => {

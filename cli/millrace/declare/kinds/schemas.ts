@@ -26,7 +26,7 @@ export async function planSchemas({ registry, declared }: Planning): Promise<Ste
   for (const [name] of referredFirst(histories).reverse()) {
     steps.push({
       changes: [{ action: 'remove', kind: 'subject', name, details: ['softly: records keep their schemas'] }],
-      carryOut: () => registry.call('DELETE', `/subjects/${encodeURIComponent(name)}`),
+      execute: () => registry.call('DELETE', `/subjects/${encodeURIComponent(name)}`),
     });
   }
   return steps;
@@ -79,7 +79,7 @@ async function subjectStep(
   return {
     changes: [{ action: isThere ? 'change' : 'add', kind: 'subject', name, details }],
     ...(isChecked ? { check: () => checkVersion(registry, name, first) } : {}),
-    carryOut: async () => {
+    execute: async () => {
       if (isThere || missing.length < 2) {
         if (level !== undefined) await setLevel(level);
         return register();

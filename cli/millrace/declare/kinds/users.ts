@@ -42,7 +42,7 @@ export async function planUsers(planning: Planning): Promise<Step[]> {
     steps.push({
       changes: [{ action: 'remove', kind: 'user', name, details, isIrreversible: true }],
       // Brokers take one change of a user in a request.
-      carryOut: async () => {
+      execute: async () => {
         for (const each of others) await alterCredentials(client, name, { remove: [each] });
       },
     });
@@ -73,13 +73,13 @@ async function settingSteps(
   const set = [...missing, ...(await withOtherPassword(name, known, password, planning))];
   if (set.length === 0) return [];
   const details = set.map((each) => (present?.has(each) ? `${each.name}: a new password` : each.name));
-  const carryOut = async (): Promise<void> => {
+  const execute = async (): Promise<void> => {
     for (const mechanism of set) {
       const iterations = present?.get(mechanism) ?? scramIterations.min;
       await alterCredentials(planning.client, name, { set: [{ mechanism, password, iterations }] });
     }
   };
-  return [{ changes: [{ action: present ? 'change' : 'add', kind: 'user', name, details }], carryOut }];
+  return [{ changes: [{ action: present ? 'change' : 'add', kind: 'user', name, details }], execute }];
 }
 
 /** A cluster never tells a password, so only authenticating shows whether it is the declared one. */

@@ -10,10 +10,10 @@ import { connect } from '../../../../client/client.ts';
 import type { ShareConsumerSettings } from '../../../../client/share/consumer.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
 import { ScriptedBroker, type ScriptedRequest } from '../../../support/clients/scripted-broker.ts';
-import { patienceMs, until } from '../../../support/nodes/until.ts';
+import { waitTimeoutMs, until } from '../../../support/nodes/until.ts';
 
 const topicId = 'AAAAAAAAAAAAAAAAAAAABw';
-const patiently = { maxWaitMs: patienceMs };
+const withRetries = { maxWaitMs: waitTimeoutMs };
 
 /** Two nodes, and the topic `jobs`. Node 0 is the coordinator. */
 class Stage {
@@ -43,7 +43,7 @@ class Stage {
       const partitions = [
         { partitionIndex: Math.max(0, this.leaders.indexOf(node)), records: new Uint8Array(), ...data },
       ];
-      return { acquisitionLockTimeoutMs: 10 * patienceMs, responses: [{ topicId, partitions }] };
+      return { acquisitionLockTimeoutMs: 10 * waitTimeoutMs, responses: [{ topicId, partitions }] };
     };
     if (key === apiKey.Metadata) {
       const partitions = this.leaders.map((leaderId, partitionIndex) => ({ partitionIndex, leaderId }));
@@ -94,7 +94,7 @@ function locked(offsets: readonly number[], ...ranges: readonly (readonly [numbe
 test('only locked records are handed out, and locked offsets without a record are acknowledged as gaps', async (t) => {
   const { stage, consumer } = await start(t);
   stage.fetches.push(locked([0, 1, 3, 4, 5, 6], [1, 4], [6, 2 ** 40]), locked([2 ** 41], [2 ** 41, 2 ** 41]));
-  const records = await consumer.read(patiently);
+  const records = await consumer.read(withRetries);
   assert.deepEqual(
     records.map(({ offset }) => offset),
     [1, 3, 4, 6],
@@ -103,16 +103,16 @@ test('only locked records are handed out, and locked offsets without a record ar
   records[2]!.release();
   records[1]!.accept();
   records[0]!.accept();
-  await consumer.read(patiently);
+  await consumer.read(withRetries);
   assert.deepEqual(stage.words(0), ['open', `fetch 1-1=1 2-2=0 3-4=1,2 6-6=3 7-${2 ** 40}=0`]);
 });
 
 test('a renewal does not ride on a fetch, and the last acknowledgements close the session', async (t) => {
   const { stage, consumer } = await start(t);
   stage.fetches.push(locked([0], [0, 0]), locked([1], [1, 1]));
-  const [record] = await consumer.read(patiently);
+  const [record] = await consumer.read(withRetries);
   record!.renew();
-  await consumer.read(patiently);
+  await consumer.read(withRetries);
   record!.accept();
   await consumer.close();
   assert.deepEqual(stage.words(0), ['open', 'acknowledge 0-0=4', 'close 0-0=1']);
@@ -124,14 +124,14 @@ test('a consumer follows its partition to another leader, and tells of acknowled
   const lost: string[] = [];
   const { stage, consumer } = await start(t, { onLost: ({ message }) => lost.push(message) });
   stage.fetches.push(locked([0], [0, 0]), locked([0], [0, 0]));
-  const [record] = await consumer.read(patiently);
+  const [record] = await consumer.read(withRetries);
   stage.leaders = [1];
   stage.acknowledgeErrorCode = errorCode.NOT_LEADER_OR_FOLLOWER;
   record!.accept();
   await assert.rejects(consumer.commit(), /acknowledging records of jobs-0: NOT_LEADER_OR_FOLLOWER/);
   assert.equal(lost.length, 1);
   stage.acknowledgeErrorCode = 0;
-  const [again] = await consumer.read(patiently);
+  const [again] = await consumer.read(withRetries);
   again!.accept();
   await consumer.commit();
   assert.deepEqual(stage.words(1), ['open', 'acknowledge 0-0=1']);
@@ -141,8 +141,8 @@ test('after the end of a session a new one opens, and carries no acknowledgement
   const { stage, consumer } = await start(t);
   const ended = { whole: { errorCode: errorCode.SHARE_SESSION_NOT_FOUND } };
   stage.fetches.push(locked([0], [0, 0]), ended, locked([0], [0, 0]));
-  const [old] = await consumer.read(patiently);
-  await consumer.read(patiently);
+  const [old] = await consumer.read(withRetries);
+  await consumer.read(withRetries);
   old!.accept();
   await assert.rejects(consumer.commit(), /the session that locked them has ended/);
   assert.deepEqual(stage.words(0), ['open', 'open']);
@@ -151,12 +151,12 @@ test('after the end of a session a new one opens, and carries no acknowledgement
 test('records whose lock has ended before they were read are not handed out', async (t) => {
   const { stage, consumer } = await start(t);
   stage.fetches.push(locked([0, 1], [0, 1]), locked([7], [7, 7]));
-  assert.equal((await consumer.read({ ...patiently, maxRecords: 1 }))[0]!.offset, 0);
+  assert.equal((await consumer.read({ ...withRetries, maxRecords: 1 }))[0]!.offset, 0);
   stage.nodes[0]!.requests.findLast(({ key }) => key === apiKey.ShareFetch)!.socket.destroy();
   // The consumer has seen the end of one connection when it has made many requests on another.
   const count = stage.nodes[0]!.requests.length;
   await until(() => stage.nodes[0]!.requests.length > count + 3);
-  assert.equal((await consumer.read(patiently))[0]!.offset, 7);
+  assert.equal((await consumer.read(withRetries))[0]!.offset, 7);
 });
 
 test('a damaged batch is released and told of, and reading goes on', async (t) => {
@@ -164,8 +164,8 @@ test('a damaged batch is released and told of, and reading goes on', async (t) =
   const damaged = locked([0], [0, 0]);
   damaged.records[damaged.records.length - 2]! ^= 1;
   stage.fetches.push(damaged, locked([1], [1, 1]));
-  await assert.rejects(consumer.read(patiently), /CORRUPT_MESSAGE: the checksum differs/);
-  assert.equal((await consumer.read(patiently))[0]!.offset, 1);
+  await assert.rejects(consumer.read(withRetries), /CORRUPT_MESSAGE: the checksum differs/);
+  assert.equal((await consumer.read(withRetries))[0]!.offset, 1);
   assert.match(stage.words(0)[1]!, / 0-0=2$/);
 });
 
@@ -174,7 +174,7 @@ test('with record_limit the leaders are asked one after the other', async (t) =>
   stage.fetches.push(...[0, 1, 2, 3].map((offset) => locked([offset], [offset, offset])));
   const partitions = new Set<number>();
   for (let left = 3; left >= 0; left--) {
-    partitions.add((await consumer.read(patiently))[0]!.partition);
+    partitions.add((await consumer.read(withRetries))[0]!.partition);
     assert.equal(stage.fetches.length, left);
   }
   assert.equal(partitions.size, 2);
@@ -183,9 +183,9 @@ test('with record_limit the leaders are asked one after the other', async (t) =>
 test('a fenced member joins again, and a rejection of the group reaches the read', async (t) => {
   const { stage, consumer } = await start(t);
   stage.heartbeats.push({ errorCode: errorCode.NOT_COORDINATOR }, { errorCode: errorCode.GROUP_MAX_SIZE_REACHED });
-  await assert.rejects(consumer.read(patiently), /share group workers: GROUP_MAX_SIZE_REACHED/);
+  await assert.rejects(consumer.read(withRetries), /share group workers: GROUP_MAX_SIZE_REACHED/);
   stage.fetches.push(locked([0], [0, 0]));
-  await consumer.read(patiently);
+  await consumer.read(withRetries);
   const joins = () =>
     stage.nodes[0]!.requests.filter(({ message }) => (message as ShareGroupHeartbeatRequest).memberEpoch === 0).length;
   const before = joins();

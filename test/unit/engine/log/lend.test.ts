@@ -20,12 +20,12 @@ function openOn(root: string, config: Partial<LogConfig> = {}): Promise<Partitio
   return openTestLog(realDisk(root, { policy: quickDirectory() }), logFixture(), { config });
 }
 
-interface Lent {
+interface SentRegion {
   readonly range: FileRegion | null;
   readonly bytes: Buffer;
 }
 
-async function lendFrom(log: PartitionLog, offset: number, maxBytes = 1 << 20, upTo = log.logEndOffset): Promise<Lent> {
+async function regionFrom(log: PartitionLog, offset: number, maxBytes = 1 << 20, upTo = log.logEndOffset): Promise<SentRegion> {
   const location = await promised<ReadLocation>((done) => log.locate(offset, maxBytes, upTo, true, done));
   const range = await new Promise<FileRegion | null>((resolve) => log.pin(location, true, resolve));
   if (range === null) return { range, bytes: Buffer.alloc(0) };
@@ -88,7 +88,7 @@ describe('records that are sent from their file', () => {
       const offset = 2 * below(sizes.length);
       const upTo = offset + 2 * (1 + below(sizes.length - offset / 2));
       const maxBytes = below(600 * kib);
-      const { range, bytes } = await lendFrom(log, offset, maxBytes, upTo);
+      const { range, bytes } = await regionFrom(log, offset, maxBytes, upTo);
       const read = await readFrom(log, offset, maxBytes, upTo);
       assert.ok(read !== 'out-of-range');
       if (range === null) continue;
@@ -107,7 +107,7 @@ describe('records that are sent from their file', () => {
     let offset = 0;
     let pieces = 0;
     while (offset < log.logEndOffset) {
-      const { range, bytes } = await lendFrom(log, offset);
+      const { range, bytes } = await regionFrom(log, offset);
       assert.ok(range !== null);
       offset = endOf(bytes);
       pieces++;
@@ -118,7 +118,7 @@ describe('records that are sent from their file', () => {
 
   it('include a first batch of any size', async (t) => {
     const log = await filled(t, {}, [10, 800 * kib, 10]);
-    const { bytes } = await lendFrom(log, 2, 64 * kib);
+    const { bytes } = await regionFrom(log, 2, 64 * kib);
     assert.equal(endOf(bytes), 4);
   });
 
@@ -143,16 +143,16 @@ describe('records that are sent from their file', () => {
 
   it('are read instead if they are few, if the index is too coarse, or if they are no longer recent', async (t) => {
     const few = await filled(t, {}, [10, 10]);
-    assert.equal((await lendFrom(few, 0)).range, null);
+    assert.equal((await regionFrom(few, 0)).range, null);
     const coarse = await filled(t, { indexIntervalBytes: 1 << 30 }, new Array(300).fill(kib));
-    assert.equal((await lendFrom(coarse, 0, 256 * kib)).range, null);
+    assert.equal((await regionFrom(coarse, 0, 256 * kib)).range, null);
     const root = tempDirFor(t);
     const log = await openOn(root);
     for (let n = 0; n < 4; n++) await appendTo(log, { valueBytes: 64 * kib });
-    assert.ok((await lendFrom(log, 0)).range !== null);
+    assert.ok((await regionFrom(log, 0)).range !== null);
     await completed((done) => log.close(done));
     const again = await openOn(root);
-    assert.equal((await lendFrom(again, 0)).range, null, 'written by an earlier process');
+    assert.equal((await regionFrom(again, 0)).range, null, 'written by an earlier process');
     assert.ok(logLimits.sentFromFileBytes < 64 * kib);
   });
 });

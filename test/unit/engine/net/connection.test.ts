@@ -130,12 +130,12 @@ test('a claimed size allocates nothing, and one that is out of bounds closes the
     assert.equal(fixture.transport.isDestroyed, reason !== undefined, String(size));
     if (reason !== undefined) assert.match(fixture.closedFor!, reason);
   }
-  const patient = new ConnectionFixture({ requestMaxBytes: 0x7fffffff });
-  patient.transport.deliver(Buffer.from([0x7f, 0xff, 0xff, 0xff, 1, 2, 3]));
-  await patient.turn();
-  assert.equal(patient.transport.isDestroyed, false);
-  assert.ok(patient.arena.stats().usedBytesByClass[0]! <= patient.memory.landingBytes + 1024);
-  assert.equal(patient.heapKib, 0);
+  const longTimeouts = new ConnectionFixture({ requestMaxBytes: 0x7fffffff });
+  longTimeouts.transport.deliver(Buffer.from([0x7f, 0xff, 0xff, 0xff, 1, 2, 3]));
+  await longTimeouts.turn();
+  assert.equal(longTimeouts.transport.isDestroyed, false);
+  assert.ok(longTimeouts.arena.stats().usedBytesByClass[0]! <= longTimeouts.memory.landingBytes + 1024);
+  assert.equal(longTimeouts.heapKib, 0);
 });
 
 test('the memory held for an incomplete frame depends on the bytes received', async () => {

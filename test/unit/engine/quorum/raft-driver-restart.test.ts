@@ -22,8 +22,8 @@ test('what a killed process had not flushed is durable before the next one count
   const disk = new SimulatedDisk({ store });
   const next = await openNode(disk, { staticVoters });
   assert.equal(next.driver.endOffset(), endOffset, 'it is in the page cache');
-  const afterPowerCut = await openNode(disk.crash({ survives: () => false }), { staticVoters });
-  assert.equal(afterPowerCut.driver.endOffset(), endOffset);
+  const afterPowerFailure = await openNode(disk.crash({ survives: () => false }), { staticVoters });
+  assert.equal(afterPowerFailure.driver.endOffset(), endOffset);
 });
 
 test('the voters change while a new leader still reads its log: it appends after that', async () => {

@@ -5,7 +5,7 @@ import type { StandardAcl } from '../../../../engine/metadata/access-rules.ts';
 import { aclOperation, aclPattern, aclPermission } from '../../../../engine/security/acl-codes.ts';
 import { requesterAt, AclIndex } from '../../../../engine/security/rule-index.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
-import { randomRequest, randomRule } from '../../../support/samples/random-rules.ts';
+import { randomRequest, randomAcl } from '../../../support/samples/random-rules.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 const seed = Number(process.env.MILLRACE_SEED ?? 18);
@@ -59,7 +59,7 @@ test(`CVE-2024-27309: after adding and removing, ACLs are enforced as a plain li
   for (let step = 0; step < 20_000; step++) {
     const id = String(random.below(30));
     if (random.oneIn(2)) {
-      const rule = randomRule(random, id);
+      const rule = randomAcl(random, id);
       index.set(rule);
       list.set(id, rule);
     } else {

@@ -34,7 +34,7 @@ function fetchFrame(random: SeededRandom): Uint8Array {
 }
 
 /** Sends requests as the broker takes them, in two parts or one. */
-class PatientClient extends FakeClient {
+class RetryingClient extends FakeClient {
   override isNative = true;
   asked = 0;
   responded = 0;
@@ -67,7 +67,7 @@ test('clients that send more than fits into memory all get responses, and none i
   const group = new ShardGroup(2, [topic]);
   const held = () => group.shards.map((shard) => shard.stats().arena.heldCounts);
   const before = held();
-  const all = Array.from({ length: clients }, (_, index) => group.connect(index % 2, new PatientClient()));
+  const all = Array.from({ length: clients }, (_, index) => group.connect(index % 2, new RetryingClient()));
   for (let step = 0; step < steps; step++) {
     const frame = random.below(5) === 0 ? fetchFrame(random) : produceFrame(random);
     all[random.below(clients)]!.ask(frame, random.below(frame.length));

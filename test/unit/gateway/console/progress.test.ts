@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { progressOf, totalBehind } from '../../../../gateway/console/groups/progress.ts';
+import { progressOf, totalLag } from '../../../../gateway/console/groups/progress.ts';
 
 const place = (partition: number) => ({ topic: 'orders', partition });
 
@@ -18,7 +18,7 @@ test('a group has lag in partitions that it reads and has committed nothing of',
       [null, 300],
     ],
   );
-  assert.equal(totalBehind(progress), 310);
+  assert.equal(totalLag(progress), 310);
 });
 
 test('a partition without a range makes the lag unknown, and a commit beyond the end counts nothing', () => {
@@ -37,5 +37,5 @@ test('a partition without a range makes the lag unknown, and a commit beyond the
       [null, null],
     ],
   );
-  assert.equal(totalBehind(progress), null);
+  assert.equal(totalLag(progress), null);
 });

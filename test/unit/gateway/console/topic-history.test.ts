@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describedScenario } from '../../../../gateway/console/history/routes.ts';
+import { describedTimeline } from '../../../../gateway/console/history/routes.ts';
 import { TopicHistory, type TopicState } from '../../../../gateway/console/history/topic-history.ts';
 
 const everyMs = 30_000;
@@ -22,7 +22,7 @@ test('the timeline of a topic shows rates, lags and changes of leaders', () => {
   ];
   for (const [index, each] of orders.entries())
     history.note(index * everyMs, new Map(each === null ? [other] : [other, ['orders', each]]));
-  const scenario = describedScenario(history.of('orders'), new Set(['billing']));
+  const scenario = describedTimeline(history.of('orders'), new Set(['billing']));
   assert.deepEqual(scenario.written, [null, null, 10, 0, 1]);
   assert.deepEqual(scenario.groups, [{ name: 'billing', behind: [null, 0, 300, 100, null] }]);
   assert.deepEqual(
@@ -34,14 +34,14 @@ test('the timeline of a topic shows rates, lags and changes of leaders', () => {
     { atMs: 3 * everyMs, partition: 1, from: 2, to: -1 },
     { atMs: 4 * everyMs, partition: 1, from: -1, to: 3 },
   ]);
-  assert.deepEqual(describedScenario(history.of('unknown'), new Set()).atMs, []);
+  assert.deepEqual(describedTimeline(history.of('unknown'), new Set()).atMs, []);
 });
 
 test('a topic that was created again does not write backwards', () => {
   const history = new TopicHistory();
   for (const [index, written] of [1000, 0, 30].entries())
     history.note(index * everyMs, new Map([['a', state(written)]]));
-  assert.deepEqual(describedScenario(history.of('a'), new Set()).written, [null, 0, 1]);
+  assert.deepEqual(describedTimeline(history.of('a'), new Set()).written, [null, 0, 1]);
 });
 
 test('with very many busy topics the memory has a limit, and the hours stay', () => {
@@ -58,7 +58,7 @@ test('with very many busy topics the memory has a limit, and the hours stay', ()
   assert.ok(atMs.at(-1)! - atMs[0]! > 11 * 3_600_000, 'the oldest are there, though coarser');
   assert.equal(atMs.at(-1)! - atMs.at(-2)!, everyMs, 'the newest are as fine as before');
   assert.equal(written[0], (atMs[0]! / everyMs) * 30);
-  const rates = describedScenario(history.of('topic-7'), new Set()).written.slice(1);
+  const rates = describedTimeline(history.of('topic-7'), new Set()).written.slice(1);
   assert.deepEqual(new Set(rates), new Set([1]), 'rates are right between moments that were joined, too');
   assert.equal(history.of('quiet')!.written[0], 5, 'what did not change is not forgotten');
 });

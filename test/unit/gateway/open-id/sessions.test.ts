@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import { HttpError } from '../../../../gateway/http/http-error.ts';
-import type { AuthenticationChecks, OpenIdTokens } from '../../../../gateway/open-id/provider.ts';
+import type { LoginChecks, OpenIdTokens } from '../../../../gateway/open-id/provider.ts';
 import { OpenIdSessions } from '../../../../gateway/open-id/sessions.ts';
 
 const minute = 60_000;
@@ -21,12 +21,12 @@ const issue = (): OpenIdTokens => {
 };
 
 const provider = {
-  newChecks: async (): Promise<AuthenticationChecks> => ({
+  newChecks: async (): Promise<LoginChecks> => ({
     state: `state-${begun++}`,
     nonce: 'nonce',
     verifier: 'secret',
   }),
-  loginPage: async ({ state }: AuthenticationChecks) => new URL(`https://login.example/?state=${state}`),
+  loginPage: async ({ state }: LoginChecks) => new URL(`https://login.example/?state=${state}`),
   tokensFor: async () => issue(),
   revoke: async (token: string) => void revoked.push(token),
   renewed: async () => {

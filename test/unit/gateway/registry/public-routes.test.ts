@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { makeApplication, openDoor } from '../../../../gateway/http/application.ts';
+import { makeApplication, openAccess } from '../../../../gateway/http/application.ts';
 import { HttpError } from '../../../../gateway/http/http-error.ts';
 import { registryRoutes } from '../../../../gateway/registry/routes.ts';
 import { registryWith } from './memory-registry.ts';
@@ -9,8 +9,8 @@ test('the types of schemas, which tell nothing of a cluster, need no authenticat
   const respond = makeApplication({
     groups: [{ routes: registryRoutes(async () => registryWith().registry), contentType: 'application/json' }],
     maxBodyBytes: 1000,
-    door: {
-      ...openDoor,
+    accessControl: {
+      ...openAccess,
       admit: async (route) => {
         if (route.isPublic !== true) throw new HttpError(40101, 'no name');
       },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { Counts, Outcome } from '../../../../tools/test/outcome.ts';
-import { chanceFailures, filesToRunAgain, totals } from '../../../../tools/test/second-run.ts';
+import { flakyFailures, filesToRunAgain, totals } from '../../../../tools/test/second-run.ts';
 
 function outcome(file: string, passed: number, ...failures: string[]): Outcome {
   const counts: Counts = { tests: passed + failures.length, suites: 0, passed, cancelled: 0, skipped: 0, todo: 0 };
@@ -19,5 +19,5 @@ test('tests that passed only in the second run are named, and still count as fai
   const first = [outcome('a', 3, 'slow', 'wrong'), outcome('b', 2)];
   const second = [outcome('a', 4, 'wrong')];
   assert.match(totals(first), /^ℹ tests 7\nℹ suites 0\nℹ pass 5\nℹ fail 2\n/);
-  assert.deepEqual(chanceFailures(first, second), ['a: slow']);
+  assert.deepEqual(flakyFailures(first, second), ['a: slow']);
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandError } from '../../../../../cli/kit/command-error.ts';
-import { balanceAlways } from '../../../../../cli/millrace/balance/always.ts';
+import { balanceContinuously } from '../../../../../cli/millrace/balance/always.ts';
 import { sumOf } from '../../../../../cli/millrace/balance/model.ts';
 import { RunStopped } from '../../../../../cli/millrace/balance/mover.ts';
 import { balanceOnce, type RunSettings } from '../../../../../cli/millrace/balance/once.ts';
@@ -68,7 +68,7 @@ test('the estimate goes by the real speed where that is below the throttle', asy
 
 test('slow responses lower the throttle, which comes back when they are over', async () => {
   const cluster = lopsided();
-  cluster.respondToMs = () => (cluster.rate > 5e6 && cluster.nowMs() < minuteMs && cluster.moving.size > 0 ? 1500 : 1);
+  cluster.responseTimeMs = () => (cluster.rate > 5e6 && cluster.nowMs() < minuteMs && cluster.moving.size > 0 ? 1500 : 1);
   const { settings, lines } = runOf();
   await balanceOnce(cluster, settings);
   assert.deepEqual(
@@ -82,7 +82,7 @@ test('slow responses lower the throttle, which comes back when they are over', a
 });
 
 const troubles: readonly (readonly [RegExp, (cluster: SimulatedCluster) => void])[] = [
-  [/broker 1 takes 1500 ms to respond/, (cluster) => (cluster.respondToMs = () => 1500)],
+  [/broker 1 takes 1500 ms to respond/, (cluster) => (cluster.responseTimeMs = () => 1500)],
   [/broker 2 is down/, (cluster) => cluster.kill(2)],
   [/1 partition \(t-5\) lost the leader/, (cluster) => cluster.put(cluster.partitions.get('t-5')!, { inSync: [] })],
   [/have not come closer to their end/, (cluster) => (cluster.networkBytesPerSecond = 0)],
@@ -185,7 +185,7 @@ async function aDay(cluster: SimulatedCluster): Promise<string[]> {
   const { settings, interrupt } = runOf({ bytesPerSecond: 1e10 });
   const startMs = cluster.nowMs();
   cluster.after(24 * 60 * minuteMs, interrupt);
-  await balanceAlways(cluster, settings, 30 * minuteMs);
+  await balanceContinuously(cluster, settings, 30 * minuteMs);
   return cluster.begun.filter(({ atMs }) => atMs > startMs + 12 * 60 * minuteMs).map(({ name }) => name);
 }
 

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { completedReassignment, planReassignment } from '#engine/controller/reassignment.ts';
 import {
   gainers,
-  type PlannedMove,
+  type PlannedReassignment,
   type WeighedCluster,
   type WeighedPartition,
 } from '../../../../../cli/millrace/balance/model.ts';
-import type { ClusterGlance, MovableCluster } from '../../../../../cli/millrace/balance/movable-cluster.ts';
+import type { ClusterProgress, ReassignableCluster } from '../../../../../cli/millrace/balance/movable-cluster.ts';
 import { partitionName } from '../../../../../client/ask-leaders.ts';
 import type { TopicPartition } from '../../../../../client/cluster.ts';
 import { NoResponse } from '../../../../../client/errors.ts';
@@ -20,7 +20,7 @@ interface Copying extends OngoingReassignment {
   readonly lackingBytes: Map<number, number>;
 }
 
-export class SimulatedCluster implements MovableCluster {
+export class SimulatedCluster implements ReassignableCluster {
   readonly partitions: Map<string, WeighedPartition>;
   readonly moving = new Map<string, Copying>();
   readonly down = new Set<number>();
@@ -33,7 +33,7 @@ export class SimulatedCluster implements MovableCluster {
   networkBytesPerSecond = Infinity;
   /** Each measurement is up to this part too high or too low. */
   noise = 0;
-  respondToMs: () => number = () => 1;
+  responseTimeMs: () => number = () => 1;
   /** The command's process is dead, or the cluster out of its reach: no call arrives. */
   isCutOff = false;
   private readonly brokers: WeighedCluster['brokers'];
@@ -160,7 +160,7 @@ export class SimulatedCluster implements MovableCluster {
     return { brokers, partitions: measured };
   }
 
-  async glance(): Promise<ClusterGlance> {
+  async glance(): Promise<ClusterProgress> {
     this.arrive();
     const lacking = [...this.moving].map(
       ([name, each]) => [name, each.lackingBytes.values().reduce((a, b) => a + b, 0)] as const,
@@ -170,11 +170,11 @@ export class SimulatedCluster implements MovableCluster {
       partitions: new Map(this.partitions),
       moving: new Map(this.moving),
       lackingBytes: new Map(lacking),
-      slowest: { broker: 1, ms: this.respondToMs() },
+      slowest: { broker: 1, ms: this.responseTimeMs() },
     };
   }
 
-  async reassign(partitions: Parameters<MovableCluster['reassign']>[0]): Promise<RefusedReassignment[]> {
+  async reassign(partitions: Parameters<ReassignableCluster['reassign']>[0]): Promise<RefusedReassignment[]> {
     this.arrive();
     for (const { topic, partition, replicas: target } of partitions) {
       const name = partitionName({ topic, partition });
@@ -213,7 +213,7 @@ export class SimulatedCluster implements MovableCluster {
     return this.throttledNames;
   }
 
-  async throttle(moves: readonly PlannedMove[], bytesPerSecond: number): Promise<void> {
+  async throttle(moves: readonly PlannedReassignment[], bytesPerSecond: number): Promise<void> {
     this.arrive();
     assert.ok(moves.every((move) => gainers(move).length > 0));
     this.throttledNames = new Set(moves.map(({ of }) => partitionName(of)));

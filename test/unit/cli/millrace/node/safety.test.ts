@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { twoVotersWarning } from '../../../../../cli/millrace/commands/maintenance-status.ts';
-import { behindOn, risksOfStop } from '../../../../../cli/millrace/node/safety.ts';
+import { lagOn, risksOfStop } from '../../../../../cli/millrace/node/safety.ts';
 import type { QuorumMember } from '../../../../../client/quorum.ts';
 import { partition } from '../balance/clusters.ts';
 
@@ -47,7 +47,7 @@ test('a replica without a leader to copy from is not waited for', () => {
     partition(1, [1], { inSync: [], leader: -1 }),
     partition(2, [1]),
   ];
-  assert.deepEqual(behindOn(1, partitions), [partitions[0]]);
+  assert.deepEqual(lagOn(1, partitions), [partitions[0]]);
 });
 
 test('status warns of a quorum of two voters', () => {

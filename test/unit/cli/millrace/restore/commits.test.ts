@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Commit, GroupsPart } from '../../../../../cli/millrace/backup/manifest.ts';
 import { evidenceIn, positionsAt } from '../../../../../cli/millrace/restore/commits.ts';
-import { Cutter } from '../../../../../cli/millrace/restore/cut.ts';
+import { RestorePointFinder } from '../../../../../cli/millrace/restore/cut.ts';
 import { addOffset, type PlannedGroup } from '../../../../../cli/millrace/restore/groups.ts';
 import { Outcomes } from '../../../../../cli/millrace/restore/transactions.ts';
 
@@ -67,7 +67,7 @@ for (const step of [0, 1]) {
       const transaction = { producerId: '7', producerEpoch: 0, timeMs: 90, markerEpoch: step };
       const part = partOf([commits[0]!, { timeMs: offsetsMs, offset: 8, transaction }]);
       const at = (atMs: number) => {
-        const cutter = new Cutter(atMs, 0, new Map(), true);
+        const cutter = new RestorePointFinder(atMs, 0, new Map(), true);
         cutter.take({ kind: 'data', nextOffset: 1, timeMs: 80, producerId: 7n, producerEpoch: 0 });
         cutter.take({ kind: 'commit', nextOffset: 2, timeMs: outputMs, producerId: 7n, producerEpoch: step });
         const outcomes = new Outcomes([...cutter.evidence(), ...evidenceIn(part, atMs)]);

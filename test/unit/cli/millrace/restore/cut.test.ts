@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type BatchFacts, Cutter, type PartitionCut } from '../../../../../cli/millrace/restore/cut.ts';
+import { type BatchFacts, RestorePointFinder, type RestorePoint } from '../../../../../cli/millrace/restore/cut.ts';
 import { Outcomes } from '../../../../../cli/millrace/restore/transactions.ts';
 import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
@@ -15,7 +15,7 @@ const batch = (kind: BatchFacts['kind'], timeMs: number, producerEpoch = 0, prod
 function decide(logs: readonly (readonly Written[])[], atMs: number) {
   const cutters = logs.map((log) => {
     const hasTransactions = log.some(({ kind }) => kind !== 'plain');
-    const cutter = new Cutter(atMs, 0, new Map(), hasTransactions);
+    const cutter = new RestorePointFinder(atMs, 0, new Map(), hasTransactions);
     for (const [offset, each] of log.entries()) if (!cutter.take({ ...each, nextOffset: offset + 1 })) break;
     return cutter;
   });
@@ -23,9 +23,9 @@ function decide(logs: readonly (readonly Written[])[], atMs: number) {
   return { cuts: cutters.map((cutter) => cutter.finish(outcomes)), isCertain: outcomes.isCertain(7n) };
 }
 
-const cut = (logs: readonly (readonly Written[])[], atMs: number): PartitionCut[] => decide(logs, atMs).cuts;
+const cut = (logs: readonly (readonly Written[])[], atMs: number): RestorePoint[] => decide(logs, atMs).cuts;
 
-const brief = (cuts: readonly PartitionCut[]): string[] =>
+const brief = (cuts: readonly RestorePoint[]): string[] =>
   cuts.map(({ endOffset, closings }) =>
     [endOffset, ...closings.map((each) => (each.isCommit ? 'commit' : 'abort'))].join(' '),
   );
@@ -147,7 +147,7 @@ function randomHistory(random: SeededRandom, hasOwnEpochs: boolean) {
 }
 
 /** The batches of transactions that a reader of committed records gets. */
-function committedIn(log: readonly Written[], { endOffset, closings }: PartitionCut): Written[] {
+function committedIn(log: readonly Written[], { endOffset, closings }: RestorePoint): Written[] {
   const markers = closings.map(({ isCommit, producerId }) => batch(isCommit ? 'commit' : 'abort', 0, 0, producerId));
   let open: Written[] = [];
   const committed: Written[] = [];

@@ -6,7 +6,7 @@ import type {
   SegmentEntry,
   TopicEntry,
 } from '../../../../../cli/millrace/backup/manifest.ts';
-import type { BackupPlace } from '../../../../../cli/millrace/backup/place.ts';
+import type { BackupDestination } from '../../../../../cli/millrace/backup/place.ts';
 import { borrowable } from '../../../../../cli/millrace/restore/borrow.ts';
 import { choose } from '../../../../../cli/millrace/restore/choose.ts';
 import { displacedBackup } from '../../../../../cli/millrace/restore/clusters.ts';
@@ -136,7 +136,7 @@ test('the backup of a rebuilt cluster with the old id does not pass for that of 
       topics: topics.map((entry) => ({ entry, manifest: whole, before: null })),
       differences: [],
     };
-    const found = await displacedBackup(place as unknown as BackupPlace, ['0', '1'], choice, null);
+    const found = await displacedBackup(place as unknown as BackupDestination, ['0', '1'], choice, null);
     return found.map(({ needsFlag, text }) => `${needsFlag} ${text}`).join();
   };
   for (const topics of [[], [topic('a', 'new')]]) {

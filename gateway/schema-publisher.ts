@@ -9,7 +9,7 @@ import type { RegistryState } from './registry/state.ts';
 import type { SchemaVersion } from './registry/types.ts';
 
 /** How often the topic is looked for while there is none, or while it cannot be read. */
-const lookMs = 200;
+const checkIntervalMs = 200;
 
 /** Tells the shards of this process which schemas there are, from the moment that one of their topics checks them. */
 export class SchemaPublisher implements AsyncDisposable {
@@ -70,7 +70,7 @@ export class SchemaPublisher implements AsyncDisposable {
         isFailing = true;
       }
       // Rejects when this is disposed of, which ends the loop.
-      await sleep(lookMs, undefined, { signal }).catch(() => undefined);
+      await sleep(checkIntervalMs, undefined, { signal }).catch(() => undefined);
     }
   }
 

@@ -4,7 +4,7 @@ import { loadPrebuilt } from './load-native.ts';
 /** The function of read-directory.c, one task of libuv's pool. */
 interface DirectoryReader {
   /**
-   * The entries of a directory, with the contents of files of up to `longestBytes`, until about `mostBytes` are
+   * The entries of a directory, with the contents of files of up to `longestBytes`, until about `maxBytes` are
    * collected. Returns a number for an error.
    */
   readDirectory(path: string, longestBytes: number, maxBytes: number): Promise<ArrayBuffer | number>;

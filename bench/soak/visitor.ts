@@ -6,10 +6,10 @@ import { type Link, lastingNode, type Stage } from './stage.ts';
 
 /** A request was rejected or got no response, as happens while a node restarts. */
 export class RetriableFailure extends Error {
-  override readonly name = 'Setback';
+  override readonly name = 'RetriableFailure';
 }
 
-/** Throws Setback. */
+/** Throws RetriableFailure. */
 export function expectNoError(what: string, code: number | undefined): void {
   if (code !== 0) throw new RetriableFailure(`${what}: ${code === undefined ? 'nothing in the answer' : errorName(code)}`);
 }
@@ -24,7 +24,7 @@ export interface Place {
 const maxAttempts = 20;
 const tryAgainMs = 500;
 
-/** All its calls throw Setback. */
+/** All its calls throw RetriableFailure. */
 export class Visitor implements AsyncDisposable {
   readonly stage: Stage;
   readonly name: string;

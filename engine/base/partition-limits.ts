@@ -47,7 +47,7 @@ export const deletionLimits = {
    * The time between two checks of what is not reported: whether brokers are alive, and how far future logs have
    * advanced.
    */
-  lookMs: 200,
+  checkIntervalMs: 200,
 } as const;
 
 /** Partitions without traffic (engine/shard/partitions). */

@@ -15,10 +15,10 @@ export interface TlsStoresOptions {
   /** Called with new certificates for a listener, which count from now on. */
   renewed(listener: string, material: TlsMaterial): void;
   /** The time between two checks of the files. */
-  readonly lookMs?: number;
+  readonly checkIntervalMs?: number;
 }
 
-const defaultLookMs = 5000;
+const defaultCheckIntervalMs = 5000;
 
 /**
  * The key stores and trust stores of a node's listeners, and of its connections to other nodes. They are read at the
@@ -78,7 +78,7 @@ export class TlsStores {
   private watch({ keyStore, trustStore }: TlsSettings): void {
     for (const { location } of [keyStore, trustStore]) {
       if (location === null || this.watched.has(location) || this.isClosed) continue;
-      const interval = this.options.lookMs ?? defaultLookMs;
+      const interval = this.options.checkIntervalMs ?? defaultCheckIntervalMs;
       this.watched.set(
         location,
         watchFile(location, { interval, persistent: false }, () => this.readAgain()),

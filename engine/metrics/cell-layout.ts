@@ -87,7 +87,7 @@ export const gaugeNames = [
   'creditsOutstanding',
   'fullestRing',
   'waiting',
-  'requestsUnderWay',
+  'requestsInFlight',
   'fetchCalls',
   'heapBytes',
   'openPartitions',

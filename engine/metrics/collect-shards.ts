@@ -34,7 +34,7 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   collectMemory(out, source);
   gauge(out, source, 'millrace_ring_credits_outstanding', 'creditsOutstanding');
   gauge(out, source, 'millrace_ring_fill', 'fullestRing');
-  gauge(out, source, 'millrace_requests_in_flight', 'requestsUnderWay');
+  gauge(out, source, 'millrace_requests_in_flight', 'requestsInFlight');
   gauge(out, source, 'millrace_requests_waiting', 'waiting');
   gauge(out, source, 'millrace_open_partitions', 'openPartitions');
   gauge(out, source, 'millrace_delayed_records', 'delayedRecords');

@@ -6,7 +6,7 @@ import type { Metrics } from './metrics.ts';
 type OwnGauges = Pick<
   Record<GaugeName, number>,
   | 'openPartitions'
-  | 'requestsUnderWay'
+  | 'requestsInFlight'
   | 'waiting'
   | 'fetchCalls'
   | 'fetchSessions'

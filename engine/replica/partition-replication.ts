@@ -146,7 +146,7 @@ export class PartitionReplication {
   /** Removes replicas from the ISR that have lagged for too long. To be called periodically. */
   shrinkIsr(): void {
     const { followers, partition } = this;
-    if (followers === null || !partition.isOnline || this.currentRole !== 'leader' || partition.sleepState.isResting) return;
+    if (followers === null || !partition.isOnline || this.currentRole !== 'leader' || partition.sleepState.isAsleep) return;
     if (followers.shrinking(partition.log.logEndOffset, partition.host.clock.monotonicMs()) !== null) this.submitAlterPartition();
   }
 

@@ -264,7 +264,7 @@ export class Partition implements AppendTarget {
       this.futureLog?.onTruncated();
       this.delayedRecords?.logTruncated();
     } else this.delayedRecords?.logChanged();
-    if (this.leadership !== null && this.sleepState.isResting) this.sleepState.check();
+    if (this.leadership !== null && this.sleepState.isAsleep) this.sleepState.check();
   }
 
   /** This log may have delayed records. Without a `state`, it has had none so far. */

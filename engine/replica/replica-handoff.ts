@@ -127,7 +127,7 @@ export class ReplicaHandoff {
     });
     // Fetches that wait here go to the new owner when they get this code.
     partition.forget(errorCode.NOT_LEADER_OR_FOLLOWER);
-    const { isResting: isAsleep, neededMs } = sleepState;
+    const { isAsleep, neededMs } = sleepState;
     return {
       row,
       log,

@@ -66,7 +66,7 @@ export class WaitingDeletions {
 
   private arm(): void {
     if (this.timer !== undefined || this.waiting.length === 0) return;
-    let nextMs = this.clock.monotonicMs() + deletionLimits.lookMs;
+    let nextMs = this.clock.monotonicMs() + deletionLimits.checkIntervalMs;
     for (const { deadlineMs } of this.waiting) nextMs = Math.min(nextMs, deadlineMs);
     const waitMs = Math.max(1, Math.ceil(nextMs - this.clock.monotonicMs()));
     this.timer = this.clock.schedule(waitMs, () => {

@@ -201,7 +201,7 @@ export class Shard {
     const { replicas, connections, waiters, heapBudget } = this;
     recordShardGauges(this.metrics, this.mesh, {
       openPartitions: replicas.liveCount,
-      requestsUnderWay: connections.requestsInFlight,
+      requestsInFlight: connections.requestsInFlight,
       waiting: waiters.size,
       fetchCalls: this.fetch.counts().calls,
       fetchSessions: this.fetchSessions.size,

@@ -19,7 +19,7 @@ export function certificateSource(settings: TlsSettings): CertificateSource {
 }
 
 /** The time between two looks at the files. */
-const lookMs = 5000;
+const checkIntervalMs = 5000;
 
 export function httpsOptions(material: TlsMaterial): object {
   const { clientCertificates } = material;
@@ -46,7 +46,7 @@ export function followCertificates(
       failed(error);
     }
   };
-  for (const file of source.files) watchFile(file, { interval: lookMs, persistent: false }, changed);
+  for (const file of source.files) watchFile(file, { interval: checkIntervalMs, persistent: false }, changed);
   return {
     [Symbol.dispose]() {
       isClosed = true;

@@ -142,7 +142,7 @@ describe('a node whose listeners use TLS', () => {
     assert.match(examined.stdout, /over TLS/);
     if (requireApacheKafka(t)) {
       const words = ['--bootstrap-server', login, '--command-config', file, '--list'];
-      assert.match(await tools.output(tool.topics, words), /^requires authentication$/m);
+      assert.match(await tools.output(tool.topics, words), /^log-in$/m);
     }
     if (!requireKcat(t)) return;
     const settings = [

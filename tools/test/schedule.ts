@@ -12,7 +12,7 @@ export class Schedule {
 
   /**
    * @param cores how many there are to keep busy
-   * @param mostAtOnce files that only wait still need memory, ports and a prompt response now and then
+   * @param maxConcurrent files that only wait still need memory, ports and a prompt response now and then
    */
   constructor(files: readonly string[], costs: FileCosts, cores: number, maxConcurrent = 2 * cores) {
     this.cores = cores;
@@ -25,7 +25,7 @@ export class Schedule {
    * Takes the files that start now, the longest first: one for each core without a file, or else one more if the
    * running ones mostly wait.
    *
-   * @param idleProcessors how many were idle of late
+   * @param idleCores how many were idle of late
    */
   take(idleCores: number): readonly string[] {
     const wanted = Math.max(this.cores, this.runningCount + (idleCores >= minIdleCores ? 1 : 0));

@@ -62,7 +62,7 @@ export class StoredLog {
 
   /**
    * Whole, intact batches from the one with `offset` up to the last that begins below `endOffset`. Throws TopicGone,
-   * LogCut, StartMoved.
+   * LogTruncated, StartMoved.
    */
   async *batches(offset: number, endOffset: number): AsyncGenerator<Uint8Array> {
     const header = new StoredHeader();

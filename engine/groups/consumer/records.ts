@@ -36,10 +36,9 @@ import {
   decodeConsumerGroupTargetAssignmentMetadataValue,
   encodeConsumerGroupTargetAssignmentMetadataValue,
 } from '../../protocol/generated/consumer-group-target-assignment-metadata-value.js';
-import { ProtocolError } from '../../protocol/protocol-error.ts';
 import type { Reader } from '../../protocol/reader.ts';
 import type { Init } from '../../protocol/types.ts';
-import { isWritable } from '../../protocol/utf8.ts';
+import { requireTexts } from '../../protocol/require-texts.ts';
 import type { Writer } from '../../protocol/writer.ts';
 import { type TargetEpoch, targetEpochCodec } from '../target-epoch.ts';
 import type { AssignedPartitions } from './assign/types.ts';
@@ -278,11 +277,4 @@ function ownedOf(recordedPartitions: readonly RecordedPartitions[], memberEpoch:
     owned.set(topicId, new Map(epochs));
   }
   return owned;
-}
-
-/** Throws for text that grew when it was decoded, and no longer fits in a record or a response. */
-export function requireTexts(texts: readonly (string | null)[]): void {
-  for (const text of texts) {
-    if (!isWritable(text ?? '')) throw new ProtocolError('bad-length', 'a text with invalid UTF-8 has grown too long');
-  }
 }

@@ -12,7 +12,7 @@ import {
   type WireBatch,
 } from '../../protocol/share-state.ts';
 import { Writer } from '../../protocol/writer.ts';
-import { requireTexts } from '../consumer/records.ts';
+import { requireTexts } from '../../protocol/require-texts.ts';
 
 /** A change since the snapshot of the same epoch. */
 export interface StateUpdate {

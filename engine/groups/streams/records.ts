@@ -25,7 +25,7 @@ import {
 } from '../../protocol/generated/streams-group-topology-value.js';
 import type { Reader } from '../../protocol/reader.ts';
 import type { Writer } from '../../protocol/writer.ts';
-import { requireTexts } from '../consumer/records.ts';
+import { requireTexts } from '../../protocol/require-texts.ts';
 import type { KindRecord, PartCodec } from '../group-kind.ts';
 import { type TargetEpoch, targetEpochCodec } from '../target-epoch.ts';
 import { memberState, type StreamsMemberAssignment, type StreamsMemberMetadata } from './member.ts';

@@ -144,8 +144,8 @@ export class Stage {
   }
 
   private isOverdue(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {
-    const patienceMs = Math.max(streamsLimits.warmUpTimeoutMs, 3 * settings.taskOffsetIntervalMs);
-    return nowMs - (this.progress.get(task)?.atMs ?? nowMs) >= patienceMs;
+    const timeoutMs = Math.max(streamsLimits.warmUpTimeoutMs, 3 * settings.taskOffsetIntervalMs);
+    return nowMs - (this.progress.get(task)?.atMs ?? nowMs) >= timeoutMs;
   }
 }
 

@@ -114,7 +114,7 @@ export class Preallocation {
           finish(error === null ? null : toDiskError(error, 'truncate', file.path), nothing);
         fs.fstat(file.fd, (error, found) => {
           if (error !== null) finished(error);
-          else fs.ftruncate(file.fd, found.size, (cutError) => keepTimes(file.fd, found, cutError, finished));
+          else fs.ftruncate(file.fd, found.size, (truncateError) => keepTimes(file.fd, found, truncateError, finished));
         });
       }),
     );

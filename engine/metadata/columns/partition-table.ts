@@ -16,7 +16,7 @@ export interface PartitionLeaderAndIsr {
 
 /**
  * Partition state as the last committed image has it, as every thread reads it. Single columns can't be torn; what must
- * agree (leader and its epoch, the lists) is read with `read`, `wordsOf` or `termOf`. Whatever outlives the turn carries
+ * agree (leader and its epoch, the lists) is read with `read`, `wordsOf` or `leaderAndIsrOf`. Whatever outlives the turn carries
  * topic generation or id, and leader epoch.
  */
 export class PartitionTable {

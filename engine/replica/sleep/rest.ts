@@ -37,7 +37,7 @@ export class SleepState {
     this.partition = partition;
   }
 
-  get isResting(): boolean {
+  get isAsleep(): boolean {
     return this.asleep;
   }
 

@@ -56,7 +56,7 @@ export class SleepManager implements SleepStateHost {
 
   /** The object of an idle partition is dropped. */
   closed({ sleepState, hasOtherReplicas }: Partition): void {
-    assert(sleepState.isResting || !hasOtherReplicas, 'sleep: a replicated partition must be asleep when it is closed');
+    assert(sleepState.isAsleep || !hasOtherReplicas, 'sleep: a replicated partition must be asleep when it is closed');
     this.lastMarkerMs = Math.max(this.lastMarkerMs, sleepState.neededMs);
   }
 
@@ -68,7 +68,7 @@ export class SleepManager implements SleepStateHost {
   leads(partition: Partition, replicas: readonly NodeId[]): void {
     const { identity, sleepState } = partition;
     this.followers.opened(identity.row);
-    if (sleepState.isResting || replicas.length === 1) this.wakeList.remove(identity.row);
+    if (sleepState.isAsleep || replicas.length === 1) this.wakeList.remove(identity.row);
     else this.wakeList.add(identity.row, identity, replicas);
   }
 
@@ -150,13 +150,13 @@ export class SleepManager implements SleepStateHost {
   private check(partition: Partition): void {
     const { identity, sleepState } = partition;
     sleepState.check();
-    if (!sleepState.isResting && this.maySleep(partition)) {
+    if (!sleepState.isAsleep && this.maySleep(partition)) {
       sleepState.fallAsleep();
       this.parts.followers?.remove(identity.row);
     }
     if (partition.role !== 'leader') return;
     this.followers.endTurn(identity.row);
-    if (sleepState.isResting) this.wakeList.remove(identity.row);
+    if (sleepState.isAsleep) this.wakeList.remove(identity.row);
   }
 
   private maySleep(partition: Partition): boolean {

@@ -15,11 +15,11 @@ class PeerFileRegion implements FileRegion {
   private isTruncated = false;
   private onTruncated: (() => void) | undefined;
 
-  constructor(words: Int32Array, at: number, giveBack: () => void) {
+  constructor(words: Int32Array, at: number, release: () => void) {
     this.fd = words[at + fetchEntry.loanDescriptor]!;
     this.positionBytes = getWide(words, at + fetchEntry.loanPosition);
     this.lengthBytes = words[at + fetchEntry.length]!;
-    this.release = giveBack;
+    this.release = release;
   }
 
   whenTruncated(run: () => void): void {

@@ -65,9 +65,9 @@ export class ShardHandoffs {
   private sampleTraffic(done: (flows: Flow[]) => void): void {
     const { sample } = this;
     const { clock, replicas } = this.options;
-    const isCopied = ({ role, isOnline, sleepState }: Partition): boolean =>
-      role === 'follower' && isOnline && !sleepState.isResting;
-    const followed = replicas.live().filter(isCopied).take(scalingLimits.sampledFlows);
+    const isReplicating = ({ role, isOnline, sleepState }: Partition): boolean =>
+      role === 'follower' && isOnline && !sleepState.isAsleep;
+    const followed = replicas.live().filter(isReplicating).take(scalingLimits.sampledFlows);
     const before = new Map(followed.map((partition) => [partition, partition.log.appendedBytes]));
     sample.isRecording = true;
     clock.schedule(scalingLimits.sampleMs, () => {

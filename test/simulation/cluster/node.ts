@@ -125,7 +125,7 @@ export class SimulatedNode {
     const disk = this.disk.open(life);
     let data: ShardPart | null = null;
     let wire: WirePart | null = null;
-    const hosts = this.#watchHosts(life, clock);
+    const hosts = this.#monitorHosts(life, clock);
     const quorum: QuorumPart = await openQuorumPart(disk, {
       nodeId: this.id,
       setup: this.#setup,
@@ -172,7 +172,7 @@ export class SimulatedNode {
     checkers.tell((checker) => checker.epoch?.(this.observed!, quorum.driver.epoch()));
   }
 
-  #watchHosts(life: ProcessLife, clock: NodeClock): HostMonitor | undefined {
+  #monitorHosts(life: ProcessLife, clock: NodeClock): HostMonitor | undefined {
     const hosts = this.#world.hosts?.watchOf(life, clock, this.#world.logger(this.id), (ids) => {
       this.quorum?.driver.silentHosts(ids, hosts!.silenceMs);
       this.quorum?.controller.hostsChanged();

@@ -15,7 +15,7 @@ export class ObservedRaftLog implements RaftLog {
   readonly #log: RaftLog;
   observer: LogObserver | null = null;
   /** Where the log was truncated while a flush was in progress. */
-  #cutTo = Number.POSITIVE_INFINITY;
+  #truncatedTo = Number.POSITIVE_INFINITY;
 
   constructor(log: RaftLog) {
     this.#log = log;
@@ -44,9 +44,9 @@ export class ObservedRaftLog implements RaftLog {
 
   flush(done: RaftLogDone): void {
     const { offset } = this.end();
-    this.#cutTo = Number.POSITIVE_INFINITY;
+    this.#truncatedTo = Number.POSITIVE_INFINITY;
     this.#log.flush((error) => {
-      if (error === null) this.observer?.flushed(Math.min(offset, this.#cutTo));
+      if (error === null) this.observer?.flushed(Math.min(offset, this.#truncatedTo));
       done(error);
     });
   }
@@ -56,7 +56,7 @@ export class ObservedRaftLog implements RaftLog {
   }
 
   truncate(offset: Offset, done: RaftLogDone): void {
-    this.#cutTo = Math.min(this.#cutTo, offset);
+    this.#truncatedTo = Math.min(this.#truncatedTo, offset);
     this.observer?.truncated(offset);
     this.#log.truncate(offset, done);
   }
@@ -66,7 +66,7 @@ export class ObservedRaftLog implements RaftLog {
   }
 
   resetTo(end: OffsetAndEpoch, done: RaftLogDone): void {
-    this.#cutTo = 0;
+    this.#truncatedTo = 0;
     this.observer?.reset(end);
     this.#log.resetTo(end, done);
   }

@@ -166,7 +166,7 @@ const begins = {
   },
 } satisfies Readonly<Record<string, Begin>>;
 
-const lookMs = 0.5;
+const checkIntervalMs = 0.5;
 
 /** The power fails just after a new process has started with data that the earlier one had not flushed. */
 function powerFailureAfterKill(cluster: Cluster, node: SimulatedNode, afterMs: number): End {
@@ -180,11 +180,11 @@ function powerFailureAfterKill(cluster: Cluster, node: SimulatedNode, afterMs: n
   /** Waits until other nodes may rely on that data. */
   const cut = (): void => {
     if (node.quorum?.driver.role === 'follower') later(afterMs, () => node.powerOff());
-    else later(lookMs, cut);
+    else later(checkIntervalMs, cut);
   };
   const kill = (): void => {
     if (!node.disk.isLogDirty) {
-      later(lookMs, kill);
+      later(checkIntervalMs, kill);
       return;
     }
     node.kill();

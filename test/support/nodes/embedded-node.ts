@@ -164,7 +164,7 @@ export function resourcesInUse(stats: readonly ShardStats[]): object[] {
         controlQueued,
       })),
       connections,
-      requestsUnderWay: requestsInFlight,
+      requestsInFlight,
       fetchCalls,
       fetchGuests,
       waiting,

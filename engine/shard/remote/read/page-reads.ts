@@ -88,7 +88,7 @@ export class PageReads {
   private readonly queue = new Fifo<Read>();
   private roomTimer: Timer | undefined;
 
-  /** `patienceMs`: how long a read may take until readers get an error. */
+  /** `timeoutMs`: how long a read may take until readers get an error. */
   constructor(link: Link, clock: Clock, timeoutMs: () => number) {
     this.link = link;
     this.clock = clock;

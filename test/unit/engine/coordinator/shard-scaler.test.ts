@@ -8,7 +8,7 @@ import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
-const lookMs = 250;
+const checkIntervalMs = 250;
 const threadStartMs = 200;
 
 /** A model of a node. Each client has one connection and one slot, and its demand falls half on the shard of each. */
@@ -69,9 +69,9 @@ class Model {
   }
 
   run(forMs: number): void {
-    for (let ms = 0; ms < forMs; ms += lookMs) {
+    for (let ms = 0; ms < forMs; ms += checkIntervalMs) {
       this.scaler.check();
-      this.clock.advance(lookMs);
+      this.clock.advance(checkIntervalMs);
     }
   }
 }
@@ -89,7 +89,7 @@ test('a light load keeps one thread, and a moderate one has a second thread read
 test('a burst gets a second shard within three checks, and all that it needs soon after', () => {
   const node = new Model(16);
   node.offer(4);
-  node.run(3 * lookMs);
+  node.run(3 * checkIntervalMs);
   assert.equal(node.placement.shardsInUse, 2);
   node.run(4000);
   assert.ok(node.highestDemand < scalingLimits.splitLoad);

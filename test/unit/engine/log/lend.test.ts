@@ -83,7 +83,7 @@ describe('records that are sent from their file', () => {
     const below = (bound: number) => random.below(bound);
     const sizes = Array.from({ length: 300 }, () => (below(4) === 0 ? below(60 * kib) : below(4 * kib)));
     const log = await filled(t, { segmentBytes: 1 << 20 }, sizes);
-    let lentCount = 0;
+    let pinnedCount = 0;
     for (let round = 0; round < 600; round++) {
       const offset = 2 * below(sizes.length);
       const upTo = offset + 2 * (1 + below(sizes.length - offset / 2));
@@ -92,14 +92,14 @@ describe('records that are sent from their file', () => {
       const read = await readFrom(log, offset, maxBytes, upTo);
       assert.ok(read !== 'out-of-range');
       if (range === null) continue;
-      lentCount++;
+      pinnedCount++;
       const all = await readFrom(log, offset, Math.max(bytes.length, maxBytes), upTo);
       assert.ok(all !== 'out-of-range');
       assert.deepEqual(bytes, Buffer.from(all.bytes.subarray(0, bytes.length)));
       assert.ok(endOf(bytes) <= upTo);
       assert.ok(bytes.length >= read.bytes.length / 2, `${bytes.length} of ${read.bytes.length}`);
     }
-    assert.ok(lentCount > 100, `${lentCount}`);
+    assert.ok(pinnedCount > 100, `${pinnedCount}`);
   });
 
   it('cover the whole log, region by region, without an offset lookup', async (t) => {

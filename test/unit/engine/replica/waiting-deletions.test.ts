@@ -44,7 +44,7 @@ test('a wait that times out reports the initial low watermark', () => {
   assert.equal(responses.at(-1), `short ${errorCode.REQUEST_TIMED_OUT} 0`);
   // No event reports a dead broker; the periodic check finds it.
   state.low = 5;
-  clock.advance(deletionLimits.lookMs);
+  clock.advance(deletionLimits.checkIntervalMs);
   assert.equal(responses.at(-1), 'long 0 5');
 });
 

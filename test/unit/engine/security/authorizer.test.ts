@@ -5,7 +5,7 @@ import { aclOperation, aclPattern, aclPermission, aclResource } from '../../../.
 import { type AuditedDecision, Authorizer } from '../../../../engine/security/authorizer.ts';
 import { userAt } from '../../../support/samples/random-rules.ts';
 
-const settings = { superUsers: new Set(['User:root']), allowsWithoutRule: false };
+const settings = { superUsers: new Set(['User:root']), allowsIfNoAclFound: false };
 
 function rule(id: string, more: Partial<StandardAcl> = {}): StandardAcl {
   return {

@@ -233,11 +233,11 @@ test('the connection is closed if the log is truncated while its records are bei
   });
   const [call] = broker.fetchCalls;
   let cut: (() => void) | undefined;
-  const whenCut = (run: () => void) => {
+  const whenTruncated = (run: () => void) => {
     cut = run;
   };
-  const lent = { fd: 7, positionBytes: 0, lengthBytes: 5000, whenCut, giveBack: () => {} };
-  call!.targets[0]!.records = { lengthBytes: 5000, where: lent, fileRegion: lent, release: () => {} };
+  const region = { fd: 7, positionBytes: 0, lengthBytes: 5000, whenTruncated, release: () => {} };
+  call!.targets[0]!.records = { lengthBytes: 5000, where: region, fileRegion: region, release: () => {} };
   call!.done();
   assert.ok(exchange.reply!.length > 5000);
   assert.equal(exchange.abortReason, undefined);

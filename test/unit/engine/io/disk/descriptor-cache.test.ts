@@ -12,7 +12,7 @@ function trial(maxOpen: number) {
       file.fd = -1;
       closed.push(file.path);
     },
-    lentNoMore() {},
+    unpinned() {},
   };
   const cache = new DescriptorCache(maxOpen);
   const open = (path: string): RealFile => {

@@ -81,7 +81,7 @@ test('very many partitions are not fetched between their records, but stay open'
   const indexes = Array.from({ length: count }, (_, place) => 6 * place);
   const cluster = await start({}, 6 * count);
   const restingOn = (id: number): number[] =>
-    indexes.filter((index) => cluster.nodes.get(id)!.partition(clusterTopic, index).sleepState.isResting);
+    indexes.filter((index) => cluster.nodes.get(id)!.partition(clusterTopic, index).sleepState.isAsleep);
   let acknowledged = 0;
   for (const index of indexes) {
     cluster.produce(1, index, testBatch(), (produced) => void (acknowledged += Number(produced?.errorCode === 0)));
@@ -254,8 +254,8 @@ test('a sleeping leader wakes as soon as a change of its log is announced', asyn
   assert.equal(await cluster.endOffsetAt(1, 0, -1), 3);
   const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   leader.logChanged('config');
-  assert.ok(leader.sleepState.isResting);
+  assert.ok(leader.sleepState.isAsleep);
   leader.log.deleteRecordsBefore(2);
   leader.logChanged('start');
-  assert.ok(!leader.sleepState.isResting);
+  assert.ok(!leader.sleepState.isAsleep);
 });

@@ -1,6 +1,6 @@
 /** Records and prints the results of a run as they come, and says at its end how far they may be trusted. */
 import { isCold, parseRuns, type Run } from '../tools/figures/runs.ts';
-import { doubtsOf, setStallsAside, monitorMachine } from './doubts.ts';
+import { doubtsOf, monitorMachine, setStallsAside } from './doubts.ts';
 import type { Options } from './options.ts';
 import { Progress } from './progress.ts';
 import { lineOf, type Measured, type RunResult, record, tableOf } from './report.ts';

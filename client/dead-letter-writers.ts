@@ -8,8 +8,8 @@ import {
   everyUser,
   wildcard,
 } from '../engine/security/acl-codes.ts';
-import type { AclContent } from '../engine/security/rule-filter.ts';
-import { describeAcls } from './access-rules.ts';
+import type { AclContent } from '../engine/security/acl-filter.ts';
+import { describeAcls } from './acls.ts';
 import type { Client } from './client.ts';
 import { KafkaError } from './errors.ts';
 

@@ -11,7 +11,13 @@ import type { Attempts } from './attempts.ts';
 import type { KnownCluster } from './cluster.ts';
 import type { ClientConnections } from './connections.ts';
 import { KafkaError, NoResponse, refuseError } from './errors.ts';
-import { type Batch, type Delivery, PartitionAccumulator, type PendingRecord, type ProducerIdentity } from './lane.ts';
+import {
+  type Batch,
+  type Delivery,
+  PartitionAccumulator,
+  type PendingRecord,
+  type ProducerIdentity,
+} from './partition-accumulator.ts';
 import { partitionOfKey } from './partitioner.ts';
 
 export interface ProducerSettings {
@@ -265,7 +271,8 @@ export class Producer implements AsyncDisposable {
     if (batch.bytes !== null) return;
     const { isIdempotent, compression: codec, compressionLevel } = this.settings;
     if (isIdempotent) accumulator.identity ??= await this.identify();
-    const sequence = accumulator.identity === null ? {} : { ...accumulator.identity, baseSequence: accumulator.sequence };
+    const sequence =
+      accumulator.identity === null ? {} : { ...accumulator.identity, baseSequence: accumulator.sequence };
     const builder = new BatchBuilder(sequence);
     for (const { timestampMs, key, value, headers } of batch.entries) builder.append(timestampMs, key, value, headers);
     batch.bytes = await builder.buildCompressed(checksum, compression, compressionCodec[codec], compressionLevel);
@@ -292,10 +299,15 @@ export class Producer implements AsyncDisposable {
     const { acks } = this.settings;
     const timeoutMs = this.cluster.settings.requestTimeoutMs;
     try {
-      const topicIds = new Map(readyBatches.map(({ accumulator }) => [accumulator.topic, this.cluster.lastKnown(accumulator.topic)!.id]));
+      const topicIds = new Map(
+        readyBatches.map(({ accumulator }) => [accumulator.topic, this.cluster.lastKnown(accumulator.topic)!.id]),
+      );
       const isNamed = [...topicIds.values()].includes(zeroUuid);
       const topicData = [...Map.groupBy(readyBatches, ({ accumulator }) => accumulator.topic)].map(([name, own]) => {
-        const partitionData = own.map(({ accumulator, batch }) => ({ index: accumulator.partition, records: batch.bytes }));
+        const partitionData = own.map(({ accumulator, batch }) => ({
+          index: accumulator.partition,
+          records: batch.bytes,
+        }));
         return { name, topicId: topicIds.get(name)!, partitionData };
       });
       const broker = await this.connections.to(await this.cluster.addressOf(leader));

@@ -1,7 +1,7 @@
 /** Reads and writes `__remote_log_metadata`, which lists the segments in tiered storage. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../engine/protocol/errors.ts';
-import { Catalog } from '../engine/remote/catalogue.ts';
+import { Catalog } from '../engine/remote/catalog.ts';
 import {
   decodeRemoteEvent,
   encodeRemoteEvent,

@@ -1,7 +1,7 @@
 /** Requests to the server that this page came from. */
 import { path } from './addresses.ts';
 import { readJson, writeJson } from './json-text.ts';
-import { Rejection } from './refusal.ts';
+import { Rejection } from './rejection.ts';
 
 export async function ask<Response>(path: string, method = 'GET', body?: unknown): Promise<Response> {
   const response = await fetch(path, {

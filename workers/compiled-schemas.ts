@@ -4,8 +4,8 @@ import { doWithin } from '../engine/io/time-limit.ts';
 import { describeSchema } from '../engine/protocol/records/schema-reference.ts';
 import { compileMisfits } from '../gateway/payload-checks/compile.ts';
 import type { FindMisfit } from '../gateway/payload-checks/misfit.ts';
-import type { SchemaResponse, StoredSchema } from '../gateway/payload-checks/schema-answers.ts';
-import { SchemaRequests } from '../gateway/payload-checks/schema-questions.ts';
+import { SchemaRequests } from '../gateway/payload-checks/schema-requests.ts';
+import type { SchemaResponse, StoredSchema } from '../gateway/payload-checks/schema-responses.ts';
 
 export interface CompiledSchema {
   readonly findMisfit: FindMisfit;

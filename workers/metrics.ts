@@ -4,7 +4,7 @@ import { limits } from '../engine/base/limits.ts';
 import { sharedMs, systemClock } from '../engine/io/clock.ts';
 import { collectWhenIdle } from '../engine/io/collect-when-idle.ts';
 import { DirectoryState } from '../engine/io/disk/directory-state.ts';
-import { SpaceMonitor } from '../engine/io/disk/space-watch.ts';
+import { SpaceMonitor } from '../engine/io/disk/space-monitor.ts';
 import { type HttpResponse, type HttpServer, serveHttp } from '../engine/io/net/http-server.ts';
 import { processNumbers } from '../engine/io/process-facts.ts';
 import { SharedMetadata } from '../engine/metadata/columns/shared-metadata.ts';

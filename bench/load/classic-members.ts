@@ -3,7 +3,7 @@ import type { HeartbeatResponse } from '../../engine/protocol/generated/heartbea
 import type { JoinGroupResponse } from '../../engine/protocol/generated/join-group-response.js';
 import type { SyncGroupResponse } from '../../engine/protocol/generated/sync-group-response.js';
 import { connectAll } from './group-client.ts';
-import { waitTimeoutMs, pause } from './patience.ts';
+import { pause, waitTimeoutMs } from './waiting.ts';
 import { WireClient } from './wire-client.ts';
 
 const joinGroup = { key: 11, version: 7 };

@@ -1,8 +1,8 @@
 /** Members of groups of the consumer protocol (KIP-848), with heartbeats as Java's consumer sends them. */
 import type { ConsumerGroupHeartbeatResponse } from '../../engine/protocol/generated/consumer-group-heartbeat-response.js';
 import { connectAll } from './group-client.ts';
-import { waitTimeoutMs, pause } from './patience.ts';
 import type { Topic } from './topic.ts';
+import { pause, waitTimeoutMs } from './waiting.ts';
 import type { WireClient } from './wire-client.ts';
 
 const consumerGroupHeartbeat = { key: 68, version: 1 };

@@ -2,8 +2,8 @@
 import type { FindCoordinatorResponse } from '../../engine/protocol/generated/find-coordinator-response.js';
 import type { OffsetCommitResponse } from '../../engine/protocol/generated/offset-commit-response.js';
 import { type FrameSet, whereTheyDiffer } from './frames.ts';
-import { waitTimeoutMs, pause } from './patience.ts';
 import type { Topic } from './topic.ts';
+import { pause, waitTimeoutMs } from './waiting.ts';
 import { encodeFrame, encodeResponse, WireClient } from './wire-client.ts';
 
 const offsetCommit = { key: 8, version: 8 };

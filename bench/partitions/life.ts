@@ -9,10 +9,10 @@ import { formatApache, startApache } from '../peer/apache.ts';
 import { logRoot, type NodeFiles, writeNodeFiles } from '../peer/node-properties.ts';
 import { startOurs } from '../peer/ours.ts';
 import type { Target } from '../target.ts';
+import type { Timeline } from './monitor.ts';
 import { createTopic, partitionsPerTopic, produceOne, sampleOf } from './requests.ts';
 import { SteadyClient, steadyPartitions, steadyTopic } from './steady-client.ts';
 import { Steps } from './steps.ts';
-import type { Timeline } from './watch.ts';
 
 const connections = 4;
 const idleMs = 3000;

@@ -8,8 +8,8 @@ import { targetNames } from '../page/bars.ts';
 import { Progress } from '../progress.ts';
 import { lineOf, type Measured, type RunResult, record, tableOf } from '../report.ts';
 import { liveInCluster } from './cluster-life.ts';
-import { timelineChart } from './course-chart.ts';
 import { liveWith } from './life.ts';
+import { timelineChart } from './timeline-chart.ts';
 
 const usage = `usage: npm run bench:partitions -- [options]
 Makes partitions, produces to 1 % of them, stops, starts, kills and starts the node, and produces after each start.

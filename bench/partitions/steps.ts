@@ -1,6 +1,7 @@
 /** The steps of a run, each with its time, CPU time, longest hold, and the waiting times of a steady client. */
+
+import { RunMonitor } from './monitor.ts';
 import type { SteadyClient } from './steady-client.ts';
-import { RunMonitor } from './watch.ts';
 
 export class Steps {
   readonly figures: Record<string, number> = {};

@@ -1,7 +1,7 @@
 /** `npm run bench:security`: what encryption and authentication cost. */
 import { usualWarmSeconds } from '../options.ts';
 import { runParts } from '../run-parts.ts';
-import { measureAuthentication } from './log-ins.ts';
+import { measureAuthentication } from './authentication.ts';
 import { measureTls } from './tls.ts';
 
 await runParts({ authentication: measureAuthentication, tls: measureTls }, ['--warm', String(usualWarmSeconds)]);

@@ -1,6 +1,6 @@
 /** The order of a run: rest, the warm-up of all loads, and then the rounds of each row with the sides in turn. */
 import { monitorMachine } from '../doubts.ts';
-import { pause } from '../load/patience.ts';
+import { pause } from '../load/waiting.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Warmth } from '../report.ts';
 import { inTurn, warmthOf } from '../rounds.ts';

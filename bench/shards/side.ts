@@ -1,8 +1,8 @@
 /** The running broker of a column. */
 import { startBroker } from '../brokers.ts';
-import { pause } from '../load/patience.ts';
 import type { Topic } from '../load/topic.ts';
 import { createTopic, deleteTopic } from '../load/topics.ts';
+import { pause } from '../load/waiting.ts';
 import { untilGone } from '../load-rounds.ts';
 import type { Options } from '../options.ts';
 import type { Column } from './columns.ts';

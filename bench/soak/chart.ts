@@ -3,8 +3,8 @@ import { show } from '../figures.ts';
 import { type Markup, markup } from '../page/markup.ts';
 import { colors, picture } from '../page/picture.ts';
 import { showSeconds } from '../progress.ts';
-import { isLongEnough, type Series, seriesOf } from './level.ts';
 import type { Timeline } from './soak.ts';
+import { isLongEnough, type Series, seriesOf } from './stability.ts';
 
 const columns = 4;
 const cell = { width: 230, height: 92 };

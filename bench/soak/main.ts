@@ -6,10 +6,10 @@ import { parseArgs } from 'node:util';
 import { exitOnSignals } from '../children.ts';
 import { readProperties } from '../options.ts';
 import { runMain } from '../run-main.ts';
-import { minBeats } from './level.ts';
 import { judge, saverOf } from './outcome.ts';
 import { RealStage } from './real-stage.ts';
 import { Soak } from './soak.ts';
+import { minBeats } from './stability.ts';
 
 const usage = `usage: npm run soak -- [options]
   --minutes N      how long it runs (240); growth is judged in runs of more than ${minBeats / 60}

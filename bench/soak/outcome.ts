@@ -3,8 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { describeCommit, describeMachine } from '../process-stats.ts';
 import { soakChart } from './chart.ts';
-import { complaintsOf, summaryOf, verdictOf } from './level.ts';
 import type { Timeline } from './soak.ts';
+import { complaintsOf, summaryOf, verdictOf } from './stability.ts';
 
 /** Call it before the soak begins. The function that it returns writes `out`.svg and `out`.json. */
 export function saverOf(out: string, title: string): (timeline: Timeline) => void {

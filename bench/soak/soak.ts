@@ -1,8 +1,8 @@
 /** The scenario of a soak: tasks at a steady rate, a restart now and then, and samples of all that could grow. */
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { spread } from '../figures.ts';
-import { classicGroup, consumerGroup, shareGroup, streamsGroup } from './group-chores.ts';
-import * as records from './record-chores.ts';
+import { classicGroup, consumerGroup, shareGroup, streamsGroup } from './group-tasks.ts';
+import * as records from './record-tasks.ts';
 import { lastingNode, nodeIds, type Stage } from './stage.ts';
 import { expectNoError, type Place, RetriableFailure, Visitor } from './visitor.ts';
 

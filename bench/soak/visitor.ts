@@ -11,7 +11,8 @@ export class RetriableFailure extends Error {
 
 /** Throws RetriableFailure. */
 export function expectNoError(what: string, code: number | undefined): void {
-  if (code !== 0) throw new RetriableFailure(`${what}: ${code === undefined ? 'nothing in the answer' : errorName(code)}`);
+  if (code !== 0)
+    throw new RetriableFailure(`${what}: ${code === undefined ? 'nothing in the answer' : errorName(code)}`);
 }
 
 export interface Place {

@@ -1,6 +1,6 @@
 import type { PartitionRow } from '../base/brands.ts';
 import { transactionLimits as limits } from '../base/coordinator-limits.ts';
-import type { TransactionParticipant } from './take-part.ts';
+import type { TransactionParticipant } from './verify-transaction.ts';
 
 /** A partition to which a producer writes in a transaction. */
 export interface AdmittedPartition {
@@ -23,7 +23,11 @@ export class Admissions {
   private readonly asking = new Map<string, number>();
 
   /** When the last of these partitions was admitted; undefined if the coordinator must be asked. */
-  find(participant: TransactionParticipant, partitions: readonly AdmittedPartition[], nowMs: number): number | undefined {
+  find(
+    participant: TransactionParticipant,
+    partitions: readonly AdmittedPartition[],
+    nowMs: number,
+  ): number | undefined {
     const producer = keyOf(participant);
     if (!participant.adds || this.asking.has(producer)) return undefined;
     let latestMs = 0;

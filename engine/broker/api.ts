@@ -2,8 +2,8 @@ import { assert } from '../base/assert.ts';
 import type { ApiRow } from '../protocol/api-table.ts';
 import { privateApiKey } from '../protocol/private-api-keys.ts';
 import { Reader } from '../protocol/reader.ts';
-import { type Authorization, unchecked } from '../security/checks/authorisation.ts';
-import { ApiResponse, type Respond, type ResponseCodec, type ResponseServices } from './answer.ts';
+import { type Authorization, unchecked } from '../security/checks/authorization.ts';
+import { ApiResponse, type Respond, type ResponseCodec, type ResponseServices } from './api-response.ts';
 import { Guard, type GuardServices } from './guard.ts';
 import type { Request } from './request.ts';
 

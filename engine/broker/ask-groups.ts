@@ -4,7 +4,7 @@ import { repeat } from '../base/repeat.ts';
 import type { GroupCall, GroupCaller, GroupReplies } from '../protocol/group-calls.ts';
 import { partitionOfGroup } from '../protocol/group-partition.ts';
 import { askMachine } from './ask-owners.ts';
-import { offsetsTopic } from './group-questions.ts';
+import { offsetsTopic } from './group-requests.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 

@@ -4,7 +4,7 @@ import { countdown } from '../base/countdown.ts';
 import { limits } from '../base/limits.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { leaderEpochError } from '../protocol/leader-epoch-error.ts';
-import type { PartitionRequestFor } from './partition-questions.ts';
+import type { PartitionRequestFor } from './partition-requests.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 
@@ -106,7 +106,10 @@ function askOwner<Item, Response>(
       // The type of `ask` guarantees that the request has these results.
       const responses = given as readonly Response[] | undefined;
       guarded(services, request, () => {
-        assert(responses === undefined || responses.length === some.length, 'a shard returned the wrong number of results');
+        assert(
+          responses === undefined || responses.length === some.length,
+          'a shard returned the wrong number of results',
+        );
         some.forEach((item, index) => {
           item.onResponse(responses?.[index]);
         });

@@ -4,7 +4,7 @@ import type { ProducerReply, TransactionCall, TransactionReplies } from '../prot
 import { askMachine } from './ask-owners.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
-import { transactionTopic } from './transaction-questions.ts';
+import { transactionTopic } from './transaction-requests.ts';
 
 /** The reply is present only if the error code is 0. */
 export type TransactionCallback<A extends TransactionCall['api']> = (

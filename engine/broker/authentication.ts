@@ -6,7 +6,7 @@ import { StoredScramUsers } from '../security/sasl/credentials.ts';
 import type { TokenChecker } from '../security/sasl/oauth-server.ts';
 import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
 import { type SaslConfig, SaslListeners } from '../security/sasl/sasl-listeners.ts';
-import type { AuthenticationServices } from './log-in.ts';
+import type { AuthenticationServices } from './sasl-authentication.ts';
 
 /** The services for DescribeDelegationToken. */
 export interface TokenServices {

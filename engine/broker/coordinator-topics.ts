@@ -3,9 +3,9 @@ import type { EffectiveBrokerConfig } from '../metadata/config/resolve.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import { errorMessage } from '../protocol/errors.ts';
 import { shareStateTopic } from '../protocol/share-state.ts';
-import { offsetsTopic } from './group-questions.ts';
+import { offsetsTopic } from './group-requests.ts';
 import type { InternalTopic } from './services.ts';
-import { transactionTopic } from './transaction-questions.ts';
+import { transactionTopic } from './transaction-requests.ts';
 
 export interface CoordinatorTopic extends InternalTopic {
   /** The prefix of the topic's configuration keys. */

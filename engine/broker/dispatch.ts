@@ -27,7 +27,11 @@ export interface DispatchOptions {
 }
 
 /** The only requests that a client may send before it has authenticated. */
-const authenticationRequests: ReadonlySet<number> = new Set([keys.ApiVersions, keys.SaslHandshake, keys.SaslAuthenticate]);
+const authenticationRequests: ReadonlySet<number> = new Set([
+  keys.ApiVersions,
+  keys.SaslHandshake,
+  keys.SaslAuthenticate,
+]);
 
 /** Reads a request's header, finds its API, and starts the request when the earlier ones allow it. */
 export class Dispatcher {

@@ -1,7 +1,7 @@
 import type { TopicId } from '../base/brands.ts';
 import type { Init } from '../protocol/types.ts';
 import type { AnyCheck, Check } from '../security/checks/check.ts';
-import type { Respond } from './answer.ts';
+import type { Respond } from './api-response.ts';
 import type { Request } from './request.ts';
 
 /** What a listener's guards know besides the request. */

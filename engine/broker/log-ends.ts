@@ -4,8 +4,8 @@ import { readerId } from '../base/fetch-reader.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../protocol/generated/list-offsets-request.js';
 import { decode } from '../protocol/generated/list-offsets-response.js';
-import { askOwners, type OwnerItem, locatePartition } from './ask-owners.ts';
-import type { ListOffsetsItem, ListOffsetsResult } from './partition-questions.ts';
+import { askOwners, locatePartition, type OwnerItem } from './ask-owners.ts';
+import type { ListOffsetsItem, ListOffsetsResult } from './partition-requests.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 

@@ -18,18 +18,18 @@ import type { Authorizer } from '../security/authorizer.ts';
 import type { Quotas } from '../security/quotas.ts';
 import type { TokenServices } from './authentication.ts';
 import type { FetchSessionCache } from './fetch-sessions.ts';
-import type { GroupRequest, GroupResponse } from './group-questions.ts';
-import type { AuthenticationServices } from './log-in.ts';
-import type { LongResponses } from './long-answers.ts';
+import type { GroupRequest, GroupResponse } from './group-requests.ts';
+import type { LongResponses } from './long-responses.ts';
 import type { LostClients } from './lost-clients.ts';
-import type { PartitionRequest, PartitionResponse, WakeListQuery, WakeListResult } from './partition-questions.ts';
+import type { MonitoringServices } from './monitoring-services.ts';
+import type { PartitionRequest, PartitionResponse, WakeListQuery, WakeListResult } from './partition-requests.ts';
 import type { FetchPort, ProducePort } from './ports.ts';
 import type { ProducerIds } from './producer-ids.ts';
 import type { Request } from './request.ts';
+import type { AuthenticationServices } from './sasl-authentication.ts';
 import type { ShareServices } from './share/share-services.ts';
 import type { TrafficSample } from './traffic-sample.ts';
-import type { MarkerItem, TransactionRequest, TransactionResponse } from './transaction-questions.ts';
-import type { MonitoringServices } from './watch.ts';
+import type { MarkerItem, TransactionRequest, TransactionResponse } from './transaction-requests.ts';
 
 /** Reads the key stores and trust stores that a change of `keys` names. Gives the reason if they cannot be used. */
 export type CheckStores = (wanted: EffectiveBrokerConfig, keys: readonly string[]) => Promise<string | null>;

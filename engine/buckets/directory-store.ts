@@ -15,7 +15,7 @@ import {
 } from '../base/object-store.ts';
 import { FileCalls, hasCode, unless } from './file-calls.ts';
 import { checkKey, checkPrefix, keyProblem } from './object-keys.ts';
-import { boundsOf, split, sizeOf } from './pieces.ts';
+import { boundsOf, sizeOf, split } from './pieces.ts';
 import { untilStopped } from './stopping.ts';
 
 const pieceBytes = 1 << 20;

@@ -19,11 +19,11 @@ import { anonymous } from '../security/principal.ts';
 import { usesSasl } from '../security/protocols.ts';
 import { activity, type Pulse } from '../threads/pulse.ts';
 import { ConnectionMover } from './connection-mover.ts';
-import type { ListenerSettings } from './listener-terms.ts';
+import type { ListenerSettings } from './listener-settings.ts';
 import { MemoryHolders } from './memory-holders.ts';
 import type { ConnectionMoves, MovedConnection } from './moved-connection.ts';
 import { ServedConnection } from './served-connection.ts';
-import { UnreadResponses } from './unread-answers.ts';
+import { UnreadResponses } from './unread-responses.ts';
 import { WaitingConnections } from './waiting-connections.ts';
 
 export interface ConnectionsOptions {

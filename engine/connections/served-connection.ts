@@ -3,7 +3,7 @@ import type { Peer } from '../broker/request.ts';
 import { Connection } from '../net/connection.ts';
 import { usesSasl, usesTls } from '../security/protocols.ts';
 import { userPrincipal } from '../security/sasl/exchange.ts';
-import type { ListenerSettings } from './listener-terms.ts';
+import type { ListenerSettings } from './listener-settings.ts';
 
 /** A connection as the dispatcher sees it. */
 export class ServedConnection extends Connection implements DispatchedConnection {

@@ -1,5 +1,5 @@
 import type { MetadataImage } from '../metadata/image/metadata-image.ts';
-import { allAcls, changedQuotas, changedAcls } from '../metadata/image/retained-records.ts';
+import { allAcls, changedAcls, changedQuotas } from '../metadata/image/retained-records.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { apiKey } from '../protocol/api-table.ts';
 import { errorCode } from '../protocol/errors.ts';

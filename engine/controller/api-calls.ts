@@ -1,6 +1,6 @@
 import { apiKey, apiRow } from '../protocol/api-table.ts';
 import type { MessageCodec } from '../protocol/types.ts';
-import { type Authorization, checkedBy, needs, nothing } from '../security/checks/authorisation.ts';
+import { type Authorization, checkedBy, needs, nothing } from '../security/checks/authorization.ts';
 import type { AnyCheck } from '../security/checks/check.ts';
 import {
   alterCluster,

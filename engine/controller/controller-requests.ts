@@ -1,6 +1,6 @@
 import type { Logger } from '../base/logger.ts';
 import { apiKey } from '../protocol/api-table.ts';
-import { encodeResponse, isTooLong } from '../protocol/encode-answer.ts';
+import { encodeResponse, isTooLong } from '../protocol/encode-response.ts';
 import { errorCode, errorMessage } from '../protocol/errors.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import { Reader } from '../protocol/reader.ts';

@@ -22,7 +22,7 @@ import type { ControllerObserver } from './controller-observer.ts';
 import { ControllerRequests, type RequestContext, type RespondWithBody } from './controller-requests.ts';
 import type { ControllerSettings, Decision, DecisionContext } from './decision.ts';
 import { expiredTokens, type TokenSettings } from './delegation-tokens.ts';
-import { LeaderMaintenance } from './leader-upkeep.ts';
+import { LeaderMaintenance } from './leader-maintenance.ts';
 import { controllerLimits } from './limits.ts';
 import { type BrokerProbes, LostBrokers } from './lost-brokers.ts';
 import { appendError, type ControllerLog, errorCodes } from './metadata-log.ts';

@@ -4,7 +4,7 @@ import type { Logger } from '../base/logger.ts';
 import type { MetadataImage } from '../metadata/image/metadata-image.ts';
 import type { BrokerState } from '../metadata/image/states.ts';
 import type { BrokerContact, BrokerSessions } from './broker-sessions.ts';
-import type { SilentHosts } from './host-watch.ts';
+import type { SilentHosts } from './host-monitor.ts';
 import type { ControllerLog } from './metadata-log.ts';
 import { Predecessors } from './predecessors.ts';
 import { cannotTell, type IsListening, ReachableBrokers } from './reachable-brokers.ts';
@@ -117,7 +117,12 @@ export class LostBrokers {
     if (silent.length === 0) return;
     const nowMs = clock.monotonicMs();
     const brokers = Array.from(image.written.brokers(), ([, broker]) => broker);
-    for (const broker of witnesses.unreachable({ nowMs, brokers, silent, msSinceFetch: (id) => this.msSinceFetch(id) })) {
+    for (const broker of witnesses.unreachable({
+      nowMs,
+      brokers,
+      silent,
+      msSinceFetch: (id) => this.msSinceFetch(id),
+    })) {
       if (!isActive()) return;
       witnesses.noteFenced(broker, nowMs);
       fence(broker, 'its host is unreachable from this controller and most brokers');

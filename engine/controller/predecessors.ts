@@ -50,7 +50,11 @@ export class Predecessors {
     isListening(broker, (isThere) => {
       claim.isAsking = false;
       claim.connectFailures = isThere === false ? claim.connectFailures + 1 : 0;
-      if (claim.connectFailures < connectFailuresNeeded || !isSilent(broker, clock.monotonicMs() - sessionTimeoutMs * quietPart)) return;
+      if (
+        claim.connectFailures < connectFailuresNeeded ||
+        !isSilent(broker, clock.monotonicMs() - sessionTimeoutMs * quietPart)
+      )
+        return;
       this.#claims.delete(id);
       gone(broker);
     });

@@ -11,12 +11,12 @@ import { withAddresses } from './addresses.ts';
 import type { choosePorts } from './chosen-ports.ts';
 import { exitStatus, refuse } from './exit.ts';
 import { Node } from './node.ts';
+import { notifySystemdReady } from './notify-systemd.ts';
 import type { Settings } from './settings.ts';
 import type { ShardRunner } from './shard-pool.ts';
 import { printStart } from './start-line.ts';
 import type { StopSignals } from './stop-signals.ts';
 import { openListeners } from './supported.ts';
-import { notifySystemdReady } from './tell-systemd.ts';
 import { millraceVersion } from './version.ts';
 
 export interface MainOptions {

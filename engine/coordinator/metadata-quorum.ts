@@ -22,7 +22,7 @@ import { staticVoters } from '../quorum/quorum-voters.ts';
 import { RaftDriver } from '../quorum/raft-driver.ts';
 import { openRaftStorage } from '../quorum/raft-startup.ts';
 import { defaultRaftTimings, type VoterEndpoint } from '../raft/types.ts';
-import { controllerAuthentication } from './controller-log-in.ts';
+import { controllerAuthentication } from './controller-authentication.ts';
 import { millraceVersion } from './version.ts';
 
 export interface QuorumEnvironment {

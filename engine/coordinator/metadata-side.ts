@@ -6,9 +6,9 @@ import { authentication } from '../broker/authentication.ts';
 import { rulesOfDefinitions } from '../controller/config-definitions.ts';
 import { Controller } from '../controller/controller.ts';
 import type { ControllerObserver } from '../controller/controller-observer.ts';
-import { HostMonitor } from '../controller/host-watch.ts';
+import { HostMonitor } from '../controller/host-monitor.ts';
 import type { IsListening } from '../controller/reachable-brokers.ts';
-import { LeaderChangeListener } from '../controller-access/channel/leader-watch.ts';
+import { LeaderChangeListener } from '../controller-access/channel/leader-change-listener.ts';
 import type { ToController } from '../controller-access/channel/to-controller.ts';
 import { sharedMs, systemClock } from '../io/clock.ts';
 import { digests } from '../io/digests.ts';
@@ -44,9 +44,9 @@ import { openQuorum, prepareStorage, type Quorum } from './metadata-quorum.ts';
 import { withAdvice } from './new-directories.ts';
 import type { NodeOptions } from './node-options.ts';
 import { controllerSettings, tokenSettings } from './node-settings.ts';
-import { type ControllerPlace, QuorumMonitor } from './quorum-watch.ts';
-import { UnusedAcls } from './unused-rules.ts';
-import { VoterMonitor } from './vote-watch.ts';
+import { type ControllerPlace, QuorumMonitor } from './quorum-monitor.ts';
+import { UnusedAcls } from './unused-acls.ts';
+import { VoterMonitor } from './voter-monitor.ts';
 
 /** How long this node waits at a stop for the other voters to elect another leader. */
 const handOverMs = 2000;

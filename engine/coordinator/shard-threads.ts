@@ -20,7 +20,7 @@ import type { NodeOptions } from './node-options.ts';
 import type { ShardFailures } from './shard-failures.ts';
 import { ShardPool, type ShardRunner } from './shard-pool.ts';
 import { ShardScaler } from './shard-scaler.ts';
-import { ShardStatsRequests } from './shard-stats-questions.ts';
+import { ShardStatsRequests } from './shard-stats-requests.ts';
 
 const coordinatorArenaSlabs = 16;
 /** The time between two tries of a restarted shard to listen. */

@@ -1,6 +1,6 @@
 import { errorCode } from '../protocol/errors.ts';
 import type { BatchedGroup, BatchedType } from './batched-group.ts';
-import { errorOf, type Rejection } from './consumer/refusal.ts';
+import { errorOf, type Rejection } from './consumer/rejection.ts';
 import { hasRoomForGroup } from './join.ts';
 import type { GroupContext } from './types.ts';
 

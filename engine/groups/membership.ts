@@ -9,8 +9,8 @@ import type { SyncGroupRequest } from '../protocol/generated/sync-group-request.
 import { emptyBytes, type Init } from '../protocol/types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import {
-  keepSession,
   evictMember,
+  keepSession,
   rebalanceOrCompleteJoin,
   removePendingJoin,
   respondToSync,

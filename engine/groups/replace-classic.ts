@@ -1,6 +1,6 @@
 import { errorCode } from '../protocol/errors.ts';
 import type { BatchedGroup } from './batched-group.ts';
-import type { Rejection } from './consumer/refusal.ts';
+import type { Rejection } from './consumer/rejection.ts';
 import { refuseAll } from './join.ts';
 import { ofOtherType } from './lookup.ts';
 import { keepSession, prepareRebalance } from './rebalance.ts';

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { type OauthValues, urlError } from '../security/sasl/oauth-settings.ts';
-import { requestFromProvider } from './ask-provider.ts';
+import { requestFromProvider } from './provider-request.ts';
 
 const urlKey = 'sasl.oauthbearer.token.endpoint.url';
 const fetchMs = 10_000;

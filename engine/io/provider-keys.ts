@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { createRemoteJWKSet, customFetch, type JWKSCacheInput, type JWTVerifyGetKey, jwksCache } from 'jose';
 import type { Logger } from '../base/logger.ts';
 import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
-import { requestFromProvider } from './ask-provider.ts';
+import { requestFromProvider } from './provider-request.ts';
 
 const fetchMs = 10_000;
 /** How long an authentication waits for new keys while the old ones can be used. */

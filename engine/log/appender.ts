@@ -75,7 +75,10 @@ export class Appender {
     const maxTimestampMs = batchMaxTimestamp(header.bytes, header.at);
     assert(!state.isClosed, 'a batch is staged on a closed log');
     assert(baseOffset >= state.stagedEndOffset, 'a batch is staged below the end of the log');
-    assert(batchSizeBytes(bytes, at) === length && lastOffset >= baseOffset, 'a staged batch does not match its header');
+    assert(
+      batchSizeBytes(bytes, at) === length && lastOffset >= baseOffset,
+      'a staged batch does not match its header',
+    );
     const segment = this.#place(length, lastOffset, maxTimestampMs);
     const epoch = batchPartitionLeaderEpoch(header.bytes, header.at);
     // Old batches have no epoch: the known epochs of other batches would contradict them.

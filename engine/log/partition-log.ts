@@ -10,7 +10,6 @@ import { runCleaning } from './compaction/run-cleaning.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
 import { delayFileName } from './file-names.ts';
 import { Flusher } from './flusher.ts';
-import { pinRecords } from './lend.ts';
 import { closedError, type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { LogStatus } from './log-status.ts';
@@ -21,12 +20,13 @@ import type { AppendOrigin, ProducerVerdict } from './producer-state.ts';
 import { LogReader, type ReadLocation, type ReadResult } from './reader.ts';
 import { beginEpoch } from './restored-producers.ts';
 import { advanceLogStart, retain, retentionDueMs } from './retention.ts';
+import { retryIfSegmentGone } from './retry-if-segment-gone.ts';
 import { SealedSegments } from './sealed-segments.ts';
+import { pinRecords } from './sendfile.ts';
 import { keepUp, renameDirectory, takeOver } from './take-over.ts';
 import { timeAtOffset } from './time-at-offset.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 import { truncateLog, truncateWholeLog } from './truncation.ts';
-import { retryIfSegmentGone } from './while-gone.ts';
 
 /**
  * One partition's log (Kafka's UnifiedLog), created by `openLog`. All calls are on the thread that owns it. Calls that

@@ -128,7 +128,10 @@ function recoverSegment(state: LogState, segment: Segment, done: LogDone<boolean
       state.logEndOffset = endOffset;
       if (segment !== state.activeSegment) segment.endTimes(indexes);
       inOrder(
-        [(next) => removeIndexFiles(state, segment, next), (next) => truncateSegment(state, segment, endBytes, outcome, next)],
+        [
+          (next) => removeIndexFiles(state, segment, next),
+          (next) => truncateSegment(state, segment, endBytes, outcome, next),
+        ],
         (truncateError) => done(truncateError, outcome === 'end'),
       );
     };
@@ -156,7 +159,10 @@ function baseOffsetAt(state: LogState, segment: Segment, positionBytes: number, 
 /** Truncates the segment at `endBytes` and rebuilds its indexes from what is left. */
 function recoverUpTo(state: LogState, segment: Segment, endBytes: number, done: LogDone<boolean>): void {
   inOrder(
-    [(next) => truncateSegment(state, segment, endBytes, 'corrupt', next), (next) => recoverSegment(state, segment, next)],
+    [
+      (next) => truncateSegment(state, segment, endBytes, 'corrupt', next),
+      (next) => recoverSegment(state, segment, next),
+    ],
     (error) => done(error, false),
   );
 }

@@ -28,7 +28,8 @@ export function advanceLogStart(state: LogState, offset: number): boolean {
 
 /** The limits for what is on disk; -1 where there is none. */
 function diskLimits({ config }: LogState): { retentionMs: number; retentionBytes: number } {
-  if (isUploadEnabled(config)) return { retentionMs: config.localRetentionMs, retentionBytes: config.localRetentionBytes };
+  if (isUploadEnabled(config))
+    return { retentionMs: config.localRetentionMs, retentionBytes: config.localRetentionBytes };
   return config.cleanupDelete ? config : { retentionMs: -1, retentionBytes: -1 };
 }
 

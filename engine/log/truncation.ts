@@ -158,7 +158,12 @@ function truncateSegment(state: LogState, segment: Segment, offset: number, done
  * checksum, and a wrong one would truncate records that must be kept, so the previous or the next batch has to confirm
  * it.
  */
-function findTruncationPoint(state: LogState, segment: Segment, offset: number, respond: LogDone<TruncationPoint | null>) {
+function findTruncationPoint(
+  state: LogState,
+  segment: Segment,
+  offset: number,
+  respond: LogDone<TruncationPoint | null>,
+) {
   const done = segment.held(respond);
   const fromBytes = segment.indexes!.offsets.positionFor(offset - 1);
   let keptEndOffset = fromBytes === 0 ? segment.baseOffset : -1;

@@ -1,7 +1,7 @@
 import type { DirectoryId, NodeId, Offset, PartitionRow, TopicId, TopicRow } from '../base/brands.ts';
 import type { DelegationTokenRecord } from '../protocol/generated/delegation-token-record.js';
 import type { UserScramCredentialRecord } from '../protocol/generated/user-scram-credential-record.js';
-import type { AclChange } from './access-rules.ts';
+import type { AclChange } from './acls.ts';
 import type { QuotaChange } from './client-quotas.ts';
 import type { SegmentMessage } from './columns/shared-metadata.ts';
 

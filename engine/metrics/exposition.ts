@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts';
-import { type MetricDefinition, metricDefinition } from './catalogue.ts';
+import { type MetricDefinition, metricDefinition } from './catalog.ts';
 
 export type ExpositionFormat = 'text' | 'openmetrics';
 

@@ -18,7 +18,8 @@ export interface Health {
 
 const noVote =
   'this controller has no vote in the metadata quorum: `millrace status` and the log name the commands that give it one';
-const noController = 'no active controller responds to this broker: check that a majority of the controllers is running and reachable';
+const noController =
+  'no active controller responds to this broker: check that a majority of the controllers is running and reachable';
 
 /** Whether clients can be served. An offline log directory only stops its own partitions, not the node. */
 export function healthOf(source: MetricsSource, moment: MetricsMoment): Health {

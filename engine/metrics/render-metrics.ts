@@ -1,5 +1,5 @@
 import type { ProcessFacts } from '../base/process-facts.ts';
-import { withDeprecatedNames } from './catalogue.ts';
+import { withDeprecatedNames } from './catalog.ts';
 import { collectGroups } from './collect-groups.ts';
 import { collectLag } from './collect-lag.ts';
 import { collectLogs, collectNode, collectProcess, collectTelemetry } from './collect-node.ts';

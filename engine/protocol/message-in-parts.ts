@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts';
-import { encodeResponse } from './encode-answer.ts';
+import { encodeResponse } from './encode-response.ts';
 import { emptyBytes } from './types.ts';
 import { type ListLeftOut, Writer } from './writer.ts';
 

@@ -3,7 +3,7 @@ import { configResourceType } from '../metadata/config/codes.ts';
 import type { BrokerConfigs, ChangedResource, ConfigPair, CredentialChange, ShardDelta } from '../metadata/delta.ts';
 import type { CommittedView } from '../metadata/image/image-view.ts';
 import { isCredentialKey } from '../metadata/image/retained-key.ts';
-import { allQuotas, allAcls, changedQuotas, changedAcls } from '../metadata/image/retained-records.ts';
+import { allAcls, allQuotas, changedAcls, changedQuotas } from '../metadata/image/retained-records.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { clusterView } from '../metadata/queries/cluster-view.ts';
 import type { ShardRows, WrittenRows } from './publisher-columns.ts';

@@ -4,7 +4,7 @@ import { InvariantError } from '../base/assert.ts';
 import type { LeaderEpoch, Offset, TimestampMs } from '../base/brands.ts';
 import type { Checksum } from '../base/codec.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
-import { isTooLong } from '../protocol/encode-answer.ts';
+import { isTooLong } from '../protocol/encode-response.ts';
 import { decodeKRaftVersionRecord, encodeKRaftVersionRecord } from '../protocol/generated/k-raft-version-record.js';
 import { decodeLeaderChangeMessage, encodeLeaderChangeMessage } from '../protocol/generated/leader-change-message.js';
 import { encodeSnapshotFooterRecord } from '../protocol/generated/snapshot-footer-record.js';

@@ -1,6 +1,6 @@
 /** Decides, from a log and its catalog, how much of the log is in the tier and what leaves the tier. */
 import { agreedEndOffset } from './lineage.ts';
-import type { ListedSegment, PartitionCatalog } from './partition-catalogue.ts';
+import type { ListedSegment, PartitionCatalog } from './partition-catalog.ts';
 import { segmentState } from './segment-metadata.ts';
 import type { LogView } from './shard-services.ts';
 

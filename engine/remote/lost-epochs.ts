@@ -1,6 +1,6 @@
 import type { EpochStart } from '../log/epoch-checkpoint.ts';
 import { epochsBetween } from './lineage.ts';
-import type { PartitionCatalog } from './partition-catalogue.ts';
+import type { PartitionCatalog } from './partition-catalog.ts';
 import { segmentState } from './segment-metadata.ts';
 import type { LogView } from './shard-services.ts';
 

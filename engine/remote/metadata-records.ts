@@ -9,7 +9,7 @@ import { Reader } from '../protocol/reader.ts';
 import { readMetadataFrame, writeMetadataFrame } from '../protocol/record-frame.ts';
 import { uuidToBytes } from '../protocol/uuid.ts';
 import { Writer } from '../protocol/writer.ts';
-import type { SegmentChange } from './partition-catalogue.ts';
+import type { SegmentChange } from './partition-catalog.ts';
 import { type RemoteSegment, type SegmentState, segmentState, type TieredPartition } from './segment-metadata.ts';
 
 export { remoteMetadataTopic } from '../metadata/image/states.ts';

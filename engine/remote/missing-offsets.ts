@@ -1,6 +1,6 @@
 /** Finds records below the local log start that `__remote_log_metadata` neither lists nor knows to be deleted. */
 import type { Lineage } from './lineage.ts';
-import type { PartitionCatalog } from './partition-catalogue.ts';
+import type { PartitionCatalog } from './partition-catalog.ts';
 
 export interface InclusiveRange {
   readonly startOffset: number;

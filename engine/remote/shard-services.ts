@@ -42,7 +42,10 @@ export interface LogView extends Lineage {
 export const look: Service<TieredPartition, LogView | null> = { name: 'look' };
 
 /** Tells the shard the highest tiered offset and its leader epoch. Local retention may then delete up to there. */
-export const reportTiered: Service<PartitionInEpoch & { readonly offset: number; readonly epoch: number }, Backlog | null> = {
+export const reportTiered: Service<
+  PartitionInEpoch & { readonly offset: number; readonly epoch: number },
+  Backlog | null
+> = {
   name: 'reportTiered',
 };
 
@@ -52,7 +55,9 @@ export const nextSealed: Service<PartitionInEpoch, SealedSegment | null> = { nam
 export const confirm: Service<PartitionInEpoch & { readonly segment?: SegmentBounds }, boolean> = { name: 'confirm' };
 
 /** Raises a leader's log start to at least `offset`. True when that is durable. */
-export const raiseLogStart: Service<PartitionInEpoch & { readonly offset: number }, boolean> = { name: 'raiseLogStart' };
+export const raiseLogStart: Service<PartitionInEpoch & { readonly offset: number }, boolean> = {
+  name: 'raiseLogStart',
+};
 
 /** Gives a leader's log the epochs before its first one, which it has lost. True if it has taken them. */
 export const recoverEpochs: Service<PartitionInEpoch & Pick<Lineage, 'epochs'>, boolean> = { name: 'recoverEpochs' };

@@ -2,7 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { pause } from '../base/pause.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
-import { Catalog } from './catalogue.ts';
+import { Catalog } from './catalog.ts';
 import type { TierHealth } from './health.ts';
 import {
   decodeRemoteEvent,
@@ -13,7 +13,7 @@ import {
 } from './metadata-records.ts';
 import type { MetadataTopic, MetadataTopicRecord, MetadataTopicShape } from './metadata-topic.ts';
 import { provenLogStart } from './missing-offsets.ts';
-import type { PartitionCatalog } from './partition-catalogue.ts';
+import type { PartitionCatalog } from './partition-catalog.ts';
 import type { TieredPartition } from './segment-metadata.ts';
 
 /** A retriable error: the catalog is not loaded, or is lagging. */

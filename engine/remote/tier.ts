@@ -3,7 +3,6 @@ import { Semaphore } from '../base/semaphore.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import type { TierReport, TierStatus } from '../protocol/tier-report.ts';
-import { SegmentUploader } from './copier.ts';
 import { TierCounts } from './counts.ts';
 import { TierHealth } from './health.ts';
 import { type Link, LinkError } from './link.ts';
@@ -12,6 +11,7 @@ import { TierReads } from './read/serve-reads.ts';
 import { Remover } from './remover.ts';
 import { ReplicaTask, type Workers } from './replica-task.ts';
 import { type TieredPartition, tieredKey } from './segment-metadata.ts';
+import { SegmentUploader } from './segment-uploader.ts';
 import * as services from './shard-services.ts';
 import { Sweeper } from './sweeper.ts';
 import { TierMetadata } from './tier-metadata.ts';
@@ -54,7 +54,12 @@ export class Tier {
     this.parts = { ...environment, nodeId: config.nodeId, metadata, health, counts: new TierCounts(), settings };
     const remover = new Remover(this.parts);
     const looks = new Semaphore(() => this.values.number('remote.log.manager.follower.thread.pool.size'));
-    this.workers = { remover, looks, uploader: new SegmentUploader(this.parts, remover), trimmer: new Trimmer(this.parts) };
+    this.workers = {
+      remover,
+      looks,
+      uploader: new SegmentUploader(this.parts, remover),
+      trimmer: new Trimmer(this.parts),
+    };
     this.sweeper = new Sweeper(this.parts, remover);
     const reads = new TierReads(this.parts);
     for (const link of links) {

@@ -5,10 +5,10 @@ import { getWide } from '../base/words.ts';
 import { evaluateEntry, readBound } from './evaluate-entry.ts';
 import { failEntry, mustReport } from './fetch-entries.ts';
 import type { FetchMemory } from './fetch-memory.ts';
+import type { FetchWaiter } from './fetch-waiters.ts';
 import { firstBatchBytes } from './first-batch.ts';
 import type { Partition } from './partition.ts';
 import { type FileSender, PartitionReads } from './partition-read.ts';
-import type { FetchWaiter } from './watches.ts';
 
 /** The limit of the sum over all partitions, which threads exchange in one word. No fetch waits for more. */
 const maxReadable = 0x7fff_ffff;

@@ -12,10 +12,10 @@ import { nullWhereBroken } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import { emptyBytes } from '../protocol/types.ts';
 import { FetcherSession, fetchVersion } from './fetcher-session.ts';
-import type { ReplicationOutcome, FollowedLog } from './follower.ts';
+import type { FollowedLog, ReplicationOutcome } from './follower.ts';
 import type { ReplicationQuota } from './host.ts';
-import { leaderOffsetsRequest, type LeaderOffset } from './leader-offsets.ts';
-import { requestTierStart, type ReportedStart, onTierOffset } from './tier-start.ts';
+import { type LeaderOffset, leaderOffsetsRequest } from './leader-offsets.ts';
+import { onTierOffset, type ReportedStart, requestTierStart } from './tier-start.ts';
 
 /** The connection to the leader's broker. */
 export interface LeaderConnection extends RequestSender {

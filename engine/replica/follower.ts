@@ -5,8 +5,8 @@ import { batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
 import { hasDelayMark } from '../protocol/records/delay-marks.ts';
 import { isOldBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
-import { truncationOffsetFor, beginsBefore, isValidBatch } from './copied-batches.ts';
 import type { Partition } from './partition.ts';
+import { beginsBefore, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
 
 /**
  * The outcome of a replication step. `gone`: this node is no longer a follower in this epoch. `later`: the step must be
@@ -104,7 +104,10 @@ export class FollowedPartition implements FollowedLog {
         if (!this.isCurrent) return;
         if (this.partition.log.latestEpoch >= 0) ready();
         // Without leader epochs the point of divergence cannot be found, so the log is truncated to the high watermark.
-        else this.truncateToOffset(this.partition.log.highWatermark, (outcome) => (outcome === 'ok' ? ready() : undefined));
+        else
+          this.truncateToOffset(this.partition.log.highWatermark, (outcome) =>
+            outcome === 'ok' ? ready() : undefined,
+          );
       });
     });
   }

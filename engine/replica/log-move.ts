@@ -7,9 +7,9 @@ import { LogError, type LogFailure } from '../log/log-error.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { ReadLocation } from '../log/reader.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
-import { truncationOffsetFor, beginsBefore, isValidBatch } from './copied-batches.ts';
 import type { MovingLog } from './moving-log.ts';
 import type { Partition } from './partition.ts';
+import { beginsBefore, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
 
 /**
  * The result of a step.

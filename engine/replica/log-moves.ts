@@ -8,13 +8,13 @@ import { type OpenLogOptions, openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { noFutureLog, type PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import { errorCode } from '../protocol/errors.ts';
-import { quiesce } from './hold-still.ts';
 import type { ReplicaHost } from './host.ts';
 import type { LogDirectory } from './log-directory.ts';
 import { LogMove, type MoveStep } from './log-move.ts';
 import type { LogRetirement } from './log-retirement.ts';
 import type { NameLocks } from './name-locks.ts';
 import type { Partition } from './partition.ts';
+import { quiesce } from './quiesce.ts';
 
 export interface LogMovesOptions {
   readonly host: ReplicaHost;
@@ -121,7 +121,10 @@ export class LogMoves {
     const { move } = tracked;
     this.end(tracked);
     this.publish(move, true);
-    this.options.host.clientLog.info({ partition: partition.name, directory: move.disk.root }, 'a log directory move was canceled');
+    this.options.host.clientLog.info(
+      { partition: partition.name, directory: move.disk.root },
+      'a log directory move was canceled',
+    );
     move.future.retire(this.options.retirement.randomHex(), (error, renamed) => {
       this.options.retirement.retired(move.future.directory, move.disk, error, renamed);
       done();
@@ -291,7 +294,10 @@ export class LogMoves {
     this.end(tracked);
     move.isPromoting = false;
     this.publish(move, step === 'target-lost');
-    this.options.host.clientLog.error({ partition: partition.name, directory: disk.root, step }, 'a log directory move has failed');
+    this.options.host.clientLog.error(
+      { partition: partition.name, directory: disk.root, step },
+      'a log directory move has failed',
+    );
     // A log that cannot be closed properly is verified when it is opened again.
     move.future.flushForClose(() => move.future.close(() => {}));
   }

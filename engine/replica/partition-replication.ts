@@ -1,8 +1,8 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId } from '../base/brands.ts';
 import { errorCode } from '../protocol/errors.ts';
+import { submitAlterPartition } from './alter-partition.ts';
 import type { Append } from './append.ts';
-import { submitAlterPartition } from './ask-for-isr.ts';
 import { type Assignment, Leadership } from './leadership.ts';
 import type { Partition } from './partition.ts';
 import { WaitingAppends } from './waiting-appends.ts';
@@ -146,8 +146,10 @@ export class PartitionReplication {
   /** Removes replicas from the ISR that have lagged for too long. To be called periodically. */
   shrinkIsr(): void {
     const { followers, partition } = this;
-    if (followers === null || !partition.isOnline || this.currentRole !== 'leader' || partition.sleepState.isAsleep) return;
-    if (followers.shrinking(partition.log.logEndOffset, partition.host.clock.monotonicMs()) !== null) this.submitAlterPartition();
+    if (followers === null || !partition.isOnline || this.currentRole !== 'leader' || partition.sleepState.isAsleep)
+      return;
+    if (followers.shrinking(partition.log.logEndOffset, partition.host.clock.monotonicMs()) !== null)
+      this.submitAlterPartition();
   }
 
   /** Calls `done` when no live replica has records below `offset`. */

@@ -11,6 +11,7 @@ import type { Append } from './append.ts';
 import { AppendQueue, type AppendTarget } from './append-queue.ts';
 import type { DelayState } from './delays/delay-state.ts';
 import { PartitionDelays } from './delays/partition-delays.ts';
+import { FetchWaiters } from './fetch-waiters.ts';
 import { Gate } from './gate.ts';
 import type { ReplicaHost, TopicSettings } from './host.ts';
 import type { Assignment, Leadership } from './leadership.ts';
@@ -20,10 +21,9 @@ import { type InheritedState, PartitionReplication, type ReplicaRole } from './p
 import { PartitionUsage } from './partition-usage.ts';
 import { PublishedLog } from './published-log.ts';
 import { ReadFailures } from './read-failures.ts';
-import { SleepState } from './sleep/rest.ts';
+import { SleepState } from './sleep/sleep-state.ts';
 import { ReplicationThrottle } from './throttle.ts';
 import type { DeletionDone } from './waiting-deletions.ts';
-import { FetchWaiters } from './watches.ts';
 
 /**
  * What has changed in a log:

@@ -13,8 +13,8 @@ import { walkStored } from '../protocol/records/split-batches.ts';
 import { restoreError } from '../protocol/restore-error.ts';
 import { emptyBytes } from '../protocol/types.ts';
 import { Append } from './append.ts';
-import { quiesce } from './hold-still.ts';
 import type { Partition } from './partition.ts';
+import { quiesce } from './quiesce.ts';
 
 type Done = (response: RestoreBatchesResponse) => void;
 

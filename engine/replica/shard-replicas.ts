@@ -21,8 +21,8 @@ import { identityOf } from './partition-identity.ts';
 import { usedByReplicasMs } from './partition-usage.ts';
 import { ReplicaHandoff } from './replica-handoff.ts';
 import { ReplicaStorage } from './replica-storage.ts';
+import { SleepManager } from './sleep/sleep-manager.ts';
 import type { SleepOptions } from './sleep/sleep-options.ts';
-import { SleepManager } from './sleep/sleepers.ts';
 
 export interface ShardReplicasOptions {
   readonly nodeId: NodeId;
@@ -240,7 +240,8 @@ export class ShardReplicas implements PartitionSource {
     this.moves.imageChanged(row);
     this.sleepManager?.imageChanged(row);
     this.replicateAgainIfDamaged(row);
-    const isWanted = (): boolean => this.mayOpen(row) && (this.choice.isLost(row) || this.mustOpen(row, isInitialCheck));
+    const isWanted = (): boolean =>
+      this.mayOpen(row) && (this.choice.isLost(row) || this.mustOpen(row, isInitialCheck));
     const partition = this.partitions.get(row) ?? (isWanted() ? this.openForReplicas(row) : undefined);
     // Read all at once, because the row may already be written for the next image.
     if (partition !== undefined) this.takeRole(partition, this.options.metadata.partitions.leaderAndIsrOf(row));
@@ -413,7 +414,12 @@ export class ShardReplicas implements PartitionSource {
 
   private make(row: PartitionRow): Partition {
     const { metadata, host } = this.options;
-    const partition = new Partition(identityOf(metadata, row), host, metadata.runtime, this.sleepManager?.inheritedBy(row));
+    const partition = new Partition(
+      identityOf(metadata, row),
+      host,
+      metadata.runtime,
+      this.sleepManager?.inheritedBy(row),
+    );
     this.partitions.set(row, partition);
     // Retention or a request may open the log before recovery comes to it.
     if (this.unrecovered.delete(row)) partition.whenOpen(() => this.recovered(partition));

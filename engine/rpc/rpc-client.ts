@@ -8,7 +8,7 @@ import { FrameAssembler } from '../protocol/frame-assembler.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import { Reader } from '../protocol/reader.ts';
 import { requestHead } from '../protocol/request-head.ts';
-import { LostConnection, type RpcAuthentication } from './rpc-log-in.ts';
+import { LostConnection, type RpcAuthentication } from './rpc-authentication.ts';
 
 export interface RpcClientOptions {
   /** Makes a connection. If that fails, `events.closed` is called and `connected` never is. */

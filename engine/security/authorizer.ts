@@ -1,10 +1,10 @@
 import { accessLimits as limits } from '../base/limits.ts';
-import type { StandardAcl, AclChange } from '../metadata/access-rules.ts';
+import type { AclChange, StandardAcl } from '../metadata/acls.ts';
 import type { Access, Audited } from './access.ts';
 import { type AclOperation, type AclResource, aclOperation, aclResource } from './acl-codes.ts';
+import { AclIndex, type Requester, requesterAt } from './acl-index.ts';
 import type { Identity } from './identity.ts';
 import { principalText } from './principal.ts';
-import { type Requester, requesterAt, AclIndex } from './rule-index.ts';
 
 export interface AuthorizerSettings {
   /** `User:name`. These users may do everything. */

@@ -7,8 +7,8 @@ import { nullWhereBroken } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { Init } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';
+import type { RpcAuthentication } from '../rpc/rpc-authentication.ts';
 import { RpcClient } from '../rpc/rpc-client.ts';
-import type { RpcAuthentication } from '../rpc/rpc-log-in.ts';
 import { ServedVersions } from '../rpc/served-versions.ts';
 import type { Connect } from './partitions/broker-connection.ts';
 

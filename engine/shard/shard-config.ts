@@ -3,7 +3,7 @@ import { compressionCodec } from '../base/codec.ts';
 import { addressBytes, type HostLookup } from '../base/host-address.ts';
 import { restoreKey } from '../base/restore.ts';
 import { SchemaIds } from '../base/schema-ids.ts';
-import { ListenerSettingsCache } from '../connections/listener-terms.ts';
+import { ListenerSettingsCache } from '../connections/listener-settings.ts';
 import type { SchemaCheck } from '../log/validation/validation-types.ts';
 import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
 import { type BrokerConfig, parseBrokerConfig, parseConnectionOverrides } from '../metadata/config/broker-config.ts';

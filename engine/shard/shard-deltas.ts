@@ -7,7 +7,7 @@ import type { CredentialTable } from '../security/sasl/credential-table.ts';
 import type { GroupMachines } from './groups/group-machines.ts';
 import type { ShardTopics } from './groups/shard-topics.ts';
 import type { LogCleaner } from './partitions/log-cleaner.ts';
-import type { PartitionMaintenance } from './partitions/partition-upkeep.ts';
+import type { PartitionMaintenance } from './partitions/partition-maintenance.ts';
 import type { ShardReplication } from './partitions/shard-replication.ts';
 import type { ResourceConfigTable } from './resource-configs.ts';
 import type { ShardAccess } from './shard-access.ts';

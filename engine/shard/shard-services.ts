@@ -2,15 +2,15 @@ import type { DirectoryId } from '../base/brands.ts';
 import { noPatterns } from '../base/patterns.ts';
 import { authentication } from '../broker/authentication.ts';
 import type { FetchSessionCache } from '../broker/fetch-sessions.ts';
-import { LongResponses } from '../broker/long-answers.ts';
+import { LongResponses } from '../broker/long-responses.ts';
 import { LostClients } from '../broker/lost-clients.ts';
+import type { MonitoringServices } from '../broker/monitoring-services.ts';
 import type { ProducePort } from '../broker/ports.ts';
 import { ProducerIds } from '../broker/producer-ids.ts';
 import type { Request } from '../broker/request.ts';
 import type { BrokerServices } from '../broker/services.ts';
 import type { ShareServices } from '../broker/share/share-services.ts';
 import type { TrafficSample } from '../broker/traffic-sample.ts';
-import type { MonitoringServices } from '../broker/watch.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import type { Metrics } from '../metrics/metrics.ts';
@@ -22,8 +22,8 @@ import type { Forwarder } from './controller/forwarder.ts';
 import { requestProducerIdBlock } from './controller/producer-id-blocks.ts';
 import { createInternalTopic, createTopicsAs, createTopicsFor } from './controller/topic-creation.ts';
 import type { FetchRouter } from './fetch/fetch-router.ts';
+import type { ShardRequests } from './partitions/cross-shard-requests.ts';
 import { viewLogDirectories } from './partitions/log-directory-views.ts';
-import type { ShardRequests } from './partitions/questions.ts';
 import type { ResourceConfigTable } from './resource-configs.ts';
 import type { ShardAccess } from './shard-access.ts';
 import type { ShardConfig } from './shard-config.ts';
@@ -147,7 +147,10 @@ function callsOfController(
 
 function requestsToOwners({
   requests,
-}: ServiceParts): Pick<BrokerServices, 'askPartition' | 'askWakeList' | 'askGroups' | 'askTransactions' | 'writeMarkers'> {
+}: ServiceParts): Pick<
+  BrokerServices,
+  'askPartition' | 'askWakeList' | 'askGroups' | 'askTransactions' | 'writeMarkers'
+> {
   return {
     askPartition: (owner, request, onResponse) => {
       requests.ask(owner, request, onResponse);

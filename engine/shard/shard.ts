@@ -30,17 +30,18 @@ import { ShardTopics } from './groups/shard-topics.ts';
 import { PlacedProduce } from './handoff/placed-produce.ts';
 import { ShardHandoffs } from './handoff/shard-handoffs.ts';
 import { LoopMeter } from './loop-meter.ts';
+import { ShardMonitor } from './monitoring/shard-monitor.ts';
 import { CheckpointRequests } from './partitions/checkpoint-requests.ts';
 import { CleanerSlots } from './partitions/cleaner-slots.ts';
+import { ShardRequests } from './partitions/cross-shard-requests.ts';
 import { LogCleaner } from './partitions/log-cleaner.ts';
-import { respondToPartitionRequest } from './partitions/partition-questions.ts';
-import { PartitionMaintenance } from './partitions/partition-upkeep.ts';
-import { ShardRequests } from './partitions/questions.ts';
+import { PartitionMaintenance } from './partitions/partition-maintenance.ts';
+import { respondToPartitionRequest } from './partitions/partition-requests.ts';
 import { ShardReplication } from './partitions/shard-replication.ts';
 import { ProduceRouter } from './produce/produce-router.ts';
-import { requestHandler } from './question-handler.ts';
 import type { ShardTier } from './remote/shard-tier.ts';
 import { shardReplicas } from './replica-wiring.ts';
+import { requestHandler } from './request-handler.ts';
 import { ResourceConfigTable } from './resource-configs.ts';
 import { ShardAccess } from './shard-access.ts';
 import { ShardConfig } from './shard-config.ts';
@@ -54,7 +55,6 @@ import { countStats, type ShardStats } from './shard-stats.ts';
 import { ShardShares } from './share/shard-shares.ts';
 import type { ShardShareState } from './share-state/shard-share-state.ts';
 import type { ShardTransactions } from './transactions/shard-transactions.ts';
-import { ShardMonitor } from './watch/shard-watch.ts';
 
 /** One shard: its connections, its partitions and its end of the rings, driven by turns of the event loop. */
 export class Shard {

@@ -1,4 +1,4 @@
-import { describeAcls } from '../../client/access-rules.ts';
+import { describeAcls } from '../../client/acls.ts';
 import type { Client } from '../../client/client.ts';
 import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
 import { KafkaError } from '../../client/errors.ts';

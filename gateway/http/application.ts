@@ -50,7 +50,12 @@ type Incoming = AsyncIterable<Uint8Array> & { readonly socket?: { readonly remot
 export type HttpHandler = (request: Request, incoming?: Incoming) => Response | Promise<Response>;
 
 /** Responds to requests with the handlers of the routes. */
-export function makeApplication({ groups, maxBodyBytes, accessControl = openAccess, failed }: ApplicationOptions): HttpHandler {
+export function makeApplication({
+  groups,
+  maxBodyBytes,
+  accessControl = openAccess,
+  failed,
+}: ApplicationOptions): HttpHandler {
   const bodies = new HeldBodies(maxBodies * maxBodyBytes);
   // Some clients put a slash at the end of a path.
   const application = new Hono<{ Bindings: Environment }>({ strict: false });
@@ -94,7 +99,9 @@ export function makeApplication({ groups, maxBodyBytes, accessControl = openAcce
           return told(responseOf(response, contentType, req.raw.headers.get('accept-encoding')));
         } catch (error) {
           caller.onResponse();
-          return told(rejectionOf(refused(error), { contentType, failed, challenge: accessControl.challenge(req.raw) }));
+          return told(
+            rejectionOf(refused(error), { contentType, failed, challenge: accessControl.challenge(req.raw) }),
+          );
         }
       });
     }

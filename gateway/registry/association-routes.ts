@@ -1,6 +1,6 @@
 import type { Route } from '../http/route.ts';
-import { pages } from './answers.ts';
 import type { Registry } from './registry.ts';
+import { pages } from './responses.ts';
 
 /**
  * Newer clients ask first which subject a topic is bound to. Nothing can be bound here, so they take the subject that is

@@ -1,7 +1,7 @@
 import { HttpError } from '../http/http-error.ts';
 import { type Call, Reply, type Route } from '../http/route.ts';
-import { page, pages } from './answers.ts';
 import type { Registry } from './registry.ts';
+import { page, pages } from './responses.ts';
 import { defaultContext } from './subjects.ts';
 
 export function contextRoutes(registry: () => Promise<Registry>): Route[] {

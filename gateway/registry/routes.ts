@@ -1,4 +1,9 @@
 import { type Call, type Route, withBody } from '../http/route.ts';
+import { associationRoutes } from './association-routes.ts';
+import { contextRoutes, inEachContext } from './context-routes.ts';
+import { refused } from './errors.ts';
+import type { Registry } from './registry.ts';
+import { registrationOf, type SchemaFields, schemaShape, soughtSchema } from './request-fields.ts';
 import {
   deletedFlags,
   deletedOf,
@@ -9,12 +14,7 @@ import {
   rawSchema,
   subjectOf,
   versionOf,
-} from './answers.ts';
-import { associationRoutes } from './association-routes.ts';
-import { contextRoutes, inEachContext } from './context-routes.ts';
-import { refused } from './errors.ts';
-import type { Registry } from './registry.ts';
-import { registrationOf, type SchemaFields, schemaShape, soughtSchema } from './request-fields.ts';
+} from './responses.ts';
 import { schemaRoutes } from './schema-routes.ts';
 import { settingsRoutes } from './settings-routes.ts';
 import type { SchemaVersion } from './types.ts';

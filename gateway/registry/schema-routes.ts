@@ -1,8 +1,8 @@
 import { jsonList } from '../http/json-list.ts';
 import { type Call, Reply, type Route } from '../http/route.ts';
-import { deletedOf, described, formats, page, pages, rawSchema, registryContentType } from './answers.ts';
 import { refused } from './errors.ts';
 import type { Registry } from './registry.ts';
+import { deletedOf, described, formats, page, pages, rawSchema, registryContentType } from './responses.ts';
 import { splitSubject } from './subjects.ts';
 import { ruleKinds, type SchemaVersion, schemaTypes } from './types.ts';
 

@@ -1,9 +1,9 @@
 import { type Call, type Route, withBody } from '../http/route.ts';
 import { openObject, settable, text, type ValueOf } from '../http/shapes.ts';
-import { subjectOf, versionOf } from './answers.ts';
 import { isInvalid, refused } from './errors.ts';
 import type { Registry } from './registry.ts';
 import { type SchemaFields, schemaShape, soughtSchema } from './request-fields.ts';
+import { subjectOf, versionOf } from './responses.ts';
 import { configOf, configShape } from './settings-fields.ts';
 import { isSubjectName, normalSubject } from './subjects.ts';
 import { type Config, modes } from './types.ts';

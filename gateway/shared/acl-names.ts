@@ -7,7 +7,7 @@ import {
   aclResource,
   constantOf,
 } from '../../engine/security/acl-codes.ts';
-import type { AclContent } from '../../engine/security/rule-filter.ts';
+import type { AclContent } from '../../engine/security/acl-filter.ts';
 import { HttpError } from '../http/http-error.ts';
 
 /** Names of codes in the form of the HTTP API: TRANSACTIONAL_ID for TransactionalId. */

@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { listAll } from '#engine/base/object-store.ts';
 import { openAddress } from '#engine/buckets/open-address.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { BackupDestination, storedSegment } from '../../cli/millrace/backup/place.ts';
+import { BackupDestination, storedSegment } from '../../cli/millrace/backup/destination.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { setGroupOffsets } from '../../client/groups.ts';
 import { MillraceHere } from '../support/clients/millrace-here.ts';

@@ -4,7 +4,7 @@ import { connect } from '../../client/client.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { ownAuthentication } from '../support/nodes/sasl-properties.ts';
 import './backup/contents.ts';
-import './backup/upkeep.ts';
+import './backup/maintenance.ts';
 import { node } from './backup/node.ts';
 import { transactionsAreWhole } from './backup/transactions.ts';
 

@@ -8,7 +8,7 @@ import { repositoryRoot } from '../../tools/source-files.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
-import { testContainerStarts } from './container-stories.ts';
+import { testContainerStarts } from './container-scenarios.ts';
 import { sharedDist } from './shipped/installation.ts';
 import { StartedProgram } from './shipped/started-program.ts';
 

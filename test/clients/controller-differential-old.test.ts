@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
 import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { type ControllerScenario, runScenario } from '../support/apache/controller-story.ts';
+import { type ControllerScenario, runScenario } from '../support/apache/controller-scenario.ts';
 import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
-import { controllerScenarios } from './controller-stories.ts';
+import { controllerScenarios } from './controller-scenarios.ts';
 
 /** No session is over before its scenario is. */
 const properties = { 'broker.session.timeout.ms': '600000' };

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
 import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { runScenario } from '../support/apache/controller-story.ts';
+import { runScenario } from '../support/apache/controller-scenario.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
-import { controllerScenarios } from './controller-stories.ts';
+import { controllerScenarios } from './controller-scenarios.ts';
 
 /** No session is over before its scenario is. */
 const properties = { 'broker.session.timeout.ms': '600000' };

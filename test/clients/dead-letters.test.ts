@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
-import { createAcls } from '../../client/access-rules.ts';
+import { createAcls } from '../../client/acls.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { forgerAmong } from '../../client/dead-letter-writers.ts';
@@ -19,7 +19,7 @@ import { freePort } from '../support/nodes/free-port.ts';
 import { propertiesText, startMillrace } from '../support/nodes/millrace.ts';
 import { admin, ownAuthentication, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
-import { waitTimeoutMs, until, untilResponds } from '../support/nodes/until.ts';
+import { until, untilResponds, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const root = `http://127.0.0.1:${await freePort()}`;
 const properties = {
@@ -311,7 +311,9 @@ test('a letter that its target does not take is named, and the others are sent o
   await using uncommitted = client.reader({ topics: ['sizes'], from: 'earliest' });
   const seen: string[] = [];
   while (seen.at(-1) !== 'last') {
-    seen.push(...(await uncommitted.read({ maxWaitMs: waitTimeoutMs })).map(({ value }) => String(Buffer.from(value!))));
+    seen.push(
+      ...(await uncommitted.read({ maxWaitMs: waitTimeoutMs })).map(({ value }) => String(Buffer.from(value!))),
+    );
   }
   assert.deepEqual(seen, ['first', 'second', large, 'last']);
 });

@@ -17,7 +17,7 @@ import { TransactionWriter } from '../../client/transaction-writer.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
 import { requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
-import { waitTimeoutMs, until } from '../support/nodes/until.ts';
+import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const properties = {
   ...smallGroups,

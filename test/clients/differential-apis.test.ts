@@ -15,10 +15,10 @@ import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offset
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import { batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
-import { comparable } from '../support/apache/answer-differences.ts';
 import { useBothBrokers } from '../support/apache/both-brokers.ts';
 import { type ComparedNode, comparedNode, responseOf } from '../support/apache/compared-node.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
+import { comparable } from '../support/apache/response-differences.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
 import { changingCases, differentialCases } from './differential-cases.ts';

@@ -18,10 +18,10 @@ import { awaitCoordinator, Listener, type Told } from '../support/apache/group-l
 import { comesBefore } from '../support/apache/java-order.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { byLength } from '../support/nodes/run-length.ts';
-import { consumerScenarioScenarios } from './consumer-course-stories.ts';
-import { consumerGroupScenarios } from './consumer-group-stories.ts';
-import { groupScenarios } from './group-stories.ts';
-import { handOverScenarios } from './hand-over-stories.ts';
+import { consumerGroupScenarios } from './consumer-group-scenarios.ts';
+import { consumerScenarioScenarios } from './consumer-protocol-scenarios.ts';
+import { groupScenarios } from './group-scenarios.ts';
+import { handOverScenarios } from './hand-over-scenarios.ts';
 import { RandomScenario } from './random-consumers.ts';
 import {
   errors,
@@ -30,7 +30,7 @@ import {
   StreamsScenario,
   streamsProperties,
   Twins,
-} from './streams-courses.ts';
+} from './streams-scenarios.ts';
 
 const rack = 'r1';
 

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { features, latestMetadataVersion, metadataVersions } from '#engine/protocol/features.ts';
 import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
 import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { type ControllerScenario, runScenario } from '../support/apache/controller-story.ts';
+import { type ControllerScenario, runScenario } from '../support/apache/controller-scenario.ts';
 import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
 
 /** No session is over before its scenario is. */

@@ -8,10 +8,10 @@ import { after, test } from 'node:test';
 import { connect } from '../../client/client.ts';
 import { digests } from '../../engine/io/digests.ts';
 import { signForwardedAddress } from '../../engine/security/forwarded-address.ts';
+import { GatewayAccessControl } from '../../gateway/access-control.ts';
 import { accessSettings } from '../../gateway/access-settings.ts';
 import { CallerClients } from '../../gateway/caller-clients.ts';
 import { authenticateWith } from '../../gateway/caller-connections.ts';
-import { GatewayAccessControl } from '../../gateway/door.ts';
 import { Gateway } from '../../gateway/gateway.ts';
 import { makeApplication } from '../../gateway/http/application.ts';
 import { eventRoutes } from '../../gateway/rest/events.ts';
@@ -140,7 +140,8 @@ test('ACLs with a host apply to the address of the caller, and failed logins are
   assert.deepEqual([await statusOf('denied', '127.0.0.1'), await statusOf('denied', elsewhere)], [200, 403]);
   assert.deepEqual([await statusOf('remote', '127.0.0.1'), await statusOf('remote', elsewhere)], [403, 200]);
   await ask(basic('team', 'wrong'), '/topics', { from: '127.0.0.6' });
-  const isLogged = () => node.lines.some((line) => line.includes('authentication failed') && line.includes('127.0.0.6'));
+  const isLogged = () =>
+    node.lines.some((line) => line.includes('authentication failed') && line.includes('127.0.0.6'));
   await eventually(isLogged, 'the log has the address');
 });
 
@@ -225,7 +226,11 @@ test('the event stream of a deleted user ends', async () => {
   const services = { client: () => callers.client(), producer: unused, lastingClient: unused };
   const respond = makeApplication({
     groups: [{ contentType: '', routes: eventRoutes({ ...services, payloads: new Payloads(unused) }) }],
-    accessControl: new GatewayAccessControl({ callers, access: accessSettings(() => null), logger: new MemoryLogger() }),
+    accessControl: new GatewayAccessControl({
+      callers,
+      access: accessSettings(() => null),
+      logger: new MemoryLogger(),
+    }),
     maxBodyBytes: 0,
     failed: (error) => assert.fail(String(error)),
   });

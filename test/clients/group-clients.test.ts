@@ -8,7 +8,7 @@ import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import { kcatPath, requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { dieWithUs } from '../support/nodes/run-command.ts';
-import { waitTimeoutMs, until } from '../support/nodes/until.ts';
+import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const properties = {
   'num.partitions': '4',

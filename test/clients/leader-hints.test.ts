@@ -163,7 +163,10 @@ async function bothFinish(places: readonly Place[], topic: string, home: string)
   // Nothing is asked for again before the test is over: only a response can tell where the leader went.
   const longTimeouts = ['retry.backoff.ms=600000', 'retry.backoff.max.ms=600000', 'metadata.max.age.ms=600000'];
   const file = join(home, 'producer.properties');
-  writeFileSync(file, [...longTimeouts, 'retries=100', 'delivery.timeout.ms=60000', 'request.timeout.ms=20000'].join('\n'));
+  writeFileSync(
+    file,
+    [...longTimeouts, 'retries=100', 'delivery.timeout.ms=60000', 'request.timeout.ms=20000'].join('\n'),
+  );
   const asked = [...bootstrap, '--topic', topic, '--max-messages', String(count)];
   const settings = longTimeouts.flatMap((one) => ['--command-property', one]);
   const both = Promise.allSettled([

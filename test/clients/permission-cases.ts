@@ -2,8 +2,8 @@
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '../../engine/security/acl-codes.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
+import { anyAcl } from './acl-cases.ts';
 import type { DifferentialCase } from './differential-cases.ts';
-import { anyAcl } from './rule-cases.ts';
 
 const everyone = 'User:ANONYMOUS';
 

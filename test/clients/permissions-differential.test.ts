@@ -15,10 +15,10 @@ import { smallGroups } from '../support/apache/plain-node.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
-import { errorsOfApache, errorsOfMillrace } from './audited-refusals.ts';
+import { aclCases } from './acl-cases.ts';
+import { errorsOfApache, errorsOfMillrace } from './audited-rejections.ts';
 import type { DifferentialCase } from './differential-cases.ts';
-import { firstCases, firstAcls, lastCases, lastAcls, topics } from './permission-cases.ts';
-import { aclCases } from './rule-cases.ts';
+import { firstAcls, firstCases, lastAcls, lastCases, topics } from './permission-cases.ts';
 
 const auditLog = join(makeTempDir('millrace-audit-'), 'audit.log');
 const properties = {

@@ -7,7 +7,7 @@ import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/
 import { commitOf, type Listener } from '../support/apache/group-listener.ts';
 import { idAtPlace, tablePlaces } from '../support/apache/java-order.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
-import { described, Member } from './consumer-group-stories.ts';
+import { described, Member } from './consumer-group-scenarios.ts';
 
 type Partitions = readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
 

@@ -12,7 +12,7 @@ import {
   runScenario,
   type ScenarioNode,
   type WantedIsr,
-} from '../support/apache/controller-story.ts';
+} from '../support/apache/controller-scenario.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 

@@ -15,7 +15,7 @@ import { Millrace, propertiesText } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { makeTempDir, tempDirFor } from '../support/nodes/temp-dir.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
-import { waitTimeoutMs, until } from '../support/nodes/until.ts';
+import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
 const page = readFileSync(join(root, 'docs/operations/security.md'), 'utf8');

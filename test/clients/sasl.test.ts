@@ -9,7 +9,7 @@ import { Admin as PlatformaticAdmin } from '@platformatic/kafka';
 import kafkajs from 'kafkajs';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { type AskBroker, authenticate as authenticateOver } from '#engine/security/sasl/log-in.ts';
+import { type AskBroker, authenticate as authenticateOver } from '#engine/security/sasl/authenticate.ts';
 import type { SaslClients } from '#engine/security/sasl/sasl-clients.ts';
 import { connect } from '../../client/client.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
@@ -26,7 +26,7 @@ import { runScript } from '../support/nodes/run-script.ts';
 import { admin, jaas, ownAuthentication, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
-import { waitTimeoutMs, until } from '../support/nodes/until.ts';
+import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const shortSessionMs = 5000;
 

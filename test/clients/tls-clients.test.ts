@@ -13,7 +13,7 @@ import { runCommand } from '../support/nodes/run-command.ts';
 import { jaas } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
-import { waitTimeoutMs, until } from '../support/nodes/until.ts';
+import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const { Kafka, logLevel } = kafkajs;
 const bin = join(import.meta.dirname, '../../bin');
@@ -123,7 +123,13 @@ describe('a node whose listeners use TLS', () => {
   it('serves clients that authenticate over TLS', async (t) => {
     const sasl = { mechanism: 'plain', username: 'bob', password: 'bob-secret' } as const;
     const ssl = { ca: [certificates.authority.certificate] };
-    const kafka = new Kafka({ brokers: [login], ssl, sasl, connectionTimeout: waitTimeoutMs, logLevel: logLevel.NOTHING });
+    const kafka = new Kafka({
+      brokers: [login],
+      ssl,
+      sasl,
+      connectionTimeout: waitTimeoutMs,
+      logLevel: logLevel.NOTHING,
+    });
     const admin = kafka.admin();
     await admin.connect();
     t.after(() => admin.disconnect());

@@ -25,7 +25,7 @@ import {
   scenarios,
   storedEpochs,
   topic,
-} from './transaction-stories.ts';
+} from './transaction-scenarios.ts';
 
 const properties = {
   'offsets.topic.replication.factor': '1',

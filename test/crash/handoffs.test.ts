@@ -17,7 +17,7 @@ import { batchOf, produceMessage, versions } from '../support/clients/messages.t
 import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
 import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
 import { byLength } from '../support/nodes/run-length.ts';
-import { waitTimeoutMs, until } from '../support/nodes/until.ts';
+import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 
 const shards = 3;
@@ -25,7 +25,12 @@ const skip = canMoveConnections(parseBrokerConfig(builtInProperties())) ? false 
 const smallSegments = { configs: { 'segment.bytes': '1048576' } };
 
 function open({ port }: EmbeddedNode): Promise<ClientConnection> {
-  const options = { ...defaultSettings, clientId: 'handoffs', requestTimeoutMs: waitTimeoutMs, maxResponseBytes: 2 ** 30 };
+  const options = {
+    ...defaultSettings,
+    clientId: 'handoffs',
+    requestTimeoutMs: waitTimeoutMs,
+    maxResponseBytes: 2 ** 30,
+  };
   return ClientConnection.open({ host: '127.0.0.1', port }, options);
 }
 

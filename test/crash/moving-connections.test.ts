@@ -15,7 +15,7 @@ import { freePorts } from '../support/nodes/free-port.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { admin, jaas, ownAuthentication } from '../support/nodes/sasl-properties.ts';
 import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
-import { waitTimeoutMs, until } from '../support/nodes/until.ts';
+import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 
 const shards = 3;
@@ -45,7 +45,12 @@ async function startNode(t: TestContext) {
   const node = await EmbeddedNode.start(t, { properties });
   const open = (protocol: (typeof protocols)[number], maxVersion: 'TLSv1.2' | 'TLSv1.3' = 'TLSv1.3') => {
     const tls = async () => new TlsClient(certificates.material('client', [], { maxVersion }));
-    const options = { ...defaultSettings, clientId: 'moving', requestTimeoutMs: waitTimeoutMs, maxResponseBytes: 2 ** 30 };
+    const options = {
+      ...defaultSettings,
+      clientId: 'moving',
+      requestTimeoutMs: waitTimeoutMs,
+      maxResponseBytes: 2 ** 30,
+    };
     const address = { host: '127.0.0.1', port: ports[protocols.indexOf(protocol)]! };
     return ClientConnection.open(address, { ...options, tls: protocol.endsWith('SSL') ? tls : undefined });
   };

@@ -67,7 +67,10 @@ test('a store that is gone delays nothing but the uploads, and status, metrics a
   assert.equal(await topic.offset('earliest-local'), 100);
   const args = ['bin/millrace.js', 'status', '--server', cluster.bootstrap(1)];
   const { stdout } = await runCommand(process.execPath, args);
-  assert.match(stdout, /On broker 1, since .*, segments cannot be uploaded to tiered storage, and stay on disk: .*store/);
+  assert.match(
+    stdout,
+    /On broker 1, since .*, segments cannot be uploaded to tiered storage, and stay on disk: .*store/,
+  );
   assert.ok(cluster.node(1).running.lines.some((line) => line.includes('segments cannot be uploaded')));
   rmSync(store);
   renameSync(`${store}-away`, store);

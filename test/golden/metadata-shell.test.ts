@@ -6,7 +6,7 @@ import { run } from '../../cli/kafka/kafka-metadata-shell.ts';
 import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
-import { writeMetadataScenario } from '../support/samples/metadata-story.ts';
+import { writeMetadataScenario } from '../support/samples/metadata-scenario.ts';
 
 const home = makeTempDir('millrace-metadata-shell-');
 const log = join(home, '00000000000000000000.log');

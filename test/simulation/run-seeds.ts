@@ -1,13 +1,13 @@
-import { scenarioFaults } from './courses/course.ts';
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
 import { damagePaths } from './faults/damage.ts';
 import { faultKinds } from './faults/kinds.ts';
 import { handoffPaths, plainHandoffPaths, transactionHandoffPaths } from './handoffs/slot-moves.ts';
 import { hostPaths } from './hosts/hosts.ts';
+import { scenarioFaults } from './scenarios/scenario.ts';
 import { failRunning, type SimulationOptions, type SimulationResult, setupOf, simulate } from './simulate.ts';
 import { tierPaths } from './tier/tiering.ts';
 import { delayPaths } from './workload/delayed-records.ts';
-import { sleepPaths } from './workload/naps.ts';
+import { sleepPaths } from './workload/idle-periods.ts';
 import { sharePaths } from './workload/queues.ts';
 
 /** From so many seeds on, what was never seen is a failure: either it cannot happen any more or nobody looks for it. */

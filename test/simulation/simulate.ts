@@ -1,5 +1,5 @@
-import { offsetsTopic } from '../../engine/broker/group-questions.ts';
-import { transactionTopic } from '../../engine/broker/transaction-questions.ts';
+import { offsetsTopic } from '../../engine/broker/group-requests.ts';
+import { transactionTopic } from '../../engine/broker/transaction-requests.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { remoteMetadataTopic } from '../../engine/remote/metadata-records.ts';
 import type { SeededRandom } from '../support/samples/seeded-random.ts';
@@ -15,7 +15,6 @@ import {
   withDamage,
   withTiering,
 } from './cluster/setup.ts';
-import { Scenario } from './courses/course.ts';
 import type { Coverage } from './coverage.ts';
 import { Damage } from './faults/damage.ts';
 import { beginFault } from './faults/kinds.ts';
@@ -23,15 +22,16 @@ import { drawPlan, type Fault } from './faults/plan.ts';
 import { keepRecreating } from './handoffs/recreated-topic.ts';
 import { SlotMoves, withHandoffs } from './handoffs/slot-moves.ts';
 import { drawHostSetup, Hosts } from './hosts/hosts.ts';
+import { Scenario } from './scenarios/scenario.ts';
 import { Tiering, tieredConfigs } from './tier/tiering.ts';
 import { AdminClient } from './workload/admin-client.ts';
 import { transactionWorldOf } from './workload/cluster-transactions.ts';
 import { DataClient } from './workload/data-client.ts';
 import { DelayedRecords, delayedConfigs } from './workload/delayed-records.ts';
 import { Groups } from './workload/groups.ts';
-import { IdlePeriods } from './workload/naps.ts';
-import { PartitionMoves } from './workload/partition-moves.ts';
+import { IdlePeriods } from './workload/idle-periods.ts';
 import { drawShareSetup, Queues } from './workload/queues.ts';
+import { PartitionMoves } from './workload/reassignments.ts';
 import { dataTopic, Records, topicOf, uncleanTopic } from './workload/records.ts';
 import { TopicChanges } from './workload/topic-changes.ts';
 import { Transactions } from './workload/transactions.ts';

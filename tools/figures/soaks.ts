@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { showSeconds } from '../../bench/progress.ts';
-import { verdictOf } from '../../bench/soak/level.ts';
 import type { Timeline } from '../../bench/soak/soak.ts';
+import { verdictOf } from '../../bench/soak/stability.ts';
 import { repositoryRoot } from '../source-files.ts';
 
 const soaks = [

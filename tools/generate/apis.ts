@@ -7,7 +7,7 @@ import { privateApis } from '../../engine/broker/private-apis/table.ts';
 import { decidedApis } from '../../engine/controller/api-calls.ts';
 import { controllerApis } from '../../engine/controller-access/listener/controller-table.ts';
 import { apiRow } from '../../engine/protocol/api-table.ts';
-import { unchecked } from '../../engine/security/checks/authorisation.ts';
+import { unchecked } from '../../engine/security/checks/authorization.ts';
 import { repositoryRoot } from '../source-files.ts';
 import { readSchema } from './output.ts';
 

@@ -1,13 +1,13 @@
 /** docs/reference/metrics.md from the table of metrics. Run it to write the page; with --check it only tells whether that is needed. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { currentMetricDefinitions, type MetricDefinition } from '../../engine/metrics/catalogue.ts';
+import { currentMetricDefinitions, type MetricDefinition } from '../../engine/metrics/catalog.ts';
 import { repositoryRoot } from '../source-files.ts';
 
 export const metricsPage = join(repositoryRoot, 'docs/reference/metrics.md');
 
 const introduction = [
-  '<!-- Written by tools/generate/metrics.ts from engine/metrics/catalogue.ts. Do not edit. -->',
+  '<!-- Written by tools/generate/metrics.ts from engine/metrics/catalog.ts. Do not edit. -->',
   '# Metrics',
   '',
   '`GET /metrics` on `millrace.metrics.listener` (`http://127.0.0.1:9644` by default) returns the Prometheus text format,',

@@ -9,7 +9,7 @@ import { Context } from '../../cli/millrace/context.ts';
 import { makeProgram } from '../../cli/millrace/main.ts';
 import { exitStatus } from '../../engine/coordinator/exit.ts';
 import { clientMetricsKeys, groupKeys, nodeKeys, topicKeys } from '../../engine/metadata/config/definitions.ts';
-import { metricDefinitions } from '../../engine/metrics/catalogue.ts';
+import { metricDefinitions } from '../../engine/metrics/catalog.ts';
 import { Gateway } from '../../gateway/gateway.ts';
 import { repositoryRoot } from '../source-files.ts';
 

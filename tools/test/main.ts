@@ -18,7 +18,7 @@ import { readFileCosts, writeFileCosts } from './file-costs.ts';
 import type { Outcome } from './outcome.ts';
 import { runFiles } from './run-files.ts';
 import { Schedule } from './schedule.ts';
-import { flakyFailures, filesToRunAgain, totals } from './second-run.ts';
+import { filesToRunAgain, flakyFailures, totals } from './second-run.ts';
 import { expectedMinutes, filesNeedingPrograms, type Selection, selectFiles } from './selection.ts';
 
 const { positionals: filters, values: flags } = parseArgs({

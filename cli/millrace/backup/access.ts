@@ -1,5 +1,5 @@
 /** What a backup has of a cluster beside topics and groups. */
-import { describeAcls } from '../../../client/access-rules.ts';
+import { describeAcls } from '../../../client/acls.ts';
 import type { Client } from '../../../client/client.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { allQuotas } from '../../../client/quotas.ts';

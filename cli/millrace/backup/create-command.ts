@@ -14,8 +14,8 @@ import { type CommonOptions, type Context, printable } from '../context.ts';
 import { Progress } from '../progress.ts';
 import { BackupMetrics } from './backup-metrics.ts';
 import { type Created, type CreateOptions, createBackup } from './create.ts';
-import { type Properties, withDestination } from './open-place.ts';
-import type { BackupDestination } from './place.ts';
+import type { BackupDestination } from './destination.ts';
+import { type Properties, withDestination } from './open-destination.ts';
 
 /** For a daily job, with some time to spare. */
 const defaultLateAfterMs = 26 * 3_600_000;
@@ -111,7 +111,12 @@ function openTier(properties: Properties, note: (text: string) => void): Segment
   return null;
 }
 
-function createOnce(command: Command, context: Context, place: BackupDestination, options: Omit<CreateOptions, 'progress'>) {
+function createOnce(
+  command: Command,
+  context: Context,
+  place: BackupDestination,
+  options: Omit<CreateOptions, 'progress'>,
+) {
   return context.withClient(command, async (client, { format }) => {
     const progress = new Progress(context.streams.stderr, 'bytes read');
     const startMs = performance.now();

@@ -14,8 +14,9 @@ import { systemClock } from '../../../engine/io/clock.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { highestTransactionalProducer, noAccess, readAccess } from './access.ts';
+import { type ConsistentPoint, type TopicPoint, takeConsistentPoint } from './consistent-point.ts';
 import { type CopiedPartition, type Copying, PartitionCopy } from './copy-partition.ts';
-import { type ConsistentPoint, type TopicPoint, takeConsistentPoint } from './cut.ts';
+import type { BackupDestination } from './destination.ts';
 import { EarlierBackups, type EarlierTopic } from './earlier.ts';
 import { isRebuilt } from './generations.ts';
 import { GroupReader } from './groups.ts';
@@ -23,7 +24,6 @@ import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import { Lock } from './locks.ts';
 import { lossesOf } from './losses.ts';
 import type { Manifest, PartitionEntry, SegmentEntry, TopicEntry } from './manifest.ts';
-import type { BackupDestination } from './place.ts';
 import { sizeOf } from './reuse.ts';
 import { readSettings, type SavedSettings } from './settings.ts';
 import { type Reading, retryTimeoutMs, TopicGone } from './stored-log.ts';
@@ -160,7 +160,8 @@ class BackupRun {
       if (doubts.size === 0) return point;
       if (round < maxRounds) continue;
       for (const [name, doubt] of doubts) {
-        if (doubt === 'truncated') throw new CommandError(`The log of ${name} was truncated again and again during the backup`);
+        if (doubt === 'truncated')
+          throw new CommandError(`The log of ${name} was truncated again and again during the backup`);
         this.warnings.add(`${name} was compacted faster than it was read: keys that changed just then may be missing`);
       }
       return point;

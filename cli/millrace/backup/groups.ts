@@ -3,7 +3,7 @@ import { resourceType } from '../../../client/describe-configs.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
-import type { TopicPoint } from './cut.ts';
+import type { TopicPoint } from './consistent-point.ts';
 import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import type { Commit, GroupEntry, GroupOffset, GroupsPart, Manifest } from './manifest.ts';
 import { type KnownOffset, OffsetReplay } from './offset-replay.ts';

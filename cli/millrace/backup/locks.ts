@@ -6,9 +6,9 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { listAll, type ObjectStore } from '../../../engine/base/object-store.ts';
 import { CommandError } from '../../kit/command-error.ts';
+import { type BackupDestination, folders } from './destination.ts';
 import { encodeDocument } from './documents.ts';
 import type { Pin } from './manifest.ts';
-import { type BackupDestination, folders } from './place.ts';
 
 export type LockKind = 'use' | 'prune';
 

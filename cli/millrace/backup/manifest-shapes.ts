@@ -15,7 +15,7 @@ import {
   whole,
 } from '../../../engine/base/json-shapes.ts';
 import type { SegmentEpoch } from '../../../engine/base/segment-store.ts';
-import type { AclContent } from '../../../engine/security/rule-filter.ts';
+import type { AclContent } from '../../../engine/security/acl-filter.ts';
 import type * as format from './manifest.ts';
 
 export const backupIdPattern = /^\d{8}T\d{9}Z-[0-9a-f]{6}$/;

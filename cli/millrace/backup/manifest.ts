@@ -4,7 +4,7 @@
  */
 import type { EntityLimits } from '../../../client/quotas.ts';
 import type { SegmentEpoch } from '../../../engine/base/segment-store.ts';
-import type { AclContent } from '../../../engine/security/rule-filter.ts';
+import type { AclContent } from '../../../engine/security/acl-filter.ts';
 
 export interface Manifest {
   /** `20261225T211300123Z-1a2b3c`: ids sort by time. */

@@ -4,11 +4,11 @@
  */
 import { listAll, StoreError } from '../../../engine/base/object-store.ts';
 import { CommandError } from '../../kit/command-error.ts';
+import { type BackupDestination, folders } from './destination.ts';
 import { DamagedBackup } from './documents.ts';
 import { type BackupSummary, summariesOf } from './generations.ts';
 import { inParallel, requestsAtOnce } from './in-parallel.ts';
 import { Lock } from './locks.ts';
-import { type BackupDestination, folders } from './place.ts';
 
 const dayMs = 86_400_000;
 

@@ -1,9 +1,9 @@
 /** Reads backups back. A segment that several of them share is read once. */
 import { checkSegment } from './check-segment.ts';
+import { type BackupDestination, storedSegment } from './destination.ts';
 import { DamagedBackup } from './documents.ts';
 import { inParallel } from './in-parallel.ts';
 import type { Manifest, TopicEntry } from './manifest.ts';
-import { type BackupDestination, storedSegment } from './place.ts';
 
 const segmentsAtOnce = 4;
 

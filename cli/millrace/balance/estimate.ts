@@ -1,7 +1,7 @@
 /** How far a run is, and how long the rest will take. */
 
 import { sizeText } from '../../kit/size-text.ts';
-import { type ReassignmentBatch, minMs } from './batches.ts';
+import { minMs, type ReassignmentBatch } from './batches.ts';
 import { timeText } from './explain.ts';
 import { sumOf } from './model.ts';
 
@@ -47,7 +47,8 @@ export class RunEstimate {
 
   text(bytesPerSecond: number): string {
     const [done, rest] = [this.batches.slice(0, this.at), this.batches.slice(this.at)];
-    const count = (some: readonly ReassignmentBatch[]): string => sumOf(some, ({ moves }) => moves.length).toLocaleString('en');
+    const count = (some: readonly ReassignmentBatch[]): string =>
+      sumOf(some, ({ moves }) => moves.length).toLocaleString('en');
     const copied = sumOf(done, ({ bytes }) => bytes) + this.donePart * (rest[0]?.bytes ?? 0);
     const all = sumOf(this.batches, ({ bytes }) => bytes);
     const progress = `${count(done)} of ${count(this.batches)} done, ${sizeText(copied)} of ${sizeText(all)} copied`;

@@ -8,8 +8,8 @@ import {
   gainers,
   type Imbalance,
   type LoadMeasure,
-  type ReassignmentCause,
   type PlannedReassignment,
+  type ReassignmentCause,
   type StuckReplica,
   sumOf,
 } from './model.ts';

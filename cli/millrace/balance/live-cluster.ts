@@ -12,7 +12,7 @@ import type { WithLease } from '../lease/cluster-lease.ts';
 import type { Lease } from '../lease/lease.ts';
 import { MarkedThrottle } from './marked-throttle.ts';
 import { type BalancedBroker, gainers, type PlannedReassignment, sumOf, type WeighedCluster } from './model.ts';
-import type { ClusterProgress, ReassignableCluster } from './movable-cluster.ts';
+import type { ClusterProgress, ReassignableCluster } from './reassignable-cluster.ts';
 import {
   askTimeoutMs,
   type BrokerDisks,
@@ -134,7 +134,10 @@ export class LiveCluster implements ReassignableCluster {
     }
   }
 
-  private async lackingBytes(moves: readonly PlannedReassignment[], survey: ClusterSurvey): Promise<Map<string, number>> {
+  private async lackingBytes(
+    moves: readonly PlannedReassignment[],
+    survey: ClusterSurvey,
+  ): Promise<Map<string, number>> {
     const leaderOf = ({ of }: PlannedReassignment): number => survey.partitions.get(partitionName(of))?.leader ?? -1;
     const sizes = new Map<number, ReadonlyMap<string, number>>();
     const read = async (node: number): Promise<void> => {

@@ -4,9 +4,9 @@ import { sizeText } from '../../kit/size-text.ts';
 import { batchesOf, minMs } from './batches.ts';
 import { shortcomings, stuckSentences, summaryText, timeText } from './explain.ts';
 import type { BalanceGoals, BalancePlan, WeighedCluster } from './model.ts';
-import type { ReassignableCluster } from './movable-cluster.ts';
-import { ReassignmentExecutor, type ReassignmentSettings } from './mover.ts';
 import { planBalance } from './planner.ts';
+import type { ReassignableCluster } from './reassignable-cluster.ts';
+import { ReassignmentExecutor, type ReassignmentSettings } from './reassignment-executor.ts';
 
 /** Topics may be created on a leaving broker while it is emptied, if it cannot be cordoned. */
 const maxPasses = 5;

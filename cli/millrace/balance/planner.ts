@@ -1,5 +1,6 @@
 /** Makes a plan from the loads of a cluster. The same loads give the same plan, in whatever order they are listed. */
-import { evenOut, imbalanceOf } from './even-out.ts';
+import { evenOut, imbalanceOf } from './goal-optimizer.ts';
+import { BrokerLoadModel, firstOfLeader, PartitionLoad } from './load-model.ts';
 import {
   type BalanceGoals,
   type BalancePlan,
@@ -12,7 +13,6 @@ import {
   type WeighedCluster,
   type WeighedPartition,
 } from './model.ts';
-import { firstOfLeader, BrokerLoadModel, PartitionLoad } from './scales.ts';
 import { setShares } from './shares.ts';
 
 export function planBalance(cluster: WeighedCluster, goals: BalanceGoals): BalancePlan {
@@ -48,7 +48,10 @@ export function planBalance(cluster: WeighedCluster, goals: BalanceGoals): Balan
   };
 }
 
-function layOut({ brokers, partitions }: WeighedCluster): { brokerLoads: BrokerLoadModel[]; partitionLoads: PartitionLoad[] } {
+function layOut({ brokers, partitions }: WeighedCluster): {
+  brokerLoads: BrokerLoadModel[];
+  partitionLoads: PartitionLoad[];
+} {
   const brokerLoads = brokers.toSorted((a, b) => a.id - b.id).map((broker) => new BrokerLoadModel(broker));
   const byId = new Map(brokerLoads.map((brokerLoad) => [brokerLoad.broker.id, brokerLoad]));
   const partitionLoads = partitions.toSorted(byName).map((partition, index) => {
@@ -104,7 +107,12 @@ function spreadOverRacks(partitionLoad: PartitionLoad, members: readonly BrokerL
 }
 
 /** In the rack with the fewest replicas of the partition, the broker that is furthest below its shares. */
-function bestPlace(partitionLoad: PartitionLoad, from: BrokerLoadModel, members: readonly BrokerLoadModel[], maxInRack = Infinity): BrokerLoadModel | null {
+function bestPlace(
+  partitionLoad: PartitionLoad,
+  from: BrokerLoadModel,
+  members: readonly BrokerLoadModel[],
+  maxInRack = Infinity,
+): BrokerLoadModel | null {
   const end = partitionLoad.brokerLoads[0] === from ? measures.length : firstOfLeader;
   let best: BrokerLoadModel | null = null;
   let [bestInRack, bestCost] = [maxInRack, Infinity];

@@ -1,6 +1,7 @@
 /** How much of each measure a broker should have. */
+
+import { type BrokerLoadModel, firstOfLeader, type PartitionLoad } from './load-model.ts';
 import { measures, sumOf } from './model.ts';
-import { firstOfLeader, type BrokerLoadModel, type PartitionLoad } from './scales.ts';
 
 /** Halvings of an interval, after which a double has no more digits. */
 const searchSteps = 64;
@@ -21,7 +22,8 @@ export function setShares(
   const knowsDisks = members.every(({ broker }) => (broker.capacityBytes ?? 0) > 0);
   const dealtCounts = partitionLoads.map(({ brokerLoads }) => brokerLoads.filter(isDealt).length);
   for (const [measure, name] of measures.entries()) {
-    const weightOf = ({ broker }: BrokerLoadModel): number => (name === 'disk' && knowsDisks ? broker.capacityBytes! : 1);
+    const weightOf = ({ broker }: BrokerLoadModel): number =>
+      name === 'disk' && knowsDisks ? broker.capacityBytes! : 1;
     let [total, min, max] = [0, 0, 0];
     for (const [at, { brokerLoads, weights }] of partitionLoads.entries()) {
       const isOfLeader = measure >= firstOfLeader;
@@ -32,7 +34,8 @@ export function setShares(
     }
     const rackWeights = racks.map((rack) => sumOf(rack, weightOf));
     for (const [at, part] of divide(total, rackWeights, min, max).entries()) {
-      for (const brokerLoad of racks[at]) brokerLoad.setShare(measure, (part * weightOf(brokerLoad)) / rackWeights[at], tolerance);
+      for (const brokerLoad of racks[at])
+        brokerLoad.setShare(measure, (part * weightOf(brokerLoad)) / rackWeights[at], tolerance);
     }
   }
 }

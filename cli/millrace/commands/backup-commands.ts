@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { DestinationFlags } from '../backup/place-commands.ts';
+import type { DestinationFlags } from '../backup/destination-commands.ts';
 import { type Context, wholeNumber } from '../context.ts';
 import { parseRate } from './balance.ts';
 
@@ -71,7 +71,7 @@ export function addCreate(backup: Command, context: Context): void {
 }
 
 export function addMaintenance(backup: Command, context: Context): void {
-  const load = () => import('../backup/place-commands.ts');
+  const load = () => import('../backup/destination-commands.ts');
   const flagsOf = (command: Command) => command.optsWithGlobals<DestinationFlags>();
 
   withDestination(backup.command('list [id]'), '--from')

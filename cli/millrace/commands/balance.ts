@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { CommandError } from '../../kit/command-error.ts';
-import { balanceContinuously } from '../balance/always.ts';
+import { balanceContinuously } from '../balance/continuous.ts';
 import { amountText, moveSentence, shortcomings } from '../balance/explain.ts';
 import { type BalancePlan, copiedBytes, measures } from '../balance/model.ts';
 import { balanceOnce, planFor, planSummary } from '../balance/once.ts';

@@ -61,7 +61,7 @@ export function addNodeLife(program: Command, context: Context): void {
     .option(...timeout)
     .action((id: number, flags: MoveFlags & { readonly remove?: boolean }, command: Command) =>
       withWork(command, async (work) => {
-        const { decommissionNode } = await import('../node/drain.ts');
+        const { decommissionNode } = await import('../node/decommission.ts');
         await warnOfOwnThrottles(work.cluster, say);
         await decommissionNode(work, id, runSettings(flags, work.signal, say), flags.remove === true);
       }),
@@ -90,7 +90,7 @@ export function addNodeLife(program: Command, context: Context): void {
     .action(async (ids: number[], { all = false }: { readonly all?: boolean }, command: Command) => {
       if (all === ids.length > 0) throw new CommandError('Name the nodes to restart, or give --all.');
       await withWork(command, async (work) =>
-        (await import('../node/restart.ts')).restartNodes(work, all ? null : ids),
+        (await import('../node/rolling-restart.ts')).restartNodes(work, all ? null : ids),
       );
     });
 }

@@ -1,6 +1,6 @@
 /** What files say that a cluster should have, whichever format they are in. */
 import type { EntityNames } from '../../../client/quotas.ts';
-import { contentOf, type AclContent } from '../../../engine/metadata/access-rules.ts';
+import { type AclContent, contentOf } from '../../../engine/metadata/acls.ts';
 import {
   type AclOperation,
   type AclResource,

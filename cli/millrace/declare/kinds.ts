@@ -1,8 +1,8 @@
 import { stringify } from 'yaml';
 import type { Kind } from './declared.ts';
+import { exportAcls, planAcls } from './kinds/acls.ts';
 import { exportBrokers, exportGroups, planBrokers, planGroups } from './kinds/configs.ts';
 import { exportQuotas, planQuotas } from './kinds/quotas.ts';
-import { exportAcls, planAcls } from './kinds/rules.ts';
 import { exportSchemas, planSchemas } from './kinds/schemas.ts';
 import { exportTopics, planTopics } from './kinds/topics.ts';
 import { exportUsers, planUsers } from './kinds/users.ts';

@@ -4,7 +4,7 @@ import type { SegmentStore } from '../../../engine/base/segment-store.ts';
 import { DirectoryStore } from '../../../engine/buckets/directory-store.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { sizeText } from '../../kit/size-text.ts';
-import { folders } from '../backup/place.ts';
+import { folders } from '../backup/destination.ts';
 import { type CommonOptions, type Context, printable } from '../context.ts';
 import { type Comparison, compare, keepNeeded, repair, type Stray } from './compare.ts';
 import { findGaps, gapText } from './gaps.ts';

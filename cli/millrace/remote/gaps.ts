@@ -2,7 +2,7 @@
 import type { Client } from '../../../client/client.ts';
 import type { Place } from '../../../client/list-offsets.ts';
 import { readCatalog } from '../../../client/remote-metadata.ts';
-import type { Catalog } from '../../../engine/remote/catalogue.ts';
+import type { Catalog } from '../../../engine/remote/catalog.ts';
 import { type InclusiveRange, provenLogStart } from '../../../engine/remote/missing-offsets.ts';
 import { segmentState, type TieredPartition } from '../../../engine/remote/segment-metadata.ts';
 

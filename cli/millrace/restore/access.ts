@@ -1,11 +1,11 @@
 /** Users, quotas and permissions. What the cluster has by now is never changed. */
-import { describeAcls, createAcls } from '../../../client/access-rules.ts';
+import { createAcls, describeAcls } from '../../../client/acls.ts';
 import type { Client } from '../../../client/client.ts';
 import { refuseError } from '../../../client/errors.ts';
 import { allQuotas, changeQuotas, type EntityLimits } from '../../../client/quotas.ts';
 import { describeCredentials } from '../../../client/scram-credentials.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { AclContent } from '../../../engine/security/rule-filter.ts';
+import type { AclContent } from '../../../engine/security/acl-filter.ts';
 import type { AccessPart, UserCredential } from '../backup/manifest.ts';
 
 export interface PlannedAccess {

@@ -3,11 +3,11 @@
 import { restoreEpochStep } from '../../../engine/base/restore.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { sizeText } from '../../kit/size-text.ts';
+import type { BackupDestination } from '../backup/destination.ts';
 import { DamagedBackup } from '../backup/documents.ts';
 import { sharesTopics, summariesOf } from '../backup/generations.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { Manifest } from '../backup/manifest.ts';
-import type { BackupDestination } from '../backup/place.ts';
 import { topicPattern } from '../backup/topic-patterns.ts';
 import type { Choice } from './choose.ts';
 import type { RestoreDifference } from './differences.ts';

@@ -5,7 +5,7 @@ import * as view from '../../../engine/protocol/records/batch-view.ts';
 import { writeInt32 } from '../../../engine/protocol/records/big-endian.ts';
 import { controlRecordType, endTxnMarkerValue } from '../../../engine/protocol/records/control-records.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
-import type { Closing } from './cut.ts';
+import type { Closing } from './restore-point.ts';
 
 export function markerBatch({ isCommit, ...producer }: Closing, offset: number, epoch: number, timeMs: number) {
   const place = { baseOffset: offset, partitionLeaderEpoch: epoch };

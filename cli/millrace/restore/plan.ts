@@ -5,26 +5,26 @@ import { restoreEpochStep } from '../../../engine/base/restore.ts';
 import { isTrue } from '../../../engine/metadata/config/types.ts';
 import type { RestoredTopic } from '../../../engine/protocol/generated/create-topics-request.js';
 import { CommandError } from '../../kit/command-error.ts';
+import type { BackupDestination } from '../backup/destination.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { SegmentEntry } from '../backup/manifest.ts';
-import type { BackupDestination } from '../backup/place.ts';
 import { topicPattern } from '../backup/topic-patterns.ts';
 import { noAccess, type PlannedAccess, planAccess } from './access.ts';
 import { backupWarnings, earlierStates, hasTransactions } from './backup-differences.ts';
 import { backupsOf } from './backups.ts';
-import { borrowable, whyNotInstant } from './borrow.ts';
 import { type ChosenTopic, choose } from './choose.ts';
 import { backupIdsOf, displacedBackup } from './clusters.ts';
 import { type Contents, checkedSubjects, fitted, threats } from './configs.ts';
-import type { RestorePoint } from './cut.ts';
 import { differenceText, type RestoreDifference } from './differences.ts';
 import { planGroups } from './group-plan.ts';
 import { activeGroups, type PlannedGroup } from './groups.ts';
 import { epochsOf } from './history.ts';
+import { borrowable, whyNotInstant } from './instant-restore.ts';
 import { grouped, some } from './notes.ts';
 import { firstProducerId } from './producer-ids.ts';
 import { markText, readMark } from './progress-mark.ts';
 import { type PartitionRecords, planRecords } from './records.ts';
+import type { RestorePoint } from './restore-point.ts';
 import type { BackedPartition } from './source.ts';
 import { effectiveConfigs, survey, type TargetCluster } from './target.ts';
 import { topicDifferences } from './topic-differences.ts';
@@ -86,7 +86,11 @@ export interface RestorePlan {
 }
 
 /** Throws CommandError, DamagedBackup, StoreError and the client's errors. */
-export async function makePlan(client: Client, place: BackupDestination, options: RestoreOptions): Promise<RestorePlan> {
+export async function makePlan(
+  client: Client,
+  place: BackupDestination,
+  options: RestoreOptions,
+): Promise<RestorePlan> {
   const target = await survey(client);
   const ids = await idsToUse(place, target, options);
   const { atMs } = options;
@@ -142,7 +146,11 @@ export async function makePlan(client: Client, place: BackupDestination, options
 }
 
 /** A restore that goes on must choose as it did at its beginning, whatever backups were taken since. */
-async function idsToUse(place: BackupDestination, { topics }: TargetCluster, options: RestoreOptions): Promise<string[]> {
+async function idsToUse(
+  place: BackupDestination,
+  { topics }: TargetCluster,
+  options: RestoreOptions,
+): Promise<string[]> {
   const ids = await backupIdsOf(place, options.clusterId);
   if (options.backupId !== null) {
     if (ids.includes(options.backupId)) return [options.backupId];

@@ -1,13 +1,14 @@
 /** Which records each partition gets. It only reads the backups. */
+
+import type { BackupDestination } from '../backup/destination.ts';
 import { DamagedBackup } from '../backup/documents.ts';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import type { GroupsPart, Manifest, PartitionEntry, SegmentEntry } from '../backup/manifest.ts';
-import type { BackupDestination } from '../backup/place.ts';
 import type { ChosenTopic } from './choose.ts';
 import { evidenceIn } from './commits.ts';
-import type { RestorePoint } from './cut.ts';
 import { type Damage, findDamage } from './damage.ts';
 import { historyOf, joined } from './history.ts';
+import type { RestorePoint } from './restore-point.ts';
 import { BackedPartition, type Scan } from './source.ts';
 import { type Evidence, Outcomes } from './transactions.ts';
 
@@ -48,7 +49,11 @@ interface Source extends Pick<PartitionRecords, 'records' | 'entry' | 'before'> 
   readonly topic: ChosenTopic;
 }
 
-export async function planRecords(place: BackupDestination, chosen: readonly ChosenTopic[], options: RecordPlanOptions) {
+export async function planRecords(
+  place: BackupDestination,
+  chosen: readonly ChosenTopic[],
+  options: RecordPlanOptions,
+) {
   const { atMs, mayBorrow } = options;
   const listed = await sourcesOf(place, chosen, atMs);
   const segments = listed.flatMap(({ records }) => records.history.segments);
@@ -89,7 +94,11 @@ export async function planRecords(place: BackupDestination, chosen: readonly Cho
   return { topics, outcomes, isVerified: checks.reads } satisfies PlannedRecords;
 }
 
-async function sourcesOf(place: BackupDestination, topics: readonly ChosenTopic[], atMs: number | null): Promise<Source[]> {
+async function sourcesOf(
+  place: BackupDestination,
+  topics: readonly ChosenTopic[],
+  atMs: number | null,
+): Promise<Source[]> {
   const sources: Source[] = [];
   await inParallel(topics, requestsAtOnce, async (topic) => {
     const earlier = topic.before === null ? [] : await place.partitions(topic.before.entry);

@@ -3,8 +3,8 @@
 import { countText } from '../../kit/count-text.ts';
 import { sizeText } from '../../kit/size-text.ts';
 import { type CommonOptions, type Context, printable } from '../context.ts';
-import type { RestoreOutcome } from './carry-out.ts';
 import { differenceText } from './differences.ts';
+import type { RestoreOutcome } from './execute.ts';
 import { holesOf } from './history.ts';
 import { grouped } from './notes.ts';
 import { contentsOf, type PlannedPartition, type PlannedTopic, type RestorePlan } from './plan.ts';
@@ -78,7 +78,9 @@ function topicRow(topic: PlannedTopic) {
 }
 
 function offsetCount({ restorePoint, records: { history } }: PlannedPartition): number {
-  const sizes = holesOf(history).map((hole) => Math.max(0, Math.min(hole.endOffset, restorePoint.endOffset) - hole.startOffset));
+  const sizes = holesOf(history).map((hole) =>
+    Math.max(0, Math.min(hole.endOffset, restorePoint.endOffset) - hole.startOffset),
+  );
   return sizes.reduce((count, size) => count - size, restorePoint.endOffset - history.startOffset);
 }
 

@@ -8,13 +8,13 @@ import * as view from '../../../engine/protocol/records/batch-view.ts';
 import { isIntactStoredBatch, StoredHeader, storedLastOffset } from '../../../engine/protocol/records/old-batches.ts';
 import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
+import { storedSegment } from '../backup/destination.ts';
 import { DamagedBackup } from '../backup/documents.ts';
 import type { SegmentEntry, TopicEntry } from '../backup/manifest.ts';
-import { storedSegment } from '../backup/place.ts';
-import { type BatchFacts, RestorePointFinder, type ProducerFacts } from './cut.ts';
 import type { OffsetInterval } from './differences.ts';
 import { epochAt, type History } from './history.ts';
 import { markerBatch } from './made-batches.ts';
+import { type BatchFacts, type ProducerFacts, RestorePointFinder } from './restore-point.ts';
 
 /** One request to a leader has about so much, or one larger batch. */
 const chunkBytes = 4 * 1024 * 1024;

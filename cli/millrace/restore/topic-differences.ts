@@ -50,7 +50,9 @@ const damageRule: Rule = {
   needsFlag: true,
   detail({ entry, restorePoint, damaged }) {
     // A segment after the restore point matters only for the markers of transactions that are open there.
-    const needed = damaged.filter(([{ startOffset }]) => startOffset <= restorePoint.endOffset || restorePoint.closings.length > 0);
+    const needed = damaged.filter(
+      ([{ startOffset }]) => startOffset <= restorePoint.endOffset || restorePoint.closings.length > 0,
+    );
     const texts = needed.map(([{ startOffset, endOffset }, cause]) => {
       return `${rangeText(entry.partition, { startOffset, endOffset: endOffset + 1 })} (${cause})`;
     });
@@ -77,7 +79,8 @@ function recordRules({ before: earlier, manifest }: ChosenTopic): Rule[] {
     {
       kind: 'missing-records',
       needsFlag: false,
-      detail: ({ entry, restorePoint }) => earlier === null && entry.startOffset > 0 && restorePoint.endOffset > entry.startOffset && '-',
+      detail: ({ entry, restorePoint }) =>
+        earlier === null && entry.startOffset > 0 && restorePoint.endOffset > entry.startOffset && '-',
       text: () => 'no backup is from before that time, so records that were deleted after it do not come back',
     },
     {
@@ -105,8 +108,11 @@ function recordRules({ before: earlier, manifest }: ChosenTopic): Rule[] {
       needsFlag: true,
       detail({ entry, before, restorePoint, firstGapOffset }) {
         // A whole log also has the records that replaced the removed ones.
-        const isWhole = before === undefined && restorePoint.endOffset === entry.endOffset && restorePoint.closings.length === 0;
-        return firstGapOffset <= restorePoint.endOffset && !isWhole && `${firstGapOffset} of partition ${entry.partition}`;
+        const isWhole =
+          before === undefined && restorePoint.endOffset === entry.endOffset && restorePoint.closings.length === 0;
+        return (
+          firstGapOffset <= restorePoint.endOffset && !isWhole && `${firstGapOffset} of partition ${entry.partition}`
+        );
       },
       text: (details) =>
         `compaction has removed records that no backup has, from offset ${details} on. Keys that were written again after that time may have an older value or none, and deleted keys may come back. ${advice}`,

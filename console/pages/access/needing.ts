@@ -1,4 +1,4 @@
-import { Rejection } from '../../refusal.ts';
+import { Rejection } from '../../rejection.ts';
 
 const notPermitted = 40301;
 

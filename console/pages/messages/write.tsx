@@ -5,7 +5,7 @@ import { useAction } from '../../data.ts';
 import { fieldOf, onSubmit, textIn } from '../../forms.ts';
 import { readJson, writeJson } from '../../json-text.ts';
 import { Card, Done, Problem } from '../../parts.tsx';
-import { Rejection } from '../../refusal.ts';
+import { Rejection } from '../../rejection.ts';
 import { base64Of, type Header, headerText, type Message, textOf } from './message.ts';
 
 /** Formats of keys and values, by what the server calls them. */

@@ -4,11 +4,11 @@ import { Changes, ReadOnly } from '../../caller.tsx';
 import { useData } from '../../data.ts';
 import { Problem, Tabs } from '../../parts.tsx';
 import { Messages } from '../messages/page.tsx';
-import { Timeline } from './course.tsx';
 import { Deletion } from './deletion.tsx';
 import { Partitions } from './partitions.tsx';
 import { Readers } from './readers.tsx';
 import { TopicSettings } from './settings.tsx';
+import { Timeline } from './timeline.tsx';
 
 const parts = {
   '': 'Messages',

@@ -1,7 +1,7 @@
 /** Reads the regular expressions of Java (java.util.regex.Pattern). */
 
 import { shorthands } from './letters.ts';
-import { type Edge, type CharacterClass, PatternError, type PatternNode } from './nodes.ts';
+import { type CharacterClass, type Edge, PatternError, type PatternNode } from './nodes.ts';
 import { parseSet } from './parse-set.ts';
 import { type Flags, Source } from './source.ts';
 

@@ -1,5 +1,5 @@
 /** Makes the steps that `run` takes of a parsed expression. */
-import { type Edge, type CharacterClass, PatternError, type PatternNode } from './nodes.ts';
+import { type CharacterClass, type Edge, PatternError, type PatternNode } from './nodes.ts';
 import type { ParsedPattern } from './parse.ts';
 
 /** Slots are numbers that a step can keep. Going back to an earlier choice restores them. */

@@ -24,8 +24,8 @@ import { LeaderHints } from '../leader-hints.ts';
 import { ProduceCall } from '../ports.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { errorOf, type TransactionParticipant, verifyTransaction } from '../take-part.ts';
 import { throttle } from '../throttle.ts';
+import { errorOf, type TransactionParticipant, verifyTransaction } from '../verify-transaction.ts';
 
 /**
  * Produce, versions 3 to 13. (ApiVersions also names 0 to 2, because old clients look for them.) Topics have names up

@@ -3,9 +3,9 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { ListOffsetsPartition, ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import type { ListOffsetsPartitionResponse } from '../../protocol/generated/list-offsets-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { askOwners, type OwnerItem, locatePartition } from '../ask-owners.ts';
+import { askOwners, locatePartition, type OwnerItem } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { ListOffsetsItem, ListOffsetsResult } from '../partition-questions.ts';
+import type { ListOffsetsItem, ListOffsetsResult } from '../partition-requests.ts';
 
 /**
  * ListOffsets, versions 1 to 11. Requests have a timestamp or a special value: latest (-1), earliest (-2), max

@@ -7,11 +7,11 @@ import { parseShareKey, shareKeyText, shareStateTopic } from '../../protocol/sha
 import type { Init } from '../../protocol/types.ts';
 import { coordinatorTopics, warnOfNoTopic } from '../coordinator-topics.ts';
 import { endpointOf } from '../endpoint-of.ts';
-import { offsetsTopic } from '../group-questions.ts';
+import { offsetsTopic } from '../group-requests.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { transactionTopic } from '../transaction-questions.ts';
+import { transactionTopic } from '../transaction-requests.ts';
 
 /**
  * FindCoordinator, versions 0 to 6: for one key, and from version 4 for several. The topics of groups, transactions and

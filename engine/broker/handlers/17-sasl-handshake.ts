@@ -1,9 +1,9 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { SaslHandshakeRequest } from '../../protocol/generated/sasl-handshake-request.js';
 import type { SaslHandshakeResponse } from '../../protocol/generated/sasl-handshake-response.js';
-import type { Respond } from '../answer.ts';
-import { Authentication, type AuthenticationServices, failAfterDelay } from '../log-in.ts';
+import type { Respond } from '../api-response.ts';
 import type { Request } from '../request.ts';
+import { Authentication, type AuthenticationServices, failAfterDelay } from '../sasl-authentication.ts';
 
 /**
  * SaslHandshake, versions 0 and 1: the client names its mechanism. After version 0 the mechanism's messages come as bare

@@ -2,9 +2,9 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { DeleteRecordsRequest } from '../../protocol/generated/delete-records-request.js';
 import type { DeleteRecordsPartitionResult } from '../../protocol/generated/delete-records-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { askOwners, type OwnerItem, locatePartition } from '../ask-owners.ts';
+import { askOwners, locatePartition, type OwnerItem } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { DeleteRecordsItem, DeleteRecordsResult } from '../partition-questions.ts';
+import type { DeleteRecordsItem, DeleteRecordsResult } from '../partition-requests.ts';
 import type { BrokerServices } from '../services.ts';
 
 /**

@@ -1,9 +1,9 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { EpochEndOffset } from '../../protocol/generated/offset-for-leader-epoch-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { askOwners, type OwnerItem, locatePartition } from '../ask-owners.ts';
+import { askOwners, locatePartition, type OwnerItem } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { EpochEndItem, EpochEndResponse } from '../partition-questions.ts';
+import type { EpochEndItem, EpochEndResponse } from '../partition-requests.ts';
 
 /**
  * OffsetForLeaderEpoch, versions 2 to 4: the end, in the leader's log, of the last epoch that is not after the

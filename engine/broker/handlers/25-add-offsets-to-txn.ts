@@ -4,7 +4,7 @@ import { partitionOfGroup } from '../../protocol/group-partition.ts';
 import type { Init } from '../../protocol/types.ts';
 import { groupPartitionCount } from '../ask-groups.ts';
 import { callTransaction, fencedFor } from '../ask-transactions.ts';
-import { offsetsTopic } from '../group-questions.ts';
+import { offsetsTopic } from '../group-requests.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 

@@ -3,7 +3,7 @@ import { countdown } from '../../base/countdown.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { locatePartition } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { MarkerItem } from '../transaction-questions.ts';
+import type { MarkerItem } from '../transaction-requests.ts';
 
 /**
  * WriteTxnMarkers, versions 1 and 2: a coordinator ends transactions in partitions that this broker leads. The response

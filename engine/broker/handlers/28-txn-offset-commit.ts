@@ -4,9 +4,9 @@ import type { TxnOffsetCommitResponse } from '../../protocol/generated/txn-offse
 import { partitionOfGroup } from '../../protocol/group-partition.ts';
 import type { Init } from '../../protocol/types.ts';
 import { groupPartitionCount } from '../ask-groups.ts';
-import { offsetsTopic } from '../group-questions.ts';
+import { offsetsTopic } from '../group-requests.ts';
 import type { HandlerOf } from '../handler.ts';
-import { errorOf, verifyTransaction } from '../take-part.ts';
+import { errorOf, verifyTransaction } from '../verify-transaction.ts';
 import { commitOffsets } from './08-offset-commit.ts';
 
 /**
@@ -39,19 +39,27 @@ export const handleTxnOffsetCommit: HandlerOf<'TxnOffsetCommit'> = (request, con
   }
   const participant = { transactionalId, producerId, epoch, adds: context.version >= addsSince };
   const partitions = [partitionOfGroup(groupId, count)];
-  verifyTransaction(services, context, participant, [{ topic: offsetsTopic, partitions }], ([code = 0], verifiedAtMs) => {
-    if (code !== 0) {
-      const refused = errorOf(code, participant, context.version >= abortableSince);
-      respond(everywhere(refused === errorCode.NOT_ENOUGH_REPLICAS ? errorCode.COORDINATOR_LOAD_IN_PROGRESS : refused));
-      return;
-    }
-    const version = context.version >= idsSince ? likeCommit.ids : likeCommit.names;
-    const commit = {
-      ...request,
-      retentionTimeMs: -1n,
-      topics: topics.map((topic) => ({ ...topic, topicId: topic.topicId ?? zeroUuid })),
-    };
-    const producer = { producerId, epoch, verifiedAtMs };
-    commitOffsets(commit, { version, producer }, context, services, respond);
-  });
+  verifyTransaction(
+    services,
+    context,
+    participant,
+    [{ topic: offsetsTopic, partitions }],
+    ([code = 0], verifiedAtMs) => {
+      if (code !== 0) {
+        const refused = errorOf(code, participant, context.version >= abortableSince);
+        respond(
+          everywhere(refused === errorCode.NOT_ENOUGH_REPLICAS ? errorCode.COORDINATOR_LOAD_IN_PROGRESS : refused),
+        );
+        return;
+      }
+      const version = context.version >= idsSince ? likeCommit.ids : likeCommit.names;
+      const commit = {
+        ...request,
+        retentionTimeMs: -1n,
+        topics: topics.map((topic) => ({ ...topic, topicId: topic.topicId ?? zeroUuid })),
+      };
+      const producer = { producerId, epoch, verifiedAtMs };
+      commitOffsets(commit, { version, producer }, context, services, respond);
+    },
+  );
 };

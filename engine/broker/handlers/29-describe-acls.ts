@@ -1,13 +1,13 @@
 import { limits } from '../../base/limits.ts';
-import type { StandardAcl } from '../../metadata/access-rules.ts';
+import type { StandardAcl } from '../../metadata/acls.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { DescribeAclsRequest } from '../../protocol/generated/describe-acls-request.js';
 import type { DescribeAclsResource, DescribeAclsResponse } from '../../protocol/generated/describe-acls-response.js';
 import { inParts } from '../../protocol/message-in-parts.ts';
 import { ProtocolError } from '../../protocol/protocol-error.ts';
 import type { Init } from '../../protocol/types.ts';
+import { type AclBindingFilter, hasKnownPattern, matches } from '../../security/acl-filter.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
-import { hasKnownPattern, matches, type AclBindingFilter } from '../../security/rule-filter.ts';
 import type { Handle } from '../api.ts';
 
 interface WithAuthorizer {
@@ -24,8 +24,7 @@ export function handleDescribeAcls(
       respond({ errorCode: errorCode.SECURITY_DISABLED, errorMessage });
       return;
     }
-    if (!hasKnownPattern(request))
-      throw new ProtocolError('out-of-range', 'an ACL filter has an unknown pattern type');
+    if (!hasKnownPattern(request)) throw new ProtocolError('out-of-range', 'an ACL filter has an unknown pattern type');
     const resources = describeAcls(authorizer.currentAcls(), request);
     respond((lists) => ({ resources: lists.of(inParts(resources, limits.describedAtOnce)) }));
   };

@@ -30,7 +30,7 @@ import type {
 } from '../../protocol/generated/describe-configs-response.js';
 import { inParts } from '../../protocol/message-in-parts.ts';
 import type { Init } from '../../protocol/types.ts';
-import { inHandler, needs } from '../../security/checks/authorisation.ts';
+import { inHandler, needs } from '../../security/checks/authorization.ts';
 import { configError } from '../../security/checks/cluster.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
@@ -75,7 +75,9 @@ interface Rejection {
   readonly message: string;
 }
 
-const tooMuch = invalid('The request asks for more configs than one response can hold. Ask for fewer resources at a time.');
+const tooMuch = invalid(
+  'The request asks for more configs than one response can hold. Ask for fewer resources at a time.',
+);
 
 export const mayDescribeConfigs = inHandler(
   needs('DescribeConfigs', 'Topic'),

@@ -5,7 +5,7 @@ import type { AlterReplicaLogDirsRequest } from '../../protocol/generated/alter-
 import type { AlterReplicaLogDirsResponse } from '../../protocol/generated/alter-replica-log-dirs-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { askOwners, type OwnerItem } from '../ask-owners.ts';
-import type { AlterLogDirItem, AlterLogDirResult } from '../partition-questions.ts';
+import type { AlterLogDirItem, AlterLogDirResult } from '../partition-requests.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices, LogDirectoryView } from '../services.ts';
 

@@ -14,12 +14,12 @@ import type {
 } from '../../protocol/generated/describe-log-dirs-response.js';
 import type { ListsInParts } from '../../protocol/message-in-parts.ts';
 import type { Init } from '../../protocol/types.ts';
-import type { Respond } from '../answer.ts';
-import { askOwners, type OwnerItem, locatePartition } from '../ask-owners.ts';
-import type { LogSizeResponse, PartitionItem } from '../partition-questions.ts';
+import type { Respond } from '../api-response.ts';
+import { askOwners, locatePartition, type OwnerItem } from '../ask-owners.ts';
+import type { LogSizeResponse, PartitionItem } from '../partition-requests.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices, LogDirectoryView } from '../services.ts';
-import { UncreatedLogs } from '../unmade-logs.ts';
+import { UncreatedLogs } from '../uncreated-logs.ts';
 
 /**
  * DescribeLogDirs, versions 1 to 5: the node's log directories and the logs in each of them. The size of the volume

@@ -1,9 +1,9 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { SaslAuthenticateRequest } from '../../protocol/generated/sasl-authenticate-request.js';
 import type { SaslAuthenticateResponse } from '../../protocol/generated/sasl-authenticate-response.js';
-import type { Respond } from '../answer.ts';
-import type { AuthenticationServices } from '../log-in.ts';
+import type { Respond } from '../api-response.ts';
 import type { Request } from '../request.ts';
+import type { AuthenticationServices } from '../sasl-authentication.ts';
 
 /** SaslAuthenticate, versions 0 to 2: one message of the mechanism that SaslHandshake named. */
 export function handleSaslAuthenticate(

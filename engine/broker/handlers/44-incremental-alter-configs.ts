@@ -7,7 +7,7 @@ import {
   validateBrokerConfigChange,
   validateLoggerChanges,
 } from '../../metadata/config/validate.ts';
-import { encodeResponse, isTooLong } from '../../protocol/encode-answer.ts';
+import { encodeResponse, isTooLong } from '../../protocol/encode-response.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
 import { Reader } from '../../protocol/reader.ts';

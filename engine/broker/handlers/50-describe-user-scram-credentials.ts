@@ -3,11 +3,11 @@ import type { DescribeUserScramCredentialsRequest } from '../../protocol/generat
 import type { DescribeUserScramCredentialsResponse } from '../../protocol/generated/describe-user-scram-credentials-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../../security/acl-codes.ts';
-import { checkedBy, needs } from '../../security/checks/authorisation.ts';
+import { checkedBy, needs } from '../../security/checks/authorization.ts';
 import { describeCluster } from '../../security/checks/cluster.ts';
 import type { CredentialRecords } from '../../security/sasl/credential-table.ts';
 import { scramMechanisms } from '../../security/sasl/mechanisms.ts';
-import type { Respond } from '../answer.ts';
+import type { Respond } from '../api-response.ts';
 import type { Request } from '../request.ts';
 
 type Result = NonNullable<Init<DescribeUserScramCredentialsResponse>['results']>[number];

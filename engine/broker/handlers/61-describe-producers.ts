@@ -4,9 +4,9 @@ import { topicNameProblem } from '../../metadata/topic-names.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import type { PartitionResponse, ProducerState } from '../../protocol/generated/describe-producers-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { askOwners, type OwnerItem, type PartitionLocation, locatePartition } from '../ask-owners.ts';
+import { askOwners, locatePartition, type OwnerItem, type PartitionLocation } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { ProducerDescription, ProducersItem, ProducersResponse } from '../partition-questions.ts';
+import type { ProducerDescription, ProducersItem, ProducersResponse } from '../partition-requests.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 

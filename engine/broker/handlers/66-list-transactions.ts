@@ -5,7 +5,7 @@ import { transactionStates } from '../../protocol/transaction-calls.ts';
 import type { Init } from '../../protocol/types.ts';
 import { callTransactionPartition } from '../ask-transactions.ts';
 import type { HandlerOf } from '../handler.ts';
-import { transactionTopic } from '../transaction-questions.ts';
+import { transactionTopic } from '../transaction-requests.ts';
 
 /**
  * ListTransactions, versions 0 to 2: the transactions that this broker coordinates, filtered by state and producer, by

@@ -1,6 +1,6 @@
 import type { GetTelemetrySubscriptionsRequest } from '../../protocol/generated/get-telemetry-subscriptions-request.js';
 import type { GetTelemetrySubscriptionsResponse } from '../../protocol/generated/get-telemetry-subscriptions-response.js';
-import type { Respond } from '../answer.ts';
+import type { Respond } from '../api-response.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 

@@ -3,15 +3,15 @@ import { partitionKey } from '../../base/partition-key.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ShareFetchRequest } from '../../protocol/generated/share-fetch-request.js';
 import type { PartitionData, ShareFetchResponse } from '../../protocol/generated/share-fetch-response.js';
-import { type ShareFetchParams, type ShareDelivery, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
+import { type ShareDelivery, type ShareFetchParams, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
 import { emptyBytes, type Init } from '../../protocol/types.ts';
-import type { Respond } from '../answer.ts';
+import type { Respond } from '../api-response.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { type Gathered, DelayedShareFetch, lockedIn } from '../share/gathering.ts';
+import { DelayedShareFetch, type Gathered, lockedIn } from '../share/delayed-share-fetch.ts';
 import { openSession } from '../share/open-session.ts';
-import { endSession, giveBack, type Placed, locateSharePartition } from '../share/share-owners.ts';
+import { endSession, giveBack, locateSharePartition, type Placed } from '../share/share-owners.ts';
 import {
   type Acknowledged,
   acknowledge,
@@ -201,7 +201,8 @@ function reply(call: Call, session: MemberSession, acknowledged: Map<string, Ack
   let bytes = 0;
   const hasFetched = request.shareSessionEpoch !== shareEpoch.close && request.maxRecords > 0 && request.maxBytes > 0;
   for (const [key, about] of session.partitions) {
-    const delivery = gathered.get(about) ?? (hasFetched && about.mustInclude && !about.isForgotten ? nothing : undefined);
+    const delivery =
+      gathered.get(about) ?? (hasFetched && about.mustInclude && !about.isForgotten ? nothing : undefined);
     if (delivery === undefined) continue;
     about.mustInclude = delivery.errorCode !== 0;
     add(about, delivery, acknowledged.get(key)?.outcome);

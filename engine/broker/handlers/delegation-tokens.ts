@@ -7,8 +7,8 @@ import type { DescribeDelegationTokenResponse } from '../../protocol/generated/d
 import type { Init } from '../../protocol/types.ts';
 import { anonymous } from '../../security/principal.ts';
 import { tokenHmac } from '../../security/sasl/tokens.ts';
-import type { Respond } from '../answer.ts';
 import { forwarded, type HandlerFactory } from '../api.ts';
+import type { Respond } from '../api-response.ts';
 import type { TokenServices } from '../authentication.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';

@@ -1,5 +1,5 @@
 import { apiKey } from '../../protocol/generated/api-rows.js';
-import { checkedBy, needs } from '../../security/checks/authorisation.ts';
+import { checkedBy, needs } from '../../security/checks/authorization.ts';
 import { checkConsumerGroupDescribe, checkConsumerGroupHeartbeat } from '../../security/checks/consumer-groups.ts';
 import {
   checkAlterShareOffsets,

@@ -3,7 +3,7 @@ import type { TopicDirectory } from '../../metadata/columns/topic-directory.ts';
 import { type ApiRow, apiRow } from '../../protocol/api-table.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { Reader } from '../../protocol/reader.ts';
-import { checkedBy, inHandler, needs, nothing } from '../../security/checks/authorisation.ts';
+import { checkedBy, inHandler, needs, nothing } from '../../security/checks/authorization.ts';
 import {
   checkAlterReplicaLogDirs,
   checkDescribeClientQuotas,
@@ -42,8 +42,8 @@ import {
   checkWriteTxnMarkers,
 } from '../../security/checks/transactions.ts';
 import { type Api, type ApiHandler, decoded, forwarded, handlersOf, withServices } from '../api.ts';
-import type { AuthenticationServices } from '../log-in.ts';
 import { privateApis } from '../private-apis/table.ts';
+import type { AuthenticationServices } from '../sasl-authentication.ts';
 import type { BrokerServices } from '../services.ts';
 import { throttle } from '../throttle.ts';
 import { produceHandler } from './00-produce.ts';

@@ -1,5 +1,5 @@
-import type { Respond } from '../answer.ts';
 import type { Handle } from '../api.ts';
+import type { Respond } from '../api-response.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices, LogDirectoryView } from '../services.ts';
 

@@ -3,7 +3,7 @@ import type { PartitionData } from '../../protocol/generated/share-acknowledge-r
 import type { ShareProgress } from '../../protocol/share-progress.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { HandlerOf } from '../handler.ts';
-import { askShareOwners, itemOf, type Placed, locateSharePartition } from '../share/share-owners.ts';
+import { askShareOwners, itemOf, locateSharePartition, type Placed } from '../share/share-owners.ts';
 import { groupError, namedPartitions, ShareResponse } from '../share/share-request.ts';
 import type { PartitionById } from '../share/share-sessions.ts';
 

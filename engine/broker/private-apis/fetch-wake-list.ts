@@ -7,9 +7,9 @@ import {
   noCursor,
   type WakeListPartition,
 } from '../../protocol/wake-list.ts';
-import { askOwners, type OwnerItem, locatePartition } from '../ask-owners.ts';
+import { askOwners, locatePartition, type OwnerItem } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { JoinItem, TimedWakeListPage, WakeListQuery } from '../partition-questions.ts';
+import type { JoinItem, TimedWakeListPage, WakeListQuery } from '../partition-requests.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 

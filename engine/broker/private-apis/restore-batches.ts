@@ -3,7 +3,7 @@ import type { RestoreBatchesResponse } from '../../protocol/generated/write-txn-
 import { restoreError } from '../../protocol/restore-error.ts';
 import { askOwners, locatePartition } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { RestoreItem } from '../partition-questions.ts';
+import type { RestoreItem } from '../partition-requests.ts';
 
 /** RestoreBatches: appends batches from a backup to a partition that this broker leads (docs/decisions/0047). */
 export const handleRestoreBatches: HandlerOf<'WriteTxnMarkers'> = (request, context, services, respond) => {

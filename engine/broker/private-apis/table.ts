@@ -3,7 +3,7 @@
  * decides which requests belong to a private API; they then have its permissions, its handler and its name in metrics.
  */
 import { apiKey } from '../../protocol/generated/api-rows.js';
-import { checkedBy, inHandler, needs } from '../../security/checks/authorisation.ts';
+import { checkedBy, inHandler, needs } from '../../security/checks/authorization.ts';
 import { describeCluster } from '../../security/checks/cluster.ts';
 import { checkFetchWakeList, checkHoldCommits, checkRestoreBatches } from '../../security/checks/private-apis.ts';
 import type { PrivateApi } from '../api.ts';

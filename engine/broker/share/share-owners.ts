@@ -4,7 +4,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { ShareItem, SharePartitionRequest, ShareResponses } from '../../protocol/share-calls.ts';
 import type { Access } from '../../security/access.ts';
 import type { AclOperation } from '../../security/acl-codes.ts';
-import { type PartitionLocation, locatePartition } from '../ask-owners.ts';
+import { locatePartition, type PartitionLocation } from '../ask-owners.ts';
 import type { BrokerServices } from '../services.ts';
 import type { Locked, MemberSession, PartitionById } from './share-sessions.ts';
 

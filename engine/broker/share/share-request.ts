@@ -14,7 +14,7 @@ import { servesShareGroups, shareGroupIdFault } from '../group-protocols.ts';
 import { LeaderHints } from '../leader-hints.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { askShareOwners, itemOf, type Placed, locateSharePartition } from './share-owners.ts';
+import { askShareOwners, itemOf, locateSharePartition, type Placed } from './share-owners.ts';
 import { type MemberSession, type PartitionById, shareEpoch } from './share-sessions.ts';
 
 /** The length of a UUID as text. */

@@ -3,7 +3,7 @@ import { type ByteStream, type ObjectStore, type StopSignal, StoreError } from '
 import type { IndexKind, SegmentContent, SegmentDescription } from '../../base/segment-store.ts';
 import { BucketSegments } from '../bucket-segments.ts';
 import { type CustomFields, encodeCustomMetadata } from '../custom-metadata.ts';
-import { split, exactly, joined, sizeOf } from '../pieces.ts';
+import { exactly, joined, sizeOf, split } from '../pieces.ts';
 import { endings, mainKeyOf } from '../segment-keys.ts';
 import { pause } from '../stopping.ts';
 import { compress, type DataKey, encrypt, encryptionOverheadBytes, newDataKey } from './chunk-codec.ts';

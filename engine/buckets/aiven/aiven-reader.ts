@@ -8,7 +8,7 @@ import {
   StoreError,
 } from '../../base/object-store.ts';
 import type { IndexKind } from '../../base/segment-store.ts';
-import { boundsOf, split, exactly, joined } from '../pieces.ts';
+import { boundsOf, exactly, joined, split } from '../pieces.ts';
 import { endings } from '../segment-keys.ts';
 import { type DataKey, decompress, decrypt } from './chunk-codec.ts';
 import type { KeyRing } from './key-ring.ts';

@@ -12,7 +12,7 @@ import {
   type UnfinishedUpload,
 } from '../../base/object-store.ts';
 import { checkKey, checkPrefix } from '../object-keys.ts';
-import { boundsOf, split, sizeOf } from '../pieces.ts';
+import { boundsOf, sizeOf, split } from '../pieces.ts';
 import { RetriableError, type StreamedResponse } from './http.ts';
 import { uploadParts } from './multipart.ts';
 import { type S3Client, type S3Response, Tries } from './s3-client.ts';

@@ -6,7 +6,7 @@ import { loadCall } from '../../controller/api-calls.ts';
 import type { RequestContext } from '../../controller/controller-requests.ts';
 import { WaitingRequests } from '../../controller/waiting-requests.ts';
 import { type ApiRow, apiRow } from '../../protocol/api-table.ts';
-import { encodeResponse } from '../../protocol/encode-answer.ts';
+import { encodeResponse } from '../../protocol/encode-response.ts';
 import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
@@ -140,7 +140,8 @@ export class ToController {
     const { replication, own, context, logger } = this.#options;
     const { version, body } = message;
     const done = (outcome: ChannelOutcome): void => {
-      if (outcome.kind !== 'answered') logger.debug({ api: row.name, outcome: outcome.kind }, 'no controller responded');
+      if (outcome.kind !== 'answered')
+        logger.debug({ api: row.name, outcome: outcome.kind }, 'no controller responded');
       onResponse(outcome.kind === 'answered' ? outcome.body : null);
     };
     const asked = { apiKey: row.key, minVersion: version, maxVersion: version, timeoutMs: limits.attemptMs };

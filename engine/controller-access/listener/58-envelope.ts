@@ -1,7 +1,7 @@
 import { addressText } from '../../base/host-address.ts';
 import { joinedBytes } from '../../base/joined-bytes.ts';
-import type { ResponseServices } from '../../broker/answer.ts';
 import type { ApiHandler, ListenerContext } from '../../broker/api.ts';
+import type { ResponseServices } from '../../broker/api-response.ts';
 import { type ExchangePort, type Peer, Request, readClientId, readRequestHeader } from '../../broker/request.ts';
 import type { Controller } from '../../controller/controller.ts';
 import { hasErrorCode } from '../../metrics/error-codes.ts';

@@ -3,7 +3,7 @@ import { controllerListenerLimits } from '../../base/limits.ts';
 import type { Transport, TransportEvents } from '../../base/transport.ts';
 import { Dispatcher } from '../../broker/dispatch.ts';
 import { Connections } from '../../connections/connections.ts';
-import { ListenerSettingsCache } from '../../connections/listener-terms.ts';
+import { ListenerSettingsCache } from '../../connections/listener-settings.ts';
 import { noDynamicConfigs, resolveBroker } from '../../metadata/config/resolve.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import { ConnectionCounts } from '../../net/connection-counts.ts';

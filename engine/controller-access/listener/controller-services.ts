@@ -2,7 +2,7 @@ import type { NodeId } from '../../base/brands.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { TokenServices } from '../../broker/authentication.ts';
 import type { ConfigSources } from '../../broker/handlers/32-describe-configs.ts';
-import type { AuthenticationServices } from '../../broker/log-in.ts';
+import type { AuthenticationServices } from '../../broker/sasl-authentication.ts';
 import type { Controller } from '../../controller/controller.ts';
 import type { BrokerConfig } from '../../metadata/config/broker-config.ts';
 import { configResourceType } from '../../metadata/config/codes.ts';

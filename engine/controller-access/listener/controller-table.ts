@@ -19,9 +19,9 @@ import {
 } from '../../broker/handlers/50-describe-user-scram-credentials.ts';
 import { type ControllerView, handleDescribeControllers } from '../../broker/handlers/60-describe-cluster.ts';
 import { handleDescribeDelegationToken } from '../../broker/handlers/delegation-tokens.ts';
-import type { AuthenticationServices } from '../../broker/log-in.ts';
-import { LongResponses } from '../../broker/long-answers.ts';
+import { LongResponses } from '../../broker/long-responses.ts';
 import type { Request } from '../../broker/request.ts';
+import type { AuthenticationServices } from '../../broker/sasl-authentication.ts';
 import { decidedApis } from '../../controller/api-calls.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import { type ApiRow, apiKey, apiRow } from '../../protocol/api-table.ts';
@@ -37,7 +37,7 @@ import {
   serveVote,
 } from '../../quorum/network/raft-server.ts';
 import { changeVotersApi } from '../../quorum/network/voter-changes.ts';
-import { inHandler, needs, nothing } from '../../security/checks/authorisation.ts';
+import { inHandler, needs, nothing } from '../../security/checks/authorization.ts';
 import { alterCluster, clusterAction, mayDescribeAcls } from '../../security/checks/cluster.ts';
 import { mayDescribeTokens } from '../../security/checks/tokens.ts';
 import { quorumError, quorumOperation } from '../channel/quorum-permission.ts';

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../base/brands.ts';
-import { contentOf, type AclContent } from '../../metadata/access-rules.ts';
+import { type AclContent, contentOf } from '../../metadata/acls.ts';
 import { recordKey } from '../../metadata/metadata-record.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { metadataVersionFeature, metadataVersionName } from '../../protocol/features.ts';
@@ -9,8 +9,8 @@ import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
 import { randomUuid } from '../../protocol/uuid.ts';
 import { aclResource, clusterName } from '../../security/acl-codes.ts';
+import { aclProblem } from '../../security/acl-filter.ts';
 import { isNetworkText, parseNetwork } from '../../security/network.ts';
-import { aclProblem } from '../../security/rule-filter.ts';
 import { type ApiError, apiError, noError } from '../api-error.ts';
 import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { controllerLimits } from '../limits.ts';

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../base/brands.ts';
-import { type StandardAcl, contentOf } from '../../metadata/access-rules.ts';
+import { contentOf, type StandardAcl } from '../../metadata/acls.ts';
 import type { WrittenView } from '../../metadata/image/image-view.ts';
 import { aclsIn } from '../../metadata/image/retained-records.ts';
 import { recordKey } from '../../metadata/metadata-record.ts';
@@ -7,7 +7,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { DeleteAclsRequest } from '../../protocol/generated/delete-acls-request.js';
 import type { DeleteAclsFilterResult, DeleteAclsResponse } from '../../protocol/generated/delete-acls-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { isKnownFilter, matches, onlyMatch, type AclBindingFilter } from '../../security/rule-filter.ts';
+import { type AclBindingFilter, isKnownFilter, matches, onlyMatch } from '../../security/acl-filter.ts';
 import { apiError } from '../api-error.ts';
 import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { controllerLimits } from '../limits.ts';

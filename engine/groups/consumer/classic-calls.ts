@@ -13,7 +13,7 @@ import { removeMembers } from './leaving.ts';
 import { type ConsumerMember, memberState, nameOf } from './member.ts';
 import { claimedMember } from './membership.ts';
 import { assignmentOf } from './partition-sets.ts';
-import { isRejection } from './refusal.ts';
+import { isRejection } from './rejection.ts';
 import type { ServedGroup } from './served-group.ts';
 import { cancelTimer, fenceTimer, keepSession } from './steps.ts';
 import { targetOf } from './targets.ts';

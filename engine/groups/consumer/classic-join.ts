@@ -15,7 +15,7 @@ import { type ClassicSubscription, readSubscription } from './classic-protocol.t
 import { mayDowngrade, writeClassic } from './downgrade.ts';
 import { type ClassicMembership, type ConsumerMember, isSameMetadata, newMember } from './member.ts';
 import { claimedMember, joinAsInstance } from './membership.ts';
-import { isRejection } from './refusal.ts';
+import { isRejection } from './rejection.ts';
 import type { ServedGroup } from './served-group.ts';
 import { cancelTimer, fenceTimer, keepSession, reconcileMember, stepForward } from './steps.ts';
 import { changeSubscription } from './subscriptions.ts';

@@ -12,7 +12,7 @@ import { leave } from './leaving.ts';
 import { type ConsumerMember, isSameMetadata, leavingEpoch, restartingEpoch } from './member.ts';
 import { findMember } from './membership.ts';
 import { isSameOwned, listOwned } from './partition-sets.ts';
-import { errorOf, isRejection, type Rejection } from './refusal.ts';
+import { errorOf, isRejection, type Rejection } from './rejection.ts';
 import { heartbeatFault } from './request-checks.ts';
 import { ServedGroup } from './served-group.ts';
 import { keepSession, stepForward } from './steps.ts';

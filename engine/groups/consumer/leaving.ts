@@ -11,7 +11,7 @@ import { type ConsumerMember, nameOf, restartingEpoch } from './member.ts';
 import { claimedMember } from './membership.ts';
 import { metadataHash } from './metadata-hash.ts';
 import { noPartitions } from './partition-sets.ts';
-import { isRejection } from './refusal.ts';
+import { isRejection } from './rejection.ts';
 import { writeRemoval } from './removal.ts';
 import type { ServedGroup } from './served-group.ts';
 

@@ -1,7 +1,7 @@
 import { errorCode } from '../../protocol/errors.ts';
 import { type ConsumerMember, newMember, restartingEpoch } from './member.ts';
 import { holdsAll, type TopicPartitions } from './partition-sets.ts';
-import { errorOf, isRejection, type Rejection } from './refusal.ts';
+import { errorOf, isRejection, type Rejection } from './rejection.ts';
 import { writeRemoval } from './removal.ts';
 import type { ServedGroup } from './served-group.ts';
 import { targetOf } from './targets.ts';
@@ -91,7 +91,8 @@ function epochError(member: ConsumerMember, { memberEpoch, topicPartitions }: Cl
   const { epoch, previousEpoch, assigned } = member;
   if (memberEpoch === 0 || memberEpoch === epoch) return null;
   const hasOlderEpoch = memberEpoch < epoch;
-  const mayUsePreviousEpoch = memberEpoch === previousEpoch && topicPartitions !== null && holdsAll(assigned, topicPartitions);
+  const mayUsePreviousEpoch =
+    memberEpoch === previousEpoch && topicPartitions !== null && holdsAll(assigned, topicPartitions);
   if (hasOlderEpoch && mayUsePreviousEpoch) return null;
   const reason =
     `The consumer group member has a ${hasOlderEpoch ? 'smaller' : 'greater'} member epoch (${memberEpoch}) than the one ` +

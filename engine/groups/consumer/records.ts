@@ -37,8 +37,8 @@ import {
   encodeConsumerGroupTargetAssignmentMetadataValue,
 } from '../../protocol/generated/consumer-group-target-assignment-metadata-value.js';
 import type { Reader } from '../../protocol/reader.ts';
-import type { Init } from '../../protocol/types.ts';
 import { requireTexts } from '../../protocol/require-texts.ts';
+import type { Init } from '../../protocol/types.ts';
 import type { Writer } from '../../protocol/writer.ts';
 import { type TargetEpoch, targetEpochCodec } from '../target-epoch.ts';
 import type { AssignedPartitions } from './assign/types.ts';

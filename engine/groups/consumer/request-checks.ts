@@ -2,7 +2,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../../protocol/generated/consumer-group-heartbeat-request.js';
 import { isWritable } from '../../protocol/utf8.ts';
 import { leavingEpoch, restartingEpoch } from './member.ts';
-import { errorOf, type Rejection } from './refusal.ts';
+import { errorOf, type Rejection } from './rejection.ts';
 
 /** From this version on members choose their ids themselves (KIP-1082). */
 const ownIdSince = 1;

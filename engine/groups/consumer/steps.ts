@@ -8,7 +8,7 @@ import { removeMembers } from './leaving.ts';
 import { type ConsumerMember, isReconciled, isSameAssigned, memberState, nameOf, restartingEpoch } from './member.ts';
 import type { TopicPartitions } from './partition-sets.ts';
 import { fenced, reconcile } from './reconcile.ts';
-import { errorOf, type Rejection } from './refusal.ts';
+import { errorOf, type Rejection } from './rejection.ts';
 import type { ServedGroup, TimerName } from './served-group.ts';
 import { subscribedIds, targetOf, updateTargets } from './targets.ts';
 

@@ -6,7 +6,7 @@ import { updateEpoch } from './epochs.ts';
 import { type ConsumerMember, isSameList, nameOf } from './member.ts';
 import { refreshPatterns } from './pattern-refresh.ts';
 import { invalidPatternText } from './patterns.ts';
-import { errorOf, type Rejection } from './refusal.ts';
+import { errorOf, type Rejection } from './rejection.ts';
 import type { ServedGroup } from './served-group.ts';
 import { preferredAssignor } from './targets.ts';
 

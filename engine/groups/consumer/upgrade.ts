@@ -9,7 +9,7 @@ import { readAssignment, readSubscription } from './classic-protocol.ts';
 import { type ConsumerMember, memberState } from './member.ts';
 import { metadataHash } from './metadata-hash.ts';
 import type { TopicPartitions } from './partition-sets.ts';
-import { errorOf, type Rejection } from './refusal.ts';
+import { errorOf, type Rejection } from './rejection.ts';
 import type { ServedGroup } from './served-group.ts';
 
 /**

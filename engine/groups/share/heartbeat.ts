@@ -5,7 +5,7 @@ import type { ShareGroupHeartbeatRequest } from '../../protocol/generated/share-
 import type { ShareGroupReplies, ShareHeartbeatCall } from '../../protocol/share-group-calls.ts';
 import { isSameList, leavingEpoch, nameOf } from '../consumer/member.ts';
 import { isSameAssignment } from '../consumer/partition-sets.ts';
-import { errorOf, isRejection, type Rejection } from '../consumer/refusal.ts';
+import { errorOf, isRejection, type Rejection } from '../consumer/rejection.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup, ofOtherType, serveGroup } from '../lookup.ts';
 import type { Cause } from '../rebalances.ts';

@@ -6,7 +6,7 @@ import type { DeleteShareGroupOffsetsResponseTopic } from '../../protocol/genera
 import type { ShareGroupReplies } from '../../protocol/share-group-calls.ts';
 import { offsetOf } from '../../protocol/share-state.ts';
 import type { Init } from '../../protocol/types.ts';
-import { errorOf, isRejection, type Rejection } from '../consumer/refusal.ts';
+import { errorOf, isRejection, type Rejection } from '../consumer/rejection.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';

@@ -23,9 +23,9 @@ import {
   decodeShareGroupTargetAssignmentMetadataValue,
   encodeShareGroupTargetAssignmentMetadataValue,
 } from '../../protocol/generated/share-group-target-assignment-metadata-value.js';
+import { requireTexts } from '../../protocol/require-texts.ts';
 import type { AssignedPartitions } from '../consumer/assign/types.ts';
 import type { TopicPartitions } from '../consumer/partition-sets.ts';
-import { requireTexts } from '../../protocol/require-texts.ts';
 import type { KindRecord, PartCodec } from '../group-kind.ts';
 import { type TargetEpoch, targetEpochCodec } from '../target-epoch.ts';
 import type { StatePartitions, TopicSets } from './state-partitions.ts';

@@ -13,7 +13,7 @@ import { Reader } from '../../protocol/reader.ts';
 import { nodeType, type StreamsDescriptionCall } from '../../protocol/streams-calls.ts';
 import { Writer } from '../../protocol/writer.ts';
 import { claimedMember } from '../consumer/membership.ts';
-import { errorOf, isRejection, type Rejection } from '../consumer/refusal.ts';
+import { errorOf, isRejection, type Rejection } from '../consumer/rejection.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';

@@ -8,7 +8,7 @@ import type {
 import type { StreamsHeartbeatCall } from '../../protocol/streams-calls.ts';
 import { restartingEpoch } from '../consumer/member.ts';
 import { claimedMember, unreleasedInstance } from '../consumer/membership.ts';
-import { errorOf, isRejection, type Rejection } from '../consumer/refusal.ts';
+import { errorOf, isRejection, type Rejection } from '../consumer/rejection.ts';
 import type { GroupContext } from '../types.ts';
 import { newMember, type StreamsMember } from './member.ts';
 import { mapOf } from './records.ts';

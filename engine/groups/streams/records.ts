@@ -24,8 +24,8 @@ import {
   encodeStreamsGroupTopologyValue,
 } from '../../protocol/generated/streams-group-topology-value.js';
 import type { Reader } from '../../protocol/reader.ts';
-import type { Writer } from '../../protocol/writer.ts';
 import { requireTexts } from '../../protocol/require-texts.ts';
+import type { Writer } from '../../protocol/writer.ts';
 import type { KindRecord, PartCodec } from '../group-kind.ts';
 import { type TargetEpoch, targetEpochCodec } from '../target-epoch.ts';
 import { memberState, type StreamsMemberAssignment, type StreamsMemberMetadata } from './member.ts';

@@ -2,7 +2,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { StreamsGroupHeartbeatRequest as Request } from '../../protocol/generated/streams-group-heartbeat-request.js';
 import { isWritable } from '../../protocol/utf8.ts';
 import { restartingEpoch } from '../consumer/member.ts';
-import { errorOf, type Rejection } from '../consumer/refusal.ts';
+import { errorOf, type Rejection } from '../consumer/rejection.ts';
 import type { Ready } from './layout.ts';
 import { streamsLimits } from './limits.ts';
 import { roles, type TaskLists, taskOf } from './tasks.ts';

@@ -1,5 +1,5 @@
 import { errorCode } from '../../protocol/errors.ts';
-import { errorOf, type Rejection } from '../consumer/refusal.ts';
+import { errorOf, type Rejection } from '../consumer/rejection.ts';
 import type { GroupContext } from '../types.ts';
 import { writeEpoch } from './epochs.ts';
 import { isReconciled, isSameAssignment, type StreamsMember } from './member.ts';

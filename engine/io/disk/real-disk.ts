@@ -19,9 +19,9 @@ import { durableOperations as durable, SyncFailure, syncRename, writeFiles } fro
 import { toDiskError } from './errors.ts';
 import { FileNames } from './file-names.ts';
 import { FileOpener } from './file-opener.ts';
-import { PinnedRegion } from './loan.ts';
 import * as names from './name-operations.ts';
 import { lane, type OperationLane, OperationQueue, type QueuedOperation } from './operation-queue.ts';
+import { PinnedRegion } from './pinned-region.ts';
 import { PooledOperations } from './pooled-operations.ts';
 import { Preallocation } from './preallocation.ts';
 import { type DescriptorOwner, markWritten, RealFile, short } from './real-file.ts';

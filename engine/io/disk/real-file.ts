@@ -3,7 +3,7 @@ import { isCached } from '../../../native-bindings/descriptors.ts';
 import { DiskError, type DiskFile } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import { Roster } from '../../base/roster.ts';
-import type { PinnedRegion } from './loan.ts';
+import type { PinnedRegion } from './pinned-region.ts';
 import type { Growth } from './preallocation.ts';
 
 /** The state of one named file of a RealDisk. Only the classes in this folder use its fields. */

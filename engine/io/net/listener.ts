@@ -7,7 +7,7 @@ import type { Listener, Transport, TransportEvents } from '../../base/transport.
 import { subjectOf } from '../tls/distinguished-name.ts';
 import { BindError } from './bind-error.ts';
 import { descriptorOf, type HandOver, takeIn, takeOut } from './hand-over.ts';
-import { NativeHandshake } from './native-greeting.ts';
+import { NativeHandshake } from './native-handshake.ts';
 import { type SocketTable, threadSockets } from './native-sockets.ts';
 import { threadTls } from './native-tls.ts';
 import { NativeTransport } from './native-transport.ts';

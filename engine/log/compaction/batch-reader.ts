@@ -24,7 +24,7 @@ import {
   StoredHeader,
 } from '../../protocol/records/old-batches.ts';
 import { upgradeOldBatch } from '../../protocol/records/upgrade-old-batch.ts';
-import { CleaningError } from './cleaning-fault.ts';
+import { CleaningError } from './cleaning-error.ts';
 import type { SourceSegment } from './cleaning-request.ts';
 
 /** What a cleaning needs for reading. */

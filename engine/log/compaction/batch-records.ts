@@ -3,7 +3,7 @@ import { batchLimits } from '../../base/limits.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchCodec, batchRecordCount, batchSizeBytes } from '../../protocol/records/batch-view.ts';
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
-import { CleaningError } from './cleaning-fault.ts';
+import { CleaningError } from './cleaning-error.ts';
 
 /** A record has at least its length, attributes, four varints and a count of headers. */
 const minRecordBytes = 7;

@@ -3,7 +3,7 @@ import { batchIsControl, batchLastOffset } from '../../protocol/records/batch-vi
 import { fileSuffix, offsetFileName } from '../file-names.ts';
 import { asPromise, type ReadContext, readBatches } from './batch-reader.ts';
 import { BatchRecords } from './batch-records.ts';
-import { CleaningError } from './cleaning-fault.ts';
+import { CleaningError } from './cleaning-error.ts';
 import type { CleaningRequest, SourceSegment } from './cleaning-request.ts';
 import { OffsetMap } from './offset-map.ts';
 import { TransactionTracker } from './transaction-tracker.ts';

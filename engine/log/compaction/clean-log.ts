@@ -7,7 +7,7 @@ import { BatchFilter } from './batch-filter.ts';
 import { asPromise, type ReadContext, readBatches } from './batch-reader.ts';
 import { buildOffsetMap } from './build-map.ts';
 import { CleanedWriter } from './cleaned-writer.ts';
-import { CleaningError } from './cleaning-fault.ts';
+import { CleaningError } from './cleaning-error.ts';
 import type {
   CleanedSegment,
   CleaningReport,

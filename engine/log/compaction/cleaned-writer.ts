@@ -6,7 +6,7 @@ import { fileSuffix, offsetFileName } from '../file-names.ts';
 import { dataSuffixes, emptyIndexes, Segment, type SegmentIndexes } from '../segment.ts';
 import type { AbortedTransaction } from '../transaction-index.ts';
 import { asPromise } from './batch-reader.ts';
-import { CleaningError } from './cleaning-fault.ts';
+import { CleaningError } from './cleaning-error.ts';
 
 /** A position in an index is an int32. */
 const maxSegmentBytes = 0x7fff_ffff;

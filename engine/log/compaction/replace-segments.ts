@@ -20,7 +20,8 @@ import type { CleanedSegment, ReplaceVerdict } from './cleaning-request.ts';
 export function replaceSegments(state: LogState, cleaned: CleanedSegment, done: LogDone<ReplaceVerdict>) {
   if (!state.mayBeCleaned) return done(null, 'stop');
   const first = state.segments.findIndex((segment) => segment.baseOffset === cleaned.baseOffset);
-  if (first < 0 || !areSourcesPresent(state, cleaned, first)) return done(null, isAnySourcePresent(state, cleaned) ? 'stop' : 'gone');
+  if (first < 0 || !areSourcesPresent(state, cleaned, first))
+    return done(null, isAnySourcePresent(state, cleaned) ? 'stop' : 'gone');
   const endOffset = state.segments[first + cleaned.sources.length].baseOffset;
   assert(endOffset <= state.highWatermark, 'only committed records may be compacted');
   const segment = segmentOf(state, cleaned);

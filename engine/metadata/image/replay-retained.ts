@@ -6,7 +6,7 @@ import type { RemoveDelegationTokenRecord } from '../../protocol/generated/remov
 import type { RemoveUserScramCredentialRecord } from '../../protocol/generated/remove-user-scram-credential-record.js';
 import type { UserScramCredentialRecord } from '../../protocol/generated/user-scram-credential-record.js';
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
-import { contentOf } from '../access-rules.ts';
+import { contentOf } from '../acls.ts';
 import { entityOf } from '../client-quotas.ts';
 import { recordKey } from '../metadata-record.ts';
 import type { ImageState } from './image-state.ts';

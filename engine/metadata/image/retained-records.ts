@@ -1,6 +1,6 @@
 import type { ClientQuotaRecord } from '../../protocol/generated/client-quota-record.js';
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
-import type { StandardAcl, AclChange } from '../access-rules.ts';
+import type { AclChange, StandardAcl } from '../acls.ts';
 import { type ClientQuota, entityOf, type QuotaChange, type QuotaEntity } from '../client-quotas.ts';
 import { retainedKey } from './retained-key.ts';
 

@@ -1,7 +1,7 @@
 import { findTimeInBatch, noSuchOffset, type OffsetAndTimestamp, type RecordCodecs } from '../../log/offset-lookup.ts';
 import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
-import type { AgreedSegment, PartitionCatalog } from '../partition-catalogue.ts';
-import type { RequestingLog, TimeRequest } from './questions.ts';
+import type { AgreedSegment, PartitionCatalog } from '../partition-catalog.ts';
+import type { RequestingLog, TimeRequest } from './requests.ts';
 import type { SegmentRange, SegmentReader } from './segment-reader.ts';
 
 /** The time index leads close to the record, so little is read at a time. */

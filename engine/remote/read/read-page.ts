@@ -1,7 +1,7 @@
 import { StoreError } from '../../base/object-store.ts';
 import type { AbortedTransaction } from '../../log/transaction-index.ts';
-import type { AgreedSegment, PartitionCatalog } from '../partition-catalogue.ts';
-import type { RequestingLog, ReadPage, TieredPageRequest } from './questions.ts';
+import type { AgreedSegment, PartitionCatalog } from '../partition-catalog.ts';
+import type { ReadPage, RequestingLog, TieredPageRequest } from './requests.ts';
 import type { SegmentReader } from './segment-reader.ts';
 
 /** How many segments after the current one are read ahead, however small they are. */

@@ -11,7 +11,7 @@ import {
   storedLastOffset,
 } from '../../protocol/records/old-batches.ts';
 import type { RemoteSegment } from '../segment-metadata.ts';
-import { searchBytes } from './questions.ts';
+import { searchBytes } from './requests.ts';
 import { damaged, type SegmentBytes } from './segment-bytes.ts';
 import type { TieredIndexes } from './tiered-indexes.ts';
 

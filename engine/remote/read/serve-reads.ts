@@ -10,8 +10,9 @@ import type { RemoteSegment, TieredPartition } from '../segment-metadata.ts';
 import type { TierMetadata } from '../tier-metadata.ts';
 import type { TierParts } from '../tier-parts.ts';
 import { findTime } from './find-time.ts';
+import { ReadLimiter } from './read-limiter.ts';
+import { readPage, segmentWith } from './read-page.ts';
 import {
-  type RequestingLog,
   ageService,
   type BeginningRequest,
   beginningService,
@@ -19,13 +20,12 @@ import {
   pageService,
   type ReadPage,
   type ReadRejection,
+  type RequestingLog,
   type TierBeginning,
   type TieredPageRequest,
   type TimeRequest,
   timeService,
-} from './questions.ts';
-import { ReadLimiter } from './read-limiter.ts';
-import { readPage, segmentWith } from './read-page.ts';
+} from './requests.ts';
 import { damaged, SegmentBytes } from './segment-bytes.ts';
 import { SegmentReader } from './segment-reader.ts';
 import { TieredIndexes } from './tiered-indexes.ts';

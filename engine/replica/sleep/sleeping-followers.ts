@@ -5,9 +5,9 @@ import type { EmptyReplicaJoin, WakeListPartition } from '../../protocol/wake-li
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
 import type { ShardReplicas } from '../shard-replicas.ts';
-import { WakeListener } from './call-listener.ts';
+import { OpenQueue } from './open-queue.ts';
 import type { SleepOptions } from './sleep-options.ts';
-import { OpenQueue } from './turns.ts';
+import { WakeListener } from './wake-listener.ts';
 
 interface Leader {
   readonly listener: WakeListener;

@@ -9,7 +9,7 @@ import type { Coordinator, FindCoordinatorResponse } from '../../protocol/genera
 import type { Init } from '../../protocol/types.ts';
 import type { Access } from '../access.ts';
 import { type AclOperation, clusterName } from '../acl-codes.ts';
-import { type Authorization, checkedBy, needs } from './authorisation.ts';
+import { type Authorization, checkedBy, needs } from './authorization.ts';
 import { type Check, divide, inOrder } from './check.ts';
 import {
   type ConfigEntry,

@@ -7,7 +7,7 @@ import type {
 } from '../../protocol/generated/describe-delegation-token-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { principalText } from '../principal.ts';
-import { checkedBy, needs } from './authorisation.ts';
+import { checkedBy, needs } from './authorization.ts';
 import type { Check } from './check.ts';
 
 /** Every client may get tokens for itself. */

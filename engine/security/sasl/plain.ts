@@ -55,7 +55,8 @@ export function plainClient(name: string, password: string): SaslClient {
     mechanism: 'PLAIN',
     first: () => utf8(`\0${name}\0${password}`),
     next(challenge) {
-      if (challenge.length > 0) throw new SaslRejection('the server responded to PLAIN authentication with a challenge');
+      if (challenge.length > 0)
+        throw new SaslRejection('the server responded to PLAIN authentication with a challenge');
       return null;
     },
   };

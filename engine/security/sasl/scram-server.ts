@@ -57,7 +57,7 @@ export class ScramServer implements SaslServer {
 
   private begin(text: string): SaslStep | Promise<SaslStep> {
     const first = parseClientFirst(text);
-    if (first === null) return refused('the client\'s first message is not a SCRAM message');
+    if (first === null) return refused("the client's first message is not a SCRAM message");
     const { mechanism, users } = this;
     if (first.authorizationId !== '' && first.authorizationId !== first.name) {
       const told = 'Authentication failed: Client requested an authorization id that is different from username';
@@ -84,7 +84,7 @@ export class ScramServer implements SaslServer {
     const { digests, mechanism } = this;
     const { digest } = mechanism;
     const final = parseClientFinal(text);
-    if (final === null) return refused('the client\'s final message is not a SCRAM message');
+    if (final === null) return refused("the client's final message is not a SCRAM message");
     // librdkafka 2.0 and earlier put their own nonce before the server's, which already begins with it.
     if (!this.isSame(final.nonce, nonce) && !this.isSame(final.nonce, `${first.nonce}${nonce}`)) {
       return refused('the nonce of the final message does not match this exchange');

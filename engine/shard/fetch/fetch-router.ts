@@ -23,10 +23,10 @@ import type { Link, Mesh } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { fetchArgument, putReader } from './fetch-descriptor.ts';
-import { PeerFetches } from './fetch-guests.ts';
-import { SharedFileRegions } from './file-loans.ts';
+import { PeerFetches } from './peer-fetches.ts';
 import { type FetchPart, type FetchStep, newPart, RoutedFetch } from './routed-fetch.ts';
 import type { ShardFetchMemory } from './shard-fetch-memory.ts';
+import { SharedFileRegions } from './shared-file-regions.ts';
 
 const noChunk = -1;
 interface SentFetch {
@@ -262,7 +262,8 @@ export class FetchRouter implements FetchPort {
     if (chunk === noChunk) return;
     const lengthBytes = words[at + fetchEntry.length]!;
     if (chunk === fileRegionChunk) {
-      const region = part.link === undefined ? part.local!.fileRegionFor(at) : this.fileRegions.openPeerRegion(part.link, words, at);
+      const region =
+        part.link === undefined ? part.local!.fileRegionFor(at) : this.fileRegions.openPeerRegion(part.link, words, at);
       target.records = { lengthBytes, where: region, fileRegion: region, release: () => region.release() };
     } else if (chunk === oversizeChunk) {
       target.records = { lengthBytes, where: part.oversize!, release: () => {} };

@@ -8,7 +8,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { FetchGroup } from '../../replica/fetch-group.ts';
 import type { ChunkRef } from '../../ring/arena.ts';
 import type { Link } from '../../threads/mesh.ts';
-import { allocateBudgets, isReadable, isTight, mayExceed } from './deal-budgets.ts';
+import { allocateBudgets, isReadable, isTight, mayExceed } from './allocate-budgets.ts';
 
 const noChunk = -1;
 

@@ -21,7 +21,8 @@ function configOf(values: ConfigValues, own: ReadonlyMap<string, string> | undef
   const offload = own?.get('consumer.assignor.offload.enable');
   return {
     ...consumerGroupSettings(own, values),
-    offloadsAssignment: offload === undefined ? values.boolean('group.consumer.assignor.offload.enable') : offload === 'true',
+    offloadsAssignment:
+      offload === undefined ? values.boolean('group.consumer.assignor.offload.enable') : offload === 'true',
     maxSize: values.number('group.consumer.max.size'),
     assignors: values.list('group.consumer.assignors').map(assignorName),
     migrationPolicy: values.text('group.consumer.migration.policy').toLowerCase() as Policy,

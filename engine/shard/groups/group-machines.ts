@@ -1,5 +1,5 @@
 import type { CompressionCodec } from '../../base/codec.ts';
-import { offsetsTopic } from '../../broker/group-questions.ts';
+import { offsetsTopic } from '../../broker/group-requests.ts';
 import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '../../groups/group-records.ts';
 import { GroupMachine } from '../../groups/machine.ts';
 import { memberUuid } from '../../groups/member-uuids.ts';

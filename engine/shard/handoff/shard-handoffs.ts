@@ -7,9 +7,9 @@ import { topicNameHashOfString } from '../../metadata/columns/placement.ts';
 import { type Slot, slotState } from '../../metadata/columns/shard-placement.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { ShardRequests } from '../partitions/questions.ts';
+import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 import { type Flow, type HandoffCommand, type HandoffReport, noConnection, noSlot } from './handoff-messages.ts';
-import { PlacedRequests, type PlacedRequestsOptions } from './placed-questions.ts';
+import { PlacedRequests, type PlacedRequestsOptions } from './placed-requests.ts';
 import { SlotRelease } from './slot-release.ts';
 
 export interface ShardHandoffsOptions extends Pick<PlacedRequestsOptions, 'respondLocally'> {

@@ -4,7 +4,7 @@ import { handoffLimits } from '../../base/shard-limits.ts';
 import { type Slot, slotState } from '../../metadata/columns/shard-placement.ts';
 import type { Readiness } from '../../replica/replica-handoff.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { ShardRequests } from '../partitions/questions.ts';
+import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 import type { BarrierRequest, HandoffReport } from './handoff-messages.ts';
 
 export interface SlotReleaseOptions {

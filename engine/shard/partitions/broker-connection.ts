@@ -6,8 +6,8 @@ import type { ClusterView } from '../../metadata/delta.ts';
 import { apiKey as keys } from '../../protocol/generated/api-rows.js';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { LeaderConnection } from '../../replica/fetcher.ts';
+import type { RpcAuthentication } from '../../rpc/rpc-authentication.ts';
 import { RpcClient } from '../../rpc/rpc-client.ts';
-import type { RpcAuthentication } from '../../rpc/rpc-log-in.ts';
 
 /** Makes a connection. If that fails, `events.closed` is called and `connected` never is. */
 export type Connect = (host: string, port: number, events: TransportEvents, connected: () => void) => Transport;

@@ -135,7 +135,13 @@ export class LogCleaner {
     const { row, topicGeneration } = partition.identity;
     const { isDue, dirtyRatio, nextCheckMs } = plan;
     if (isDue) candidates.push({ row, dirtyRatio, triedMs: this.tried.get(row) ?? 0 });
-    else this.checkResults.set(row, { topicGeneration, highWatermark: partition.log.highWatermark, dirtyRatio, nextCheckMs });
+    else
+      this.checkResults.set(row, {
+        topicGeneration,
+        highWatermark: partition.log.highWatermark,
+        dirtyRatio,
+        nextCheckMs,
+      });
   }
 
   private visit(

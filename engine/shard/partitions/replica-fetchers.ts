@@ -7,7 +7,7 @@ import type { ReplicationQuota } from '../../replica/host.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { Followers } from '../../replica/shard-replicas.ts';
 import { BrokerConnection, type BrokerConnectionOptions } from './broker-connection.ts';
-import { FetcherAssignments } from './fetcher-places.ts';
+import { FetcherAssignments } from './fetcher-assignments.ts';
 
 export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
   readonly logger: Logger;

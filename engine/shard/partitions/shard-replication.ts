@@ -12,7 +12,7 @@ import { IsrChanges } from '../../replica/isr-changes.ts';
 import type { BrokerStates } from '../../replica/leadership.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { SleepOptions } from '../../replica/sleep/sleep-options.ts';
-import { nodeAuthentication, type RpcAuthentication } from '../../rpc/rpc-log-in.ts';
+import { nodeAuthentication, type RpcAuthentication } from '../../rpc/rpc-authentication.ts';
 import type { Forwarder } from '../controller/forwarder.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';

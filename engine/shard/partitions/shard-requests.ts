@@ -1,20 +1,20 @@
 /** The requests that shards send each other through `ShardRequests`, and the type of the response to each. */
-import type { GroupRequest, GroupResponse } from '../../broker/group-questions.ts';
+import type { GroupRequest, GroupResponse } from '../../broker/group-requests.ts';
 import type {
   PartitionRequest,
   PartitionResults,
   WakeListQuery,
   WakeListResult,
-} from '../../broker/partition-questions.ts';
-import type { MarkerRequest, TransactionRequest, TransactionResponse } from '../../broker/transaction-questions.ts';
+} from '../../broker/partition-requests.ts';
+import type { MarkerRequest, TransactionRequest, TransactionResponse } from '../../broker/transaction-requests.ts';
 import type { ShardLoad } from '../../protocol/load-report.ts';
 import type { SharePartitionRequest, ShareResponses } from '../../protocol/share-calls.ts';
 import type { StateResult } from '../../protocol/share-state.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
 import type { BarrierRequest } from '../handoff/handoff-messages.ts';
+import type { UnreadResponse } from '../monitoring/local-unread.ts';
 import type { ShareStateRequest } from '../share-state/local-coordinators.ts';
 import type { MachineResponse } from '../topic-machines/machine-kind.ts';
-import type { UnreadResponse } from '../watch/local-unread.ts';
 
 export type MonitoringRequest =
   | { readonly kind: 'monitoring'; readonly about: 'load'; readonly withGroups: boolean }

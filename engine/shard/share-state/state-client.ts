@@ -1,6 +1,5 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
-import { furthest } from '../../groups/share-state/steps.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import {
   type ShareKey,
@@ -11,6 +10,7 @@ import {
   shareKeyText,
   stateResult,
 } from '../../protocol/share-state.ts';
+import { furthest } from '../../share-coordinator/steps.ts';
 
 type Results = (results: readonly StateResult[]) => void;
 type Done = (result: StateResult) => void;
@@ -131,12 +131,15 @@ export class StateClient implements ShareStateService {
     const { nodeId, coordinatorOf, createTopic, askHere } = this.options;
     const queues = this.ready;
     this.ready = [];
-    for (const [node, some] of Map.groupBy(queues, (queue) => (this.isClosed ? -1 : coordinatorOf(stepOf(queue).key)))) {
+    for (const [node, some] of Map.groupBy(queues, (queue) =>
+      this.isClosed ? -1 : coordinatorOf(stepOf(queue).key),
+    )) {
       if (node === null) createTopic();
       if (node === null || node < 0) for (const queue of some) this.onResponse(queue, unavailable);
       else if (node === nodeId) askHere(take(some), (results) => this.hasAllResponses(some, results));
       else
-        for (const [name, same] of Map.groupBy(some, (queue) => requestName(node, queue))) this.request(node, name, same);
+        for (const [name, same] of Map.groupBy(some, (queue) => requestName(node, queue)))
+          this.request(node, name, same);
     }
   }
 
@@ -165,7 +168,8 @@ export class StateClient implements ShareStateService {
     queue.isSent = false;
     // The coordinator may not have heard of a new topic yet.
     const isRetriable =
-      retriableErrors.has(result.errorCode) || (result.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION && exists(step.key));
+      retriableErrors.has(result.errorCode) ||
+      (result.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION && exists(step.key));
     if (isRetriable && !this.isClosed && clock.monotonicMs() < giveUpAtMs) {
       clock.schedule(queue.pauseMs, () => this.send(queue));
       queue.pauseMs = Math.min(2 * queue.pauseMs, maxBackoffMs);

@@ -15,7 +15,7 @@ import { isOldBatch, storedLastOffset } from '../../protocol/records/old-batches
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import type { Acquired } from '../../protocol/share-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';
-import { Batches } from '../../share/batches.ts';
+import { Batches } from '../../share-partition/batches.ts';
 import type { Page } from './read-page.ts';
 
 /** The limit for the read-ahead of all share partitions of a shard together. */

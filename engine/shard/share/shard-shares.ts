@@ -16,17 +16,17 @@ import {
 } from '../../protocol/share-calls.ts';
 import type { ShareStateClient } from '../../protocol/share-state.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { RpcAuthentication } from '../../rpc/rpc-log-in.ts';
+import type { RpcAuthentication } from '../../rpc/rpc-authentication.ts';
 import { BrokerCalls } from '../broker-calls.ts';
 import type { Forwarder } from '../controller/forwarder.ts';
 import { createInternalTopic } from '../controller/topic-creation.ts';
-import type { ShardRequests } from '../partitions/questions.ts';
+import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import { DeadLetterWriter } from './dead-letter-writer.ts';
-import { SharePartitionLeader, notLoaded, type ShareHost } from './led-share.ts';
 import { ReadAheads } from './read-ahead.ts';
+import { notLoaded, type ShareHost, SharePartitionLeader } from './share-partition-leader.ts';
 import { type SettingsSources, ShareSettingsTable } from './share-settings.ts';
-import { refusedDelivery, FetchQueueEntry, WaitingFetch } from './waiting-fetch.ts';
+import { FetchQueueEntry, refusedDelivery, WaitingFetch } from './waiting-fetch.ts';
 
 /** By the number of the type. Gaps are not counted. */
 const acknowledgementCounters = [null, 'shareAccepts', 'shareReleases', 'shareRejects', 'shareRenewals'] as const;

@@ -3,8 +3,8 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import {
   type Acquired,
   acquiredCount,
-  type ShareFetchParams,
   type ShareDelivery,
+  type ShareFetchParams,
   type ShareOutcome,
 } from '../../protocol/share-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';

@@ -26,8 +26,8 @@ import { isIntactStoredBatch, isOldBatch } from '../../protocol/records/old-batc
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
 import { upgradeOldBatch } from '../../protocol/records/upgrade-old-batch.ts';
+import type { FetchWaiter } from '../../replica/fetch-waiters.ts';
 import type { Partition } from '../../replica/partition.ts';
-import type { FetchWaiter } from '../../replica/watches.ts';
 import type { MachineKind } from './machine-kind.ts';
 
 export interface MachineLoaderOptions<

@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { transactionLimits as limits } from '../../base/coordinator-limits.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { MarkerItem } from '../../broker/transaction-questions.ts';
+import type { MarkerItem } from '../../broker/transaction-requests.ts';
 import type { ProducerKey } from '../../log/producer-key.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';

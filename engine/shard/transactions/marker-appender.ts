@@ -2,7 +2,7 @@ import type { PartitionRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Checksum } from '../../base/codec.ts';
 import { countdown } from '../../base/countdown.ts';
-import type { MarkerItem } from '../../broker/transaction-questions.ts';
+import type { MarkerItem } from '../../broker/transaction-requests.ts';
 import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
 import { controlRecordType, endTxnMarkerValue } from '../../protocol/records/control-records.ts';
 import { Append, type AppendSink } from '../../replica/append.ts';

@@ -1,7 +1,7 @@
 import type { NodeId, PartitionRow, ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { transactionLimits } from '../../base/coordinator-limits.ts';
-import type { MarkerItem, MarkerRequest } from '../../broker/transaction-questions.ts';
+import type { MarkerItem, MarkerRequest } from '../../broker/transaction-requests.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../../protocol/generated/write-txn-markers-request.js';

@@ -1,11 +1,11 @@
 import type { ThreadIndex } from '../../base/brands.ts';
-import type { MarkerRequest, TransactionRequest } from '../../broker/transaction-questions.ts';
+import type { MarkerRequest, TransactionRequest } from '../../broker/transaction-requests.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
-import type { RpcAuthentication } from '../../rpc/rpc-log-in.ts';
+import type { RpcAuthentication } from '../../rpc/rpc-authentication.ts';
 import { BrokerCalls } from '../broker-calls.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
-import type { ShardRequests } from '../partitions/questions.ts';
+import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 import type { ShardResponse } from '../partitions/shard-requests.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import type { TopicMachinesOptions } from '../topic-machines/topic-machines.ts';

@@ -1,5 +1,5 @@
 import { type CompressionCodec, compressionCodec } from '../../base/codec.ts';
-import { transactionTopic } from '../../broker/transaction-questions.ts';
+import { transactionTopic } from '../../broker/transaction-requests.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
 import type {
   TransactionApi,

@@ -4,7 +4,7 @@ import {
   type TransactionRequest,
   type TransactionResponse,
   transactionTopic,
-} from '../../broker/transaction-questions.ts';
+} from '../../broker/transaction-requests.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import * as describeRequests from '../../protocol/generated/describe-transactions-request.js';
 import {

@@ -12,7 +12,7 @@ import { fromBytes } from '../embedded.ts';
 import { consumerSettings, maxWaitMs, newConsumer } from './consumer-settings.ts';
 import { type Consumer, type Consumers, type ReadLimits, usualReadLimits } from './consumers.ts';
 import { contentTypeOf, formatOf } from './content-type.ts';
-import { needGroupRead, needTopicRead } from './read-rights.ts';
+import { needGroupRead, needTopicRead } from './read-permissions.ts';
 import { compileTopicPattern } from './topic-pattern.ts';
 import type { RestServices } from './topics.ts';
 

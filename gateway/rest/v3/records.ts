@@ -1,4 +1,4 @@
-import type { Delivery } from '../../../client/lane.ts';
+import type { Delivery } from '../../../client/partition-accumulator.ts';
 import type { Producer } from '../../../client/producer.ts';
 import { Caller } from '../../http/caller.ts';
 import { HttpError } from '../../http/http-error.ts';
@@ -9,8 +9,8 @@ import { anything, int32, listOf, object, optional, text, time, type ValueOf } f
 import { bytesOfBase64 } from '../embedded.ts';
 import { errorOf } from '../errors.ts';
 import type { RestServices } from '../v2/topics.ts';
-import { type Begun, responsesInOrder } from './answers-in-order.ts';
 import { encodedData, recordData } from './record-data.ts';
+import { type Begun, responsesInOrder } from './responses-in-order.ts';
 import { type ClusterCall, ofCluster } from './services.ts';
 
 const maxRecordBytes = 16 * 1024 * 1024;

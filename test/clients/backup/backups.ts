@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readAll } from '#engine/base/object-store.ts';
 import { TransactionIndex } from '#engine/log/transaction-index.ts';
 import { type CreateOptions, createBackup } from '../../../cli/millrace/backup/create.ts';
+import { BackupDestination, storedSegment } from '../../../cli/millrace/backup/destination.ts';
 import type { Manifest, PartitionEntry } from '../../../cli/millrace/backup/manifest.ts';
-import { BackupDestination, storedSegment } from '../../../cli/millrace/backup/place.ts';
 import { Verifier } from '../../../cli/millrace/backup/verify.ts';
 import type { Client } from '../../../client/client.ts';
 import { type ReadRecord, readRecords } from '../../../client/read-records.ts';
@@ -17,7 +17,11 @@ export interface ReadPartition {
   readonly committed: readonly ReadRecord[];
 }
 
-export async function readPartitions(place: BackupDestination, manifest: Manifest, name: string): Promise<ReadPartition[]> {
+export async function readPartitions(
+  place: BackupDestination,
+  manifest: Manifest,
+  name: string,
+): Promise<ReadPartition[]> {
   const topic = manifest.topics.find((each) => each.name === name)!;
   const all: ReadPartition[] = [];
   for (const entry of await place.partitions(topic)) {

@@ -10,7 +10,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import { scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
 import { offsetAt } from '../../../cli/millrace/backup/manifest.ts';
-import { createAcls } from '../../../client/access-rules.ts';
+import { createAcls } from '../../../client/acls.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { connect } from '../../../client/client.ts';
 import { resourceType } from '../../../client/describe-configs.ts';

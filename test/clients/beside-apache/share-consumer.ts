@@ -11,7 +11,7 @@ import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from '../
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
 import { joinAsStreams } from '../../support/clients/streams-member.ts';
-import { waitTimeoutMs, until } from '../../support/nodes/until.ts';
+import { until, waitTimeoutMs } from '../../support/nodes/until.ts';
 import { nodes } from './pair.ts';
 
 const brokers = () => [nodes.theirs, nodes.ours];

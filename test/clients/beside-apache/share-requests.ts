@@ -14,7 +14,7 @@ import { informed } from '../../support/clients/quorum-calls.ts';
 import { RawProducer } from '../../support/clients/raw-producer.ts';
 import { type Batch, rangesOf, ShareMember } from '../../support/clients/share-member.ts';
 import { byLength, isLongRun } from '../../support/nodes/run-length.ts';
-import { waitTimeoutMs, until } from '../../support/nodes/until.ts';
+import { until, waitTimeoutMs } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { nodes } from './pair.ts';
 

@@ -7,7 +7,7 @@ import type { Producer } from '../../../client/producer.ts';
 import type { ReadRecord } from '../../../client/read-records.ts';
 import { readStored } from '../../../client/read-stored.ts';
 import { retryOf } from '../../../client/retries.ts';
-import { eventually, waitTimeoutMs, until } from '../../support/nodes/until.ts';
+import { eventually, until, waitTimeoutMs } from '../../support/nodes/until.ts';
 import type { Failure, Kind } from './model.ts';
 
 export const partitions = [0, 1];

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { metricDefinitions } from '#engine/metrics/catalogue.ts';
+import { metricDefinitions } from '#engine/metrics/catalog.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { BackupMetrics } from '../../../cli/millrace/backup/backup-metrics.ts';
 import { alerts } from '../../../cli/millrace/dashboards/alerts.ts';

@@ -10,7 +10,7 @@ import { requireApacheKafka, runTool } from '../../support/apache/apache-kafka.t
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { client, cluster, collector, createTopic, scrapeUntil, secrets } from './cluster.ts';
-import { apacheResponses, runScenario, subscribe } from './telemetry-story.ts';
+import { apacheResponses, runScenario, subscribe } from './telemetry-scenario.ts';
 
 test('a node exports its metrics over OTLP, says that the collector refuses them, and goes on', async () => {
   const { path, headers, body } = await eventually(() => collector.last.get(2));
@@ -56,7 +56,7 @@ test('the context of a trace in headers reaches consumers unchanged, from anothe
   assert.deepEqual(found, [headers, []]);
 });
 
-test('requests for client metrics get Apache Kafka\'s responses', async () => {
+test("requests for client metrics get Apache Kafka's responses", async () => {
   assert.deepEqual(await runScenario(cluster.portOf(2)), readFileSync(apacheResponses, 'utf8').trimEnd().split('\n'));
 });
 

@@ -6,7 +6,7 @@ import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } fro
 import { scramMechanism, scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
 import { Registry } from '../../../cli/millrace/declare/registry.ts';
 import { run } from '../../../cli/millrace/main.ts';
-import { describeAcls, createAcls, deleteAcls } from '../../../client/access-rules.ts';
+import { createAcls, deleteAcls, describeAcls } from '../../../client/acls.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { type Client, connect } from '../../../client/client.ts';
 import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';

@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test';
 import { sendStep } from '../../../cli/millrace/restore/leader.ts';
 import { skipProducerIds } from '../../../cli/millrace/restore/producer-ids.ts';
 import { unfinishedRestores } from '../../../cli/millrace/restore/unfinished.ts';
-import { describeAcls, createAcls } from '../../../client/access-rules.ts';
+import { createAcls, describeAcls } from '../../../client/acls.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { anyGroupOffsets } from '../../../client/any-group.ts';
 import { type Client, connect } from '../../../client/client.ts';

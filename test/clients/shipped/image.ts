@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { manifest } from '../../../tools/release/target-packages.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
-import { type StartContainer, testContainerStarts } from '../container-stories.ts';
+import { type StartContainer, testContainerStarts } from '../container-scenarios.ts';
 import { hostsFileText, requireImage, runImage, sharedImage, volumesOf } from './built-image.ts';
 
 /** Node alone takes 116 MB of this. */

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import type { Compression } from '#engine/base/codec.ts';
-import { offsetsTopic } from '#engine/broker/group-questions.ts';
+import { offsetsTopic } from '#engine/broker/group-requests.ts';
 import { rulesOfDefinitions } from '#engine/controller/config-definitions.ts';
 import { Controller } from '#engine/controller/controller.ts';
 import { ControllerListener } from '#engine/controller-access/listener/controller-listener.ts';

@@ -13,11 +13,11 @@ import { resourcesInUse } from '../../support/nodes/embedded-node.ts';
 import { pick, pickWeighted, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { FakeClient } from '../../support/worlds/shard-group.ts';
 import { mutate, mutateShape } from '../mutate.ts';
-import { checkErrorCodes, unknownErrorCause } from '../support/answers.ts';
 import { BatchMaker } from '../support/batch-maker.ts';
 import { FuzzNode } from '../support/fuzz-node.ts';
 import { recordedFrames } from '../support/recorded-frames.ts';
 import { brokenTexts, RequestMaker, type Wildness, withMember } from '../support/request-maker.ts';
+import { checkErrorCodes, unknownErrorCause } from '../support/responses.ts';
 import {
   encodeBody,
   type Origin,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { metricDefinitions } from '#engine/metrics/catalogue.ts';
+import { metricDefinitions } from '#engine/metrics/catalog.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { askForMBeans, exportedMetrics, mbeansFile } from './apache-mbeans.ts';
 

@@ -1,5 +1,5 @@
-import { offsetsTopic } from '../../../engine/broker/group-questions.ts';
-import { transactionTopic } from '../../../engine/broker/transaction-questions.ts';
+import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
+import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
 import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
 import { formatStorage } from '../../../engine/quorum/kraft-storage.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';

@@ -1,8 +1,8 @@
 import type { Offset } from '../../../engine/base/brands.ts';
 import { type Disk, DiskError } from '../../../engine/base/disk.ts';
 import type { RespondWithBody } from '../../../engine/controller/controller-requests.ts';
-import type { HostMonitor } from '../../../engine/controller/host-watch.ts';
-import { LeaderChangeListener } from '../../../engine/controller-access/channel/leader-watch.ts';
+import type { HostMonitor } from '../../../engine/controller/host-monitor.ts';
+import { LeaderChangeListener } from '../../../engine/controller-access/channel/leader-change-listener.ts';
 import type { Ask } from '../../../engine/controller-access/channel/to-controller.ts';
 import { LogError } from '../../../engine/log/log-error.ts';
 import { apiRow } from '../../../engine/protocol/api-table.ts';
@@ -25,8 +25,8 @@ import { ProcessLife } from '../world/process-life.ts';
 import type { World } from '../world/world.ts';
 import { type BrokerEnvironment, BrokerPart } from './broker-part.ts';
 import { ControllerPart } from './controller-part.ts';
+import { LogMonitor } from './log-monitor.ts';
 import { LogShadow } from './log-shadow.ts';
-import { LogMonitor } from './log-watch.ts';
 import { openQuorumPart, type QuorumPart } from './quorum-part.ts';
 import type { Setup } from './setup.ts';
 import { ShardPart } from './shard-part.ts';
@@ -158,7 +158,8 @@ export class SimulatedNode {
     const hasData = this.#setup.dataPartitions > 0;
     if (hasData || hosts !== undefined) wire = this.#makeWire(life, clock, quorum);
     if (hasData && this.isBroker) data = this.#makeShard(life, clock, disk, quorum, wire!);
-    if (hosts !== undefined) quorum.driver.register(new LeaderChangeListener(() => this.broker?.registration.hostsChanged()));
+    if (hosts !== undefined)
+      quorum.driver.register(new LeaderChangeListener(() => this.broker?.registration.hostsChanged()));
     await quorum.driver.start();
     if (!life.isAlive) return;
     this.quorum = quorum;

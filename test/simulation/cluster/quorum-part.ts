@@ -3,7 +3,7 @@ import type { Logger } from '../../../engine/base/logger.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import { rulesOfDefinitions } from '../../../engine/controller/config-definitions.ts';
 import { Controller } from '../../../engine/controller/controller.ts';
-import type { SilentHosts } from '../../../engine/controller/host-watch.ts';
+import type { SilentHosts } from '../../../engine/controller/host-monitor.ts';
 import { digests } from '../../../engine/io/digests.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
 import { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';

@@ -2,7 +2,7 @@ import type { Disk } from '../../../engine/base/disk.ts';
 import type { Logger } from '../../../engine/base/logger.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
-import { offsetsTopic } from '../../../engine/broker/group-questions.ts';
+import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
 import {
   DirectoryAssignments,
   type DirectoryAssignmentsOptions,

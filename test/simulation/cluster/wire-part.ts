@@ -2,7 +2,7 @@ import type { Logger } from '../../../engine/base/logger.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
 import { createControllerChannels } from '../../../engine/controller-access/channel/create-controller-channels.ts';
-import { LeaderChangeListener } from '../../../engine/controller-access/channel/leader-watch.ts';
+import { LeaderChangeListener } from '../../../engine/controller-access/channel/leader-change-listener.ts';
 import { ownController } from '../../../engine/controller-access/channel/own-controller.ts';
 import type { ToController } from '../../../engine/controller-access/channel/to-controller.ts';
 import { ControllerListener } from '../../../engine/controller-access/listener/controller-listener.ts';

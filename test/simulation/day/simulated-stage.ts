@@ -1,7 +1,7 @@
 /** The cluster of a soak (bench/soak) in the simulator: hours pass in minutes, and memory is weighed exactly. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { type Timeline, Soak } from '../../../bench/soak/soak.ts';
+import { Soak, type Timeline } from '../../../bench/soak/soak.ts';
 import { type Link, lastingNode, nodeIds, type Stage, soakProperties } from '../../../bench/soak/stage.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { drawSetup, type Setup } from '../cluster/setup.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { complaintsOf, isLongEnough, minBeats, seriesOf } from '../../../bench/soak/level.ts';
+import { complaintsOf, isLongEnough, minBeats, seriesOf } from '../../../bench/soak/stability.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { simulateSoak } from './simulated-stage.ts';
 

@@ -2,8 +2,8 @@
  * Removes or truncates the files of one replica at a time: of the data topic or an internal one, of a leader or a
  * follower, asleep, awake or stopped. The other replicas are intact, so the usual checkers must still hold.
  */
-import { offsetsTopic } from '../../../engine/broker/group-questions.ts';
-import { transactionTopic } from '../../../engine/broker/transaction-questions.ts';
+import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
+import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
 import { isIntactBatch } from '../../../engine/protocol/records/batch-view.ts';
 import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';

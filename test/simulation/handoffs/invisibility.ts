@@ -1,5 +1,5 @@
-import { offsetsTopic } from '../../../engine/broker/group-questions.ts';
-import { transactionTopic } from '../../../engine/broker/transaction-questions.ts';
+import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
+import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
 import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../engine/base/clock.ts';
 import type { Logger } from '../../../engine/base/logger.ts';
-import { HostMonitor } from '../../../engine/controller/host-watch.ts';
+import { HostMonitor } from '../../../engine/controller/host-monitor.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { serverProperties } from '../../support/worlds/controller-fixture.ts';
@@ -9,7 +9,7 @@ import { drawSetup, type Setup } from '../cluster/setup.ts';
 import type { ProcessLife } from '../world/process-life.ts';
 import { lookAlikes, type Scene, vanishings } from './episodes.ts';
 import { type LineWorld, SimulatedLine } from './lines.ts';
-import { OnlyTheVanished } from './only-the-vanished.ts';
+import { OnlyTheVanished } from './only-unreachable-hosts.ts';
 import { ReplacedInTime } from './replaced-in-time.ts';
 
 const defaults = parseBrokerConfig(serverProperties).values;

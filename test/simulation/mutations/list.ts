@@ -131,7 +131,7 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'a segment on its way out is looked up still',
     file: 'engine/log/retention.ts',
-    from: 'for (const segment of doomed) segment.isGone = true;',
+    from: 'for (const segment of deletable) segment.isGone = true;',
     to: '',
     seeds: 400,
   },
@@ -161,8 +161,8 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a leader that wakes does not call its followers',
-    file: 'engine/replica/sleep/sleepers.ts',
-    from: 'this.calls.call(identity.row, identity, [leadership.nodeId, ...leadership.followers.keys()]);',
+    file: 'engine/replica/sleep/sleep-manager.ts',
+    from: 'this.wakeList.add(identity.row, identity, [leadership.nodeId, ...leadership.followers.keys()]);',
     to: '',
     seeds: 50,
     withData: true,
@@ -178,15 +178,15 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'a follower keeps what its leader does not have',
     file: 'engine/replica/follower.ts',
-    from: 'this.cutTo(agreedEnd(this.partition.log, leaderEpoch, endOffset), done);',
-    to: "done(agreedEnd(this.partition.log, leaderEpoch, endOffset) < 0 ? 'failed' : 'ok');",
+    from: 'this.truncateToOffset(truncationOffsetFor(this.partition.log, leaderEpoch, endOffset), done);',
+    to: "done(truncationOffsetFor(this.partition.log, leaderEpoch, endOffset) < 0 ? 'failed' : 'ok');",
     seeds: 200,
     withData: true,
   },
   {
     name: 'a follower that is being cut copies from the next leader',
     file: 'engine/replica/follower.ts',
-    from: 'this.partition.whenCopied(() => {\n      if (!this.isCurrent) return;\n      this.partition.log.submit(() => {',
+    from: 'this.partition.whenReplicationIdle(() => {\n      if (!this.isCurrent) return;\n      this.partition.log.submit(() => {',
     to: 'this.partition.whenOpen(() => {\n      if (!this.isCurrent) return;\n      queueMicrotask(() => {',
     seeds: 400,
     withData: true,
@@ -321,7 +321,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'partitions are not verified',
-    file: 'engine/broker/take-part.ts',
+    file: 'engine/broker/verify-transaction.ts',
     from: "if (!participant.adds && !services.config().values.boolean('transaction.partition.verification.enable')) {",
     to: 'if (!participant.adds) {',
     seeds: 2000,
@@ -447,7 +447,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'an acknowledgement is answered before it is stored',
-    file: 'engine/shard/share/led-share.ts',
+    file: 'engine/shard/share/share-partition-leader.ts',
     from: 'if (outcome === succeeded) loaded!.state.store(done);',
     to: 'if (outcome === succeeded) done(outcome);',
     seeds: 200,
@@ -463,7 +463,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a member that leaves releases the records of all members',
-    file: 'engine/share/share-partition.ts',
+    file: 'engine/share-partition/share-partition.ts',
     from: 'if (isLockedBy(span, memberId)) this.release(span, nowMs);',
     to: 'if (span.state === recordState.acquired) this.release(span, nowMs);',
     seeds: 100,
@@ -471,7 +471,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a new leader forgets the stored states of records',
-    file: 'engine/shard/share/led-share.ts',
+    file: 'engine/shard/share/share-partition-leader.ts',
     from: 'records.restore(first.stateBatches,',
     to: 'records.restore([],',
     seeds: 50,

@@ -1,4 +1,4 @@
-import { transactionTopic } from '../../../engine/broker/transaction-questions.ts';
+import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
 import { partitionOfGroup } from '../../../engine/protocol/group-partition.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -6,8 +6,8 @@ import { ProcessLife } from '../world/process-life.ts';
 import { type AdminClient, clientNodeId } from './admin-client.ts';
 import { GroupClient } from './group-client.ts';
 import { PartitionLeaders } from './partition-leaders.ts';
-import { PartitionMoves } from './partition-moves.ts';
 import { ProcessConnections } from './process-connections.ts';
+import { PartitionMoves } from './reassignments.ts';
 import { storeId } from './stored-ids.ts';
 import type { ClientWays, TransactionWorld } from './transaction-world.ts';
 

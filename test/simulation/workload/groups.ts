@@ -1,4 +1,4 @@
-import { offsetsTopic } from '../../../engine/broker/group-questions.ts';
+import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { ProcessLife } from '../world/process-life.ts';
@@ -8,7 +8,7 @@ import { ConsumerProcess } from './consumer-process.ts';
 import { GroupClient } from './group-client.ts';
 import { GroupProcess } from './group-process.ts';
 import { GroupModel, type MemberProcess } from './member-process.ts';
-import { PartitionMoves } from './partition-moves.ts';
+import { PartitionMoves } from './reassignments.ts';
 import { StreamsProcess } from './streams-process.ts';
 
 /** Lives of the client's machine before this number are other clients. */

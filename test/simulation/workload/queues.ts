@@ -5,7 +5,7 @@ import { batchNextOffset } from '../../../engine/protocol/records/batch-view.ts'
 import { splitBatches } from '../../../engine/protocol/records/split-batches.ts';
 import { shareStateTopic } from '../../../engine/protocol/share-state.ts';
 import type { Shard } from '../../../engine/shard/shard.ts';
-import { recordsIn } from '../../../engine/share/dead-letters.ts';
+import { recordsIn } from '../../../engine/share-partition/dead-letters.ts';
 import { compression } from '../../../native-bindings/compression.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { deliveryLimit, lockMs, QueueLedger } from '../checkers/queue-ledger.ts';
@@ -14,7 +14,7 @@ import { drawTransactionSetup, type Setup } from '../cluster/setup.ts';
 import { ProcessLife } from '../world/process-life.ts';
 import { type AdminClient, clientNodeId } from './admin-client.ts';
 import { DataClient } from './data-client.ts';
-import { PartitionMoves } from './partition-moves.ts';
+import { PartitionMoves } from './reassignments.ts';
 import { Records, topicOf } from './records.ts';
 import { ShareProcess, shareGroup } from './share-process.ts';
 

@@ -1,4 +1,4 @@
-import { transactionTopic } from '../../../engine/broker/transaction-questions.ts';
+import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
 import type { InitProducerIdResponse } from '../../../engine/protocol/generated/init-producer-id-response.js';

@@ -1,11 +1,11 @@
-import { offsetsTopic } from '../../../engine/broker/group-questions.ts';
+import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
 import { LogError } from '../../../engine/log/log-error.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { Checkers } from '../checkers/all.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
-import { LeaderMonitor } from '../cluster/leader-watch.ts';
-import { PartitionMonitor } from '../cluster/partition-watch.ts';
+import { LeaderMonitor } from '../cluster/leader-monitor.ts';
+import { PartitionMonitor } from '../cluster/partition-monitor.ts';
 import { Coverage } from '../coverage.ts';
 import type { Damage } from '../faults/damage.ts';
 import type { SlotMoves } from '../handoffs/slot-moves.ts';

@@ -1,6 +1,6 @@
 /** A broker whose responses are compared with those of another one to the same requests. */
 import { TestConnection, wasClosed } from '../clients/test-connection.ts';
-import { comparable, type NodeFacts } from './answer-differences.ts';
+import { comparable, type NodeFacts } from './response-differences.ts';
 
 export interface ComparedNode {
   readonly port: number;

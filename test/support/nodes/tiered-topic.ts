@@ -6,7 +6,7 @@ import { alterConfigs } from '../../../client/alter-configs.ts';
 import type { Client } from '../../../client/client.ts';
 import { resourceType } from '../../../client/describe-configs.ts';
 import { readCatalog } from '../../../client/remote-metadata.ts';
-import type { ListedSegment } from '../../../engine/remote/partition-catalogue.ts';
+import type { ListedSegment } from '../../../engine/remote/partition-catalog.ts';
 import { segmentState } from '../../../engine/remote/segment-metadata.ts';
 import { until } from './until.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { soakChart } from '../../../bench/soak/chart.ts';
-import { complaintsOf, verdictOf } from '../../../bench/soak/level.ts';
 import type { Timeline } from '../../../bench/soak/soak.ts';
+import { complaintsOf, verdictOf } from '../../../bench/soak/stability.ts';
 
 /** One series, sampled every ten seconds. */
 function scenarioOf(name: string, valueAt: (sample: number) => number, count = 400): Timeline {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { needing } from '../../../console/pages/access/needing.ts';
-import { Rejection } from '../../../console/refusal.ts';
+import { Rejection } from '../../../console/rejection.ts';
 
 test('a rejection for want of a permission names it, and other rejections keep their text', async () => {
   const refused = (code: number) => needing('Alter', Promise.reject(new Rejection(code, 'the broker’s text')));

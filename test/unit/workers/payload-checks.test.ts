@@ -5,7 +5,7 @@ import { type CompletedBatch, completeBatch } from '#engine/log/validation/compl
 import { errorCode } from '#engine/protocol/errors.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
-import { SchemaResponses } from '../../../gateway/payload-checks/schema-answers.ts';
+import { SchemaResponses } from '../../../gateway/payload-checks/schema-responses.ts';
 import { digestOf } from '../../../gateway/registry/guid.ts';
 import { RegistryState } from '../../../gateway/registry/state.ts';
 import type { SchemaVersion } from '../../../gateway/registry/types.ts';

@@ -148,8 +148,7 @@ function readAcl(rule: Field, declared: Declared): void {
   const principals = fields.principal.isAbsent ? [fields.principal] : fields.principal.list();
   for (const principal of principals.map(principalOf)) {
     for (const key of named) {
-      for (const name of fields[key].list())
-        addAcls(declared, { ...fields, principal, type: resourceKeys[key], name });
+      for (const name of fields[key].list()) addAcls(declared, { ...fields, principal, type: resourceKeys[key], name });
     }
   }
 }

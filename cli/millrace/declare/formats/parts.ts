@@ -1,6 +1,6 @@
 /** Parts that several formats have. */
 import { extname } from 'node:path';
-import type { AclContent } from '../../../../engine/metadata/access-rules.ts';
+import type { AclContent } from '../../../../engine/metadata/acls.ts';
 import {
   type AclResource,
   aclOperation,

@@ -1,8 +1,8 @@
 /** Users without which the cluster or `apply` itself would be locked out. */
-import { describeAcls } from '../../../../client/access-rules.ts';
+import { describeAcls } from '../../../../client/acls.ts';
 import { describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
 import { KafkaError } from '../../../../client/errors.ts';
-import type { AclContent } from '../../../../engine/metadata/access-rules.ts';
+import type { AclContent } from '../../../../engine/metadata/acls.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { aclOperation, aclPermission, aclResource } from '../../../../engine/security/acl-codes.ts';
 import type { Planning } from '../steps.ts';
@@ -13,10 +13,7 @@ export const protectedFlag = '--prune-protected';
 export type UserProtection = (principal: string) => string | undefined;
 
 /** The principals that these ACLs allow to act as a broker, and the one that `apply` runs as. */
-export function protectionByAcls(
-  { ownUser, prunesProtected }: Planning,
-  rules: readonly AclContent[],
-): UserProtection {
+export function protectionByAcls({ ownUser, prunesProtected }: Planning, rules: readonly AclContent[]): UserProtection {
   const actsAsBroker = ({ resourceType: type, operation, permissionType }: AclContent): boolean =>
     type === aclResource.Cluster &&
     permissionType === aclPermission.allow &&

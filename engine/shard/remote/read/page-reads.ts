@@ -5,12 +5,12 @@ import { errorCode } from '../../../protocol/errors.ts';
 import type { Link } from '../../../remote/link.ts';
 import { BoundedCache, type Cached } from '../../../remote/read/bounded-cache.ts';
 import {
-  type RequestingLog,
   pageService,
   type ReadPage,
   type ReadRejection,
+  type RequestingLog,
   searchBytes,
-} from '../../../remote/read/questions.ts';
+} from '../../../remote/read/requests.ts';
 import { Slab } from '../../../remote/read/slab.ts';
 import type { Partition } from '../../../replica/partition.ts';
 import type { TierPage } from '../../../replica/tier.ts';

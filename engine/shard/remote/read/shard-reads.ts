@@ -8,10 +8,10 @@ import {
   highestService,
   type ReadRejection,
   timeService,
-} from '../../../remote/read/questions.ts';
+} from '../../../remote/read/requests.ts';
 import type { Partition } from '../../../replica/partition.ts';
 import type { OffsetOrError, ReplicaTier, TierPage } from '../../../replica/tier.ts';
-import { requestingLog, PageReads } from './page-reads.ts';
+import { PageReads, requestingLog } from './page-reads.ts';
 
 /** A read of the tier that takes less is never reported as a failure. */
 const minTimeoutMs = 10_000;

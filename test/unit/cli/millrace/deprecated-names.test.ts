@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { Readable, Writable } from 'node:stream';
 import { test } from 'node:test';
 import type { Command } from 'commander';
-import { deprecatedMetricNames } from '#engine/metrics/catalogue.ts';
+import { deprecatedMetricNames } from '#engine/metrics/catalog.ts';
 import { Context } from '../../../../cli/millrace/context.ts';
 import { makeProgram } from '../../../../cli/millrace/main.ts';
 

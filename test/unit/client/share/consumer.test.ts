@@ -10,7 +10,7 @@ import { connect } from '../../../../client/client.ts';
 import type { ShareConsumerSettings } from '../../../../client/share/consumer.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
 import { ScriptedBroker, type ScriptedRequest } from '../../../support/clients/scripted-broker.ts';
-import { waitTimeoutMs, until } from '../../../support/nodes/until.ts';
+import { until, waitTimeoutMs } from '../../../support/nodes/until.ts';
 
 const topicId = 'AAAAAAAAAAAAAAAAAAAABw';
 const withRetries = { maxWaitMs: waitTimeoutMs };

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ResponseServices } from '#engine/broker/answer.ts';
 import { type ApiHandler, decoded, type Handle } from '#engine/broker/api.ts';
+import type { ResponseServices } from '#engine/broker/api-response.ts';
 import { type DispatchedConnection, Dispatcher } from '#engine/broker/dispatch.ts';
-import { LongResponses } from '#engine/broker/long-answers.ts';
+import { LongResponses } from '#engine/broker/long-responses.ts';
 import type { Request } from '#engine/broker/request.ts';
 import { type ApiRow, apiRow } from '#engine/protocol/api-table.ts';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import { Writer } from '#engine/protocol/writer.ts';
-import { unchecked } from '#engine/security/checks/authorisation.ts';
+import { unchecked } from '#engine/security/checks/authorization.ts';
 import { ownIdentity } from '#engine/security/identity.ts';
 import { Guard } from '../../../../engine/broker/guard.ts';
 import { FakeExchange } from '../../../support/worlds/fake-broker-services.ts';

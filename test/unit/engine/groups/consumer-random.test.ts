@@ -12,8 +12,8 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
 import { idOf, type MadeTopics } from '../../../support/clients/made-topics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import { topicsOfPatterns } from './consumer-words.ts';
-import { subscription } from './group-story.ts';
+import { topicsOfPatterns } from './consumer-commands.ts';
+import { subscription } from './group-scenario.ts';
 import { MachineRun, runSeeds } from './machine-run.ts';
 
 const config: GroupConfig = {

@@ -5,7 +5,7 @@ import { zeroUuid } from '#engine/base/brands.ts';
 import { groupLimits } from '#engine/base/coordinator-limits.ts';
 import type { GroupCall } from '#engine/protocol/group-calls.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
-import { calls, GroupScenario } from './group-story.ts';
+import { calls, GroupScenario } from './group-scenario.ts';
 
 function joining(scenario: GroupScenario, name: string, more: object = {}, metadataBytes = 0): GroupCall {
   const call = calls.join!(scenario.client(name), { version: '3' }, name);

@@ -11,7 +11,7 @@ import type { GroupConfig, GroupEffect } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import { calls } from './group-story.ts';
+import { calls } from './group-scenario.ts';
 import { MachineRun, runSeeds } from './machine-run.ts';
 
 const config: GroupConfig = {

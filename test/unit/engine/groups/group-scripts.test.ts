@@ -8,8 +8,8 @@ import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
 import type { GroupConfig } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { heartbeatCall } from './consumer-words.ts';
-import { calls, GroupScenario, identity, type Words } from './group-story.ts';
+import { heartbeatCall } from './consumer-commands.ts';
+import { calls, GroupScenario, identity, type Words } from './group-scenario.ts';
 
 const folder = new URL('./scripts/', import.meta.url);
 const noTags = { unknownTaggedFields: [] };

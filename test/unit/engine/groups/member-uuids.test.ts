@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { issuedAtMs, memberUuid } from '#engine/groups/member-uuids.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import { calls, GroupScenario } from './group-story.ts';
+import { calls, GroupScenario } from './group-scenario.ts';
 
 const random = new SeededRandom(1);
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
 import type { OffsetRecord, RecordedOffset } from '#engine/groups/group-records.ts';
 import { OffsetStore } from '#engine/groups/offset-store.ts';
-import { GroupScenario } from './group-story.ts';
+import { GroupScenario } from './group-scenario.ts';
 
 function committed(offset: bigint): RecordedOffset {
   return {

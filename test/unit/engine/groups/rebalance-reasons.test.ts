@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GroupCall } from '#engine/protocol/group-calls.ts';
-import { calls, GroupScenario, type Words } from './group-story.ts';
+import { calls, GroupScenario, type Words } from './group-scenario.ts';
 
 /** A group with two members: `a` is the leader, `b` a follower. `i` is the next id that a member gets. */
 function pair(): GroupScenario {

@@ -12,7 +12,14 @@ import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 const leftOutOfLog = {
   'given by the new thread': ['disk', 'environment', 'topic', 'partition', 'topicId', 'directory', 'config'],
   caches: ['positions', 'loadedIndexes'],
-  'unused while the log is idle': ['cleaning', 'cleaningPauseCount', 'retention', 'heldStableOffset', 'writes', 'flushes'],
+  'unused while the log is idle': [
+    'cleaning',
+    'cleaningPauseCount',
+    'retention',
+    'heldStableOffset',
+    'writes',
+    'flushes',
+  ],
   'only a usable log is exported': ['isClosed', 'failure'],
   'a partition with delays is not handed off': ['keptOffset'],
   'read only when the log is opened': ['hadDelayFile'],

@@ -46,7 +46,7 @@ function stage(log: PartitionLog, batch: TestBatch = {}): void {
 const abortedIn = (log: PartitionLog) =>
   promised<AbortedTransaction[]>((done) => log.abortedTransactions(0, log.logEndOffset, done));
 
-test('a segment\'s aborted transactions survive a power failure, even if it was sealed during a flush', async () => {
+test("a segment's aborted transactions survive a power failure, even if it was sealed during a flush", async () => {
   const { log, held, crashed } = await heldLog(Number.POSITIVE_INFINITY);
   const producer = { producerId: 7n, producerEpoch: 0 };
   stage(log, { ...producer, isTransactional: true, baseSequence: 0 });

@@ -55,7 +55,11 @@ test('a producer whose epoch rises with each transaction begins at 0, although i
   const producers = new Producers();
   const transactional = { isTransactional: true, count: 5 };
   assert.equal(producers.verdict({ ...transactional, baseSequence: 5 }, 2), 'out-of-order-sequence-number');
-  assert.equal(producers.verdict({ ...transactional, baseSequence: 5 }, 0), 'ok', 'one that keeps its epoch may continue');
+  assert.equal(
+    producers.verdict({ ...transactional, baseSequence: 5 }, 0),
+    'ok',
+    'one that keeps its epoch may continue',
+  );
   assert.equal(producers.append({ ...transactional, baseSequence: 0 }), 'ok');
   assert.equal(producers.verdict({ ...transactional, baseSequence: 5 }, 2), 'ok');
 });

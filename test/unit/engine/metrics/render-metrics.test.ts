@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
-import { deprecatedMetricNames, metricDefinitions } from '#engine/metrics/catalogue.ts';
+import { deprecatedMetricNames, metricDefinitions } from '#engine/metrics/catalog.ts';
 import { ClientMetrics } from '#engine/metrics/client-metrics.ts';
 import { type ExpositionFormat, pageOf } from '#engine/metrics/exposition.ts';
 import type { GroupLag } from '#engine/metrics/lag.ts';

@@ -12,7 +12,7 @@ import { Reader } from '#engine/protocol/reader.ts';
 import type { Init } from '#engine/protocol/types.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { Fetcher } from '#engine/replica/fetcher.ts';
-import type { ReplicationOutcome, FollowedLog, TierStart } from '#engine/replica/follower.ts';
+import type { FollowedLog, ReplicationOutcome, TierStart } from '#engine/replica/follower.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
@@ -241,7 +241,7 @@ test('a session that the leader does not know is restarted, and so is one whose 
   assert.equal(script.asked(), '6/0 0@10');
 });
 
-test('a log that diverges from its leader is truncated, and a longer one requests the leader\'s end and start offsets', () => {
+test("a log that diverges from its leader is truncated, and a longer one requests the leader's end and start offsets", () => {
   const script = new Script();
   const log = script.add(0);
   script.fetcher.changed();

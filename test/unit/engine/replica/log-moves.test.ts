@@ -101,7 +101,7 @@ test('a log that begins within a batch begins there after its move, too', async 
   assert.deepEqual([partition().log.logStartOffset, await batches()], [15, before]);
 });
 
-test('files in the future log\'s directory that are not a log of the partition are replaced', async () => {
+test("files in the future log's directory that are not a log of the partition are replaced", async () => {
   for (const text of ['version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAw', 'no metadata']) {
     const { cluster, partition, target, send, batches, begin, moved } = await start();
     await send(3);

@@ -5,7 +5,7 @@ import { batchBaseOffset, batchMaxTimestamp, batchRecordCount } from '#engine/pr
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
-import { InsistentProducer } from './insistent-producer.ts';
+import { InsistentProducer } from './retrying-producer.ts';
 
 /**
  * Three nodes on slow disks go through random faults: kills, network partitions, leader changes and checkpoints in

@@ -262,7 +262,7 @@ test('a leader that is removed while it writes fails its producers at once', asy
   assert.equal(code, errorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
-test('a follower whose log ends below the leader\'s log start offset restarts there', async () => {
+test("a follower whose log ends below the leader's log start offset restarts there", async () => {
   const cluster = await ReplicaCluster.start({ properties: new Map([['replica.lag.time.max.ms', '2000']]) });
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 4 })))?.errorCode, 0);
   cluster.kill(3);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StandardAcl } from '../../../../engine/metadata/access-rules.ts';
+import type { StandardAcl } from '../../../../engine/metadata/acls.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '../../../../engine/security/acl-codes.ts';
 import { type AuditedDecision, Authorizer } from '../../../../engine/security/authorizer.ts';
-import { userAt } from '../../../support/samples/random-rules.ts';
+import { userAt } from '../../../support/samples/random-acls.ts';
 
 const settings = { superUsers: new Set(['User:root']), allowsIfNoAclFound: false };
 

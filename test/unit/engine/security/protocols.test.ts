@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ListenerSettingsCache } from '#engine/connections/listener-terms.ts';
+import { ListenerSettingsCache } from '#engine/connections/listener-settings.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
 import { listenerValues, protocolOf, protocolWarnings, usesSasl, usesTls } from '#engine/security/protocols.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import type { Request } from '#engine/broker/request.ts';
 import type { BrokerServices } from '#engine/broker/services.ts';
-import { verifyTransaction } from '#engine/broker/take-part.ts';
+import { verifyTransaction } from '#engine/broker/verify-transaction.ts';
 import { DynamicConfigWarnings } from '#engine/coordinator/dynamic-config-warnings.ts';
 import { assignmentIntervalMs } from '#engine/groups/share/settings.ts';
 import { settingsOf } from '#engine/groups/streams/settings.ts';
@@ -38,7 +38,7 @@ import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cl
 import { ShardGroup } from '../../../support/worlds/shard-group.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 import { TierWorld } from '../../../support/worlds/tier-world.ts';
-import { TierStage } from '../remote/read/tier-stage.ts';
+import { TierStage } from '../remote/read/tier-fixture.ts';
 
 const dynamicKeys = [...brokerKeys.values(), ...dynamicOnlyBrokerKeys.values()].filter(
   ({ mode }) => mode !== 'read-only',
@@ -166,7 +166,9 @@ function askedByTransactions(asked: Set<string>): void {
   const participant = { transactionalId: 't', producerId: 1n, epoch: 0, adds: false };
   const codes: number[] = [];
   const topics = [{ topic: 't', partitions: [0] }];
-  verifyTransaction(services as unknown as BrokerServices, {} as Request, participant, topics, (some) => codes.push(...some));
+  verifyTransaction(services as unknown as BrokerServices, {} as Request, participant, topics, (some) =>
+    codes.push(...some),
+  );
   assert.deepEqual(codes, [0]);
 }
 

@@ -8,7 +8,7 @@ import { controllerApis } from '#engine/controller-access/listener/controller-ta
 import { fetchConsumerKey } from '#engine/metrics/cell-layout.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { privateApiKey } from '#engine/protocol/private-api-keys.ts';
-import { nothing } from '#engine/security/checks/authorisation.ts';
+import { nothing } from '#engine/security/checks/authorization.ts';
 import { onCluster } from '#engine/security/checks/cluster.ts';
 import { apisPage, apisWithoutCheck, renderApisPage } from '../../../../tools/generate/apis.ts';
 
@@ -36,7 +36,10 @@ test('an API whose handler would not run its check is found', () => {
   const decodes = decoded(() => {});
   const checked = onCluster('Alter');
   assert.match(missingAuthorization({ handler: decodes })!, /has no authorization check/);
-  assert.match(missingAuthorization({ authorize: checked, handler: forwards })!, /a check that its handler does not run/);
+  assert.match(
+    missingAuthorization({ authorize: checked, handler: forwards })!,
+    /a check that its handler does not run/,
+  );
   assert.match(missingAuthorization({ authorize: 'atController', handler: decodes })!, /is not forwarded/);
   assert.equal(missingAuthorization({ authorize: checked, handler: decodes }), null);
   assert.equal(missingAuthorization({ authorize: nothing, handler: forwards }), null);

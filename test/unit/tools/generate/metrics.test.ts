@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { currentMetricDefinitions } from '#engine/metrics/catalogue.ts';
+import { currentMetricDefinitions } from '#engine/metrics/catalog.ts';
 import { metricsPage, renderMetricsPage } from '../../../../tools/generate/metrics.ts';
 
 test('docs/reference/metrics.md is what the table of metrics says', () => {

@@ -9,7 +9,7 @@ import { MetadataBatchWriter } from '../../../../../engine/quorum/raft-records.t
 import { checksum } from '../../../../../native-bindings/checksum.ts';
 import { runOurs } from '../../../../support/apache/same-command.ts';
 import { makeTempDir, tempDirFor } from '../../../../support/nodes/temp-dir.ts';
-import { scenarioTopic, writeMetadataScenario } from '../../../../support/samples/metadata-story.ts';
+import { scenarioTopic, writeMetadataScenario } from '../../../../support/samples/metadata-scenario.ts';
 
 const segment = (offset: number) => `${String(offset).padStart(20, '0')}.log`;
 const log = join(makeTempDir('millrace-shell-'), segment(0));

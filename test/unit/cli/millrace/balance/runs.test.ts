@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandError } from '../../../../../cli/kit/command-error.ts';
-import { balanceContinuously } from '../../../../../cli/millrace/balance/always.ts';
+import { balanceContinuously } from '../../../../../cli/millrace/balance/continuous.ts';
 import { sumOf } from '../../../../../cli/millrace/balance/model.ts';
-import { RunStopped } from '../../../../../cli/millrace/balance/mover.ts';
 import { balanceOnce, type RunSettings } from '../../../../../cli/millrace/balance/once.ts';
+import { RunStopped } from '../../../../../cli/millrace/balance/reassignment-executor.ts';
 import { NoResponse } from '../../../../../client/errors.ts';
 import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
@@ -68,7 +68,8 @@ test('the estimate goes by the real speed where that is below the throttle', asy
 
 test('slow responses lower the throttle, which comes back when they are over', async () => {
   const cluster = lopsided();
-  cluster.responseTimeMs = () => (cluster.rate > 5e6 && cluster.nowMs() < minuteMs && cluster.moving.size > 0 ? 1500 : 1);
+  cluster.responseTimeMs = () =>
+    cluster.rate > 5e6 && cluster.nowMs() < minuteMs && cluster.moving.size > 0 ? 1500 : 1;
   const { settings, lines } = runOf();
   await balanceOnce(cluster, settings);
   assert.deepEqual(

@@ -7,7 +7,7 @@ import {
   type WeighedCluster,
   type WeighedPartition,
 } from '../../../../../cli/millrace/balance/model.ts';
-import type { ClusterProgress, ReassignableCluster } from '../../../../../cli/millrace/balance/movable-cluster.ts';
+import type { ClusterProgress, ReassignableCluster } from '../../../../../cli/millrace/balance/reassignable-cluster.ts';
 import { partitionName } from '../../../../../client/ask-leaders.ts';
 import type { TopicPartition } from '../../../../../client/cluster.ts';
 import { NoResponse } from '../../../../../client/errors.ts';

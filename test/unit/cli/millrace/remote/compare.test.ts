@@ -5,7 +5,7 @@ import { restoreEpochStep } from '../../../../../engine/base/restore.ts';
 import { markedSegmentId } from '../../../../../engine/base/segment-mark.ts';
 import { AivenLayout } from '../../../../../engine/buckets/aiven/aiven-layout.ts';
 import { borrowedMetadata } from '../../../../../engine/buckets/custom-metadata.ts';
-import { Catalog } from '../../../../../engine/remote/catalogue.ts';
+import { Catalog } from '../../../../../engine/remote/catalog.ts';
 import { type RemoteSegment, segmentState } from '../../../../../engine/remote/segment-metadata.ts';
 import { idOf, sampleSegment } from '../../../../support/samples/tiered-segments.ts';
 import { MemoryBucket } from '../../../../support/worlds/memory-bucket.ts';

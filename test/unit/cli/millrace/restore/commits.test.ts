@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Commit, GroupsPart } from '../../../../../cli/millrace/backup/manifest.ts';
 import { evidenceIn, positionsAt } from '../../../../../cli/millrace/restore/commits.ts';
-import { RestorePointFinder } from '../../../../../cli/millrace/restore/cut.ts';
 import { addOffset, type PlannedGroup } from '../../../../../cli/millrace/restore/groups.ts';
+import { RestorePointFinder } from '../../../../../cli/millrace/restore/restore-point.ts';
 import { Outcomes } from '../../../../../cli/millrace/restore/transactions.ts';
 
 const place = { topic: 'a', partition: 0 };

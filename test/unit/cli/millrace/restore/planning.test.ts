@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { BackupDestination } from '../../../../../cli/millrace/backup/destination.ts';
 import type {
   Manifest,
   PartitionEntry,
   SegmentEntry,
   TopicEntry,
 } from '../../../../../cli/millrace/backup/manifest.ts';
-import type { BackupDestination } from '../../../../../cli/millrace/backup/place.ts';
-import { borrowable } from '../../../../../cli/millrace/restore/borrow.ts';
 import { choose } from '../../../../../cli/millrace/restore/choose.ts';
 import { displacedBackup } from '../../../../../cli/millrace/restore/clusters.ts';
 import { fitted, threats } from '../../../../../cli/millrace/restore/configs.ts';
 import { historyOf, joined } from '../../../../../cli/millrace/restore/history.ts';
+import { borrowable } from '../../../../../cli/millrace/restore/instant-restore.ts';
 import { firstProducerId } from '../../../../../cli/millrace/restore/producer-ids.ts';
 import { markText, readMark } from '../../../../../cli/millrace/restore/progress-mark.ts';
 import { readTime } from '../../../../../cli/millrace/restore/time.ts';

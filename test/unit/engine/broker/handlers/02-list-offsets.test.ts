@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ListOffsetsItem } from '#engine/broker/partition-questions.ts';
+import type { ListOffsetsItem } from '#engine/broker/partition-requests.ts';
 import { topicNameHashOfString } from '#engine/metadata/columns/placement.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';

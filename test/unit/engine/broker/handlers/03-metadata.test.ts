@@ -188,7 +188,7 @@ test('what fails while a topic is made fails its request alone', async () => {
   await assert.rejects(metadata(broker, 12, named('new'), { allowAutoTopicCreation: true }), Aborted);
 });
 
-test('the controller in a response is any live broker that has the client\'s listener', async () => {
+test("the controller in a response is any live broker that has the client's listener", async () => {
   const elsewhere = { endpoints: [{ listener: 'OTHER', host: 'h', port: 1, securityProtocol: 0 }] };
   const brokers = [brokerView(1), brokerView(2), brokerView(3, { fenced: true }), brokerView(4, elsewhere)];
   const broker = new FakeBroker({ brokers });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { GroupRequest, GroupResponse } from '#engine/broker/group-questions.ts';
+import type { GroupRequest, GroupResponse } from '#engine/broker/group-requests.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { DescribeGroupsResponse } from '#engine/protocol/generated/describe-groups-response.js';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DeleteRecordsItem } from '#engine/broker/partition-questions.ts';
+import type { DeleteRecordsItem } from '#engine/broker/partition-requests.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { DeleteRecordsResponse } from '#engine/protocol/generated/delete-records-response.js';

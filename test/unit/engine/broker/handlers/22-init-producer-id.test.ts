@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { TransactionRequest } from '#engine/broker/transaction-questions.ts';
+import type { TransactionRequest } from '#engine/broker/transaction-requests.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';

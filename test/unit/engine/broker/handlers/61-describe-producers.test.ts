@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { limits } from '#engine/base/limits.ts';
-import type { PartitionRequest, ProducerDescription, ProducersItem } from '#engine/broker/partition-questions.ts';
+import type { PartitionRequest, ProducerDescription, ProducersItem } from '#engine/broker/partition-requests.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { DescribeProducersResponse } from '#engine/protocol/generated/describe-producers-response.js';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { groupLimits } from '#engine/base/coordinator-limits.ts';
 import { messageLimits } from '#engine/base/limits.ts';
-import type { GroupRequest, GroupResponse } from '#engine/broker/group-questions.ts';
+import type { GroupRequest, GroupResponse } from '#engine/broker/group-requests.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';

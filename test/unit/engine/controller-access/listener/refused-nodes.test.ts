@@ -4,7 +4,7 @@ import type { Request } from '../../../../../engine/broker/request.ts';
 import { refusedNodes } from '../../../../../engine/controller-access/listener/refused-nodes.ts';
 import { apiRow } from '../../../../../engine/protocol/api-table.ts';
 import { apiKey } from '../../../../../engine/protocol/generated/api-rows.js';
-import { userAt } from '../../../../support/samples/random-rules.ts';
+import { userAt } from '../../../../support/samples/random-acls.ts';
 import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 
 test('the log names super.users and each node that it lacks, once', () => {

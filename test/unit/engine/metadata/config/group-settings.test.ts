@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { consumerGroupSettings } from '#engine/metadata/config/group-settings.ts';
 import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
-import { minProperties } from '../../../../support/samples/least-properties.ts';
+import { minProperties } from '../../../../support/samples/minimal-properties.ts';
 
 const properties = {
   ...minProperties,

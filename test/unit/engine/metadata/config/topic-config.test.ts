@@ -5,7 +5,7 @@ import { defaultLogConfig } from '../../../../../engine/log/config.ts';
 import { parseBrokerConfig } from '../../../../../engine/metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '../../../../../engine/metadata/config/resolve.ts';
 import { type TopicConfig, topicConfig } from '../../../../../engine/metadata/config/topic-config.ts';
-import { minProperties } from '../../../../support/samples/least-properties.ts';
+import { minProperties } from '../../../../support/samples/minimal-properties.ts';
 
 function broker(properties: Readonly<Record<string, string>>, dynamic: Readonly<Record<string, string>> = {}) {
   const fixed = parseBrokerConfig(new Map(Object.entries({ ...minProperties, ...properties })));

@@ -13,7 +13,7 @@ import {
 } from '../../../../../engine/metadata/config/validate.ts';
 import { goldenFiles, liveProperties, readGolden } from '../../../../golden/config/apache-config.ts';
 import { assertProportional } from '../../../../support/nodes/growth.ts';
-import { minProperties } from '../../../../support/samples/least-properties.ts';
+import { minProperties } from '../../../../support/samples/minimal-properties.ts';
 
 const fixed = parseBrokerConfig(
   new Map(
@@ -123,7 +123,7 @@ test('keys that are read only at start cannot be changed, and old values of them
 test("a change is checked together with the broker's other settings", () => {
   const own = resolveBroker(fixed, { clusterWide: new Map(), ofBroker: new Map([['log.cleaner.threads', '1']]) });
   const change = new Map([['log.cleaner.threads', '3']]);
-  assert.equal(validateBrokerConfigChange(own, change, false), null, "the per-broker value overrides it");
+  assert.equal(validateBrokerConfigChange(own, change, false), null, 'the per-broker value overrides it');
   assert.match(validateBrokerConfigChange(own, change, true) ?? '', /dedupe\.buffer\.size/);
 });
 

@@ -9,7 +9,7 @@ import { encodeVoteResponse } from '#engine/protocol/generated/vote-response.js'
 import { Reader } from '#engine/protocol/reader.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { AddressBook } from '#engine/quorum/network/address-book.ts';
-import { type RaftRequester, RaftNetwork } from '#engine/quorum/network/raft-network.ts';
+import { RaftNetwork, type RaftRequester } from '#engine/quorum/network/raft-network.ts';
 import type { Voter } from '#engine/raft/types.ts';
 import { checksum } from '#native/checksum.ts';
 import { FakeTransport } from '../../../../support/worlds/fake-transport.ts';

@@ -4,7 +4,7 @@ import { lookupTimestamp } from '#engine/log/offset-lookup.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { type OffsetOrError, partOf } from '#engine/replica/tier.ts';
 import { type TestBatch, testBatch } from '../../../../support/worlds/log-fixture.ts';
-import { TierStage } from './tier-stage.ts';
+import { TierStage } from './tier-fixture.ts';
 
 const mib = 1024 * 1024;
 

@@ -17,7 +17,11 @@ const terms = {
 test('records cannot be delivered to a share fetch that has responded', () => {
   const responses: number[] = [];
   const fetch = new WaitingFetch('a', terms, new SteppedClock(), ({ length }) => void responses.push(length));
-  const seat = new FetchQueueEntry(fetch, { offer: (each) => each.settle(true), withdraw: () => {}, readableBytes: () => 0 }, 0);
+  const seat = new FetchQueueEntry(
+    fetch,
+    { offer: (each) => each.settle(true), withdraw: () => {}, readableBytes: () => 0 },
+    0,
+  );
   fetch.entries.push(seat);
   fetch.begin();
   fetch.finish();

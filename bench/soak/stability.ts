@@ -1,0 +1,87 @@
+/** The judgement of a soak: whether each series stays stable, and whether the tasks were done. */
+import { show, spread } from '../figures.ts';
+import type { Timeline } from './soak.ts';
+import { keptBeats } from './stage.ts';
+
+export interface Series {
+  readonly name: string;
+  readonly points: readonly (readonly [atMs: number, value: number])[];
+  /** Medians of the second and of the last quarter of the run. In the first one, caches and logs fill. */
+  readonly early: number;
+  readonly late: number;
+  readonly isStable: boolean;
+}
+
+/** In a shorter run, logs are still filling after the first quarter. */
+export const minBeats = 12 * keptBeats;
+/** Restarts make some visits fail. */
+const maxFailedShare = 0.1;
+
+/**
+ * By the end of a series' name: the factor and the amount by which it may rise. A series that grows steadily from
+ * nothing rises 2.3 times. Times depend on what else the machine does.
+ */
+const allowances: readonly (readonly [ending: string, factor: number, amount: number])[] = [
+  [', MB', 1.1, 0],
+  [', ms', 2, 5],
+  [', %', 1.5, 1],
+  [', KB', 1.3, 4],
+  ['', 1.2, 5],
+];
+
+export function seriesOf({ samples }: Pick<Timeline, 'samples'>): Series[] {
+  const endMs = samples.at(-1)?.atMs ?? 0;
+  return [...new Set(samples.flatMap(({ values }) => Object.keys(values)))].map((name) => {
+    const points = samples.flatMap(({ atMs, values }) => (name in values ? [[atMs, values[name]] as const] : []));
+    const [early, late] = [1, 3].map((quarter) => {
+      const within = points.filter(([atMs]) => atMs > (quarter * endMs) / 4 && atMs <= ((quarter + 1) * endMs) / 4);
+      return spread(within.map(([, value]) => value));
+    });
+    const [, factor, amount] = allowances.find(([ending]) => name.endsWith(ending))!;
+    // A size that rises and falls in long waves is stable as long as it stays within them.
+    const isStable = late.median <= Math.max(factor * early.median + amount, early.high);
+    return { name, points, early: early.median, late: late.median, isStable };
+  });
+}
+
+export function isLongEnough({ samples, beatMs }: Timeline): boolean {
+  return (samples.at(-1)?.atMs ?? 0) >= minBeats * beatMs;
+}
+
+/** Empty if all is well. Growth counts only in a run that is long enough. */
+export function complaintsOf(timeline: Timeline): string[] {
+  const growing = isLongEnough(timeline) ? seriesOf(timeline).filter(({ isStable }) => !isStable) : [];
+  const failing = Object.entries(timeline.tallies).filter(([, { done, failed }]) => {
+    return done === 0 || failed > 2 + maxFailedShare * (done + failed);
+  });
+  return [
+    ...growing.map(({ name, early, late }) => `${name} grows from ${show(early)} to ${show(late)}`),
+    ...failing.map(([name, { done, failed, lastSetback }]) => {
+      return `${name} failed ${failed} of ${done + failed} times, at last with: ${lastSetback}`;
+    }),
+  ];
+}
+
+export function verdictOf(timeline: Timeline): string {
+  const allWell = isLongEnough(timeline) ? 'nothing grows' : 'the run was too short to judge growth';
+  return complaintsOf(timeline).join('; ') || allWell;
+}
+
+/** The series and the chores, for people. */
+export function summaryOf(timeline: Timeline): string {
+  const row = (name: string, first: string, second: string, note = ''): string =>
+    `${name.padEnd(36)}${first.padStart(14)}${second.padStart(14)}  ${note}`.trimEnd();
+  const verdict = (isStable: boolean): string => (isLongEnough(timeline) ? (isStable ? 'level' : 'GROWS') : '');
+  return [
+    row('median', '2nd quarter', '4th quarter'),
+    ...seriesOf(timeline).map(({ name, early, late, isStable }) =>
+      row(name, show(early), show(late), verdict(isStable)),
+    ),
+    '',
+    row('chore', 'done', 'failed'),
+    ...Object.entries(timeline.tallies).map(([name, { done, failed, lastSetback }]) => {
+      return row(name, String(done), String(failed), lastSetback);
+    }),
+    '',
+  ].join('\n');
+}

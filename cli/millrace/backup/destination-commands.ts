@@ -1,0 +1,153 @@
+/** `millrace backup list`, `verify` and `prune`. They need no cluster. */
+import { isReadOnlyError } from '../../../engine/base/object-store.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { countText } from '../../kit/count-text.ts';
+import { sizeText } from '../../kit/size-text.ts';
+import { CommandSignals } from '../../kit/stop-signals.ts';
+import { type CommonOptions, type Context, printable, type Row } from '../context.ts';
+import { Progress } from '../progress.ts';
+import { type BackupDestination, folders } from './destination.ts';
+import { DamagedBackup } from './documents.ts';
+import { inParallel, requestsAtOnce } from './in-parallel.ts';
+import { Lock } from './locks.ts';
+import { withDestination } from './open-destination.ts';
+import { prune as prunePlace } from './prune.ts';
+import { Verifier } from './verify.ts';
+
+/** Of one backup, in a terminal. */
+const maxFaultsShown = 20;
+
+export interface DestinationFlags extends CommonOptions {
+  readonly from: string;
+  readonly config?: string;
+  readonly all?: true;
+  readonly keepLast?: number;
+  readonly keepWithin?: number;
+  readonly keepDaily?: number;
+  readonly remove?: readonly string[];
+  readonly unpin?: readonly string[];
+  readonly dryRun?: true;
+}
+
+function note(context: Context, text: string): void {
+  context.streams.stderr.write(`${printable(text)}\n`);
+}
+
+/** For people, or as a number for scripts. */
+function sizeCell(name: string, bytes: number, { format }: DestinationFlags): Row {
+  return format === 'json' ? { [`${name}Bytes`]: bytes } : { [name]: sizeText(bytes) };
+}
+
+async function checkedId(place: BackupDestination, id: string): Promise<string> {
+  if ((await place.backupIds()).includes(id)) return id;
+  throw new CommandError(`${place.objects.address} has no backup ${printable(id)}`);
+}
+
+export function list(id: string | undefined, flags: DestinationFlags, context: Context): Promise<void> {
+  return withDestination(flags.from, flags.config, context, async (place) => {
+    if (id !== undefined) return listTopics(place, await checkedId(place, id), flags, context);
+    const unlessDamaged = (error: unknown): null => {
+      if (!(error instanceof DamagedBackup)) throw error;
+      note(context, error.message);
+      context.status = 1;
+      return null;
+    };
+    const pins = [...((await place.pins().catch(unlessDamaged)) ?? [])];
+    const rows: Row[] = [];
+    await inParallel((await place.backupIds()).entries(), requestsAtOnce, async ([index, id]) => {
+      const manifest = await place.manifest(id).catch(unlessDamaged);
+      if (manifest === null) return;
+      const { topics, selection, takenAtMs, clusterId, addedBytes, warnings } = manifest;
+      const own = pins.filter(([, pin]) => pin.backupId === id).map(([name]) => name);
+      const sizeBytes = topics.reduce((sum, topic) => sum + topic.sizeBytes, 0);
+      rows[index] = {
+        id,
+        time: new Date(takenAtMs).toISOString(),
+        cluster: clusterId,
+        selection,
+        topics: topics.length,
+        ...sizeCell('size', sizeBytes, flags),
+        ...sizeCell('added', addedBytes, flags),
+        warnings: warnings.length,
+        pins: own.length === 0 ? null : own,
+      };
+    });
+    context.print(rows.flat(), flags.format);
+  });
+}
+
+async function listTopics(
+  place: BackupDestination,
+  id: string,
+  flags: DestinationFlags,
+  context: Context,
+): Promise<void> {
+  const { topics, warnings } = await place.manifest(id);
+  const rows = topics.map(({ name, id, partitionCount, replicationFactor, segmentCount, sizeBytes }) => ({
+    topic: name,
+    id,
+    partitions: partitionCount,
+    replicationFactor,
+    segments: segmentCount,
+    ...sizeCell('size', sizeBytes, flags),
+  }));
+  context.print(rows, flags.format);
+  for (const warning of warnings) note(context, `Warning: ${warning}`);
+}
+
+export function verify(id: string | undefined, flags: DestinationFlags, context: Context): Promise<void> {
+  if (id !== undefined && flags.all) throw new CommandError('name either a backup or --all');
+  return withDestination(flags.from, flags.config, context, async (place) => {
+    if ((await place.backupIds()).length === 0) throw new CommandError(`${place.objects.address} has no backup`);
+    const waiting = { onWait: (text: string) => note(context, text) };
+    await using _lock = await Lock.take(place.objects, 'use', undefined, waiting).catch((error: unknown) => {
+      if (!isReadOnlyError(error)) throw error;
+      note(context, `Reading without a lock, so a prune may remove a backup meanwhile: ${error.message}`);
+      return null;
+    });
+    const ids = id === undefined ? (await place.backupIds()).slice(flags.all ? 0 : -1) : [await checkedId(place, id)];
+    const progress = new Progress(context.streams.stderr, 'bytes read');
+    const verifier = new Verifier(place, (bytes) => progress.add(bytes));
+    const rows: Row[] = [];
+    for (const each of ids) {
+      const { segmentCount, sizeBytes, faults } = await verifier.verify(each).finally(() => progress.end());
+      rows.push({ id: each, segments: segmentCount, sizeBytes, faults });
+      if (faults.length > 0) context.status = 1;
+      if (flags.format === 'json') continue;
+      const sound = `is sound: ${countText(segmentCount, 'segment')}, ${sizeText(sizeBytes)}`;
+      context.say(`Backup ${each} ${faults.length === 0 ? sound : `is DAMAGED: ${countText(faults.length, 'fault')}`}`);
+      for (const fault of faults.slice(0, maxFaultsShown)) context.say(`  ${printable(fault)}`);
+    }
+    if (flags.format === 'json') context.print(rows, 'json');
+    else if (context.status !== 0)
+      context.say('`millrace backup create --full` makes a backup that shares nothing with these.');
+  });
+}
+
+/** A mistyped place would be created by the lock, and a daily prune of it would seem to work. */
+async function refuseUnused({ objects }: BackupDestination): Promise<void> {
+  for (const folder of Object.values(folders)) if ((await objects.list(folder, null)).objects.length > 0) return;
+  throw new CommandError(`${objects.address} has no backup`);
+}
+
+export function prune(flags: DestinationFlags, context: Context): Promise<void> {
+  const { keepLast, keepDaily, keepWithin: keepWithinMs, remove = [], unpin = [] } = flags;
+  const isDryRun = flags.dryRun === true;
+  return withDestination(flags.from, flags.config, context, async (place) => {
+    await refuseUnused(place);
+    using signals = new CommandSignals();
+    const options = { keepLast, keepDaily, keepWithinMs, remove, unpin, isDryRun, signal: signals.signal };
+    const pruned = await prunePlace(place, { ...options, note: (text) => note(context, text) }).catch((error) => {
+      if (!signals.signal.aborted) throw error;
+      context.status = signals.status;
+      return null;
+    });
+    if (pruned === null) return note(context, 'The prune was interrupted; the next one finishes it.');
+    if (flags.format === 'json') return context.say(JSON.stringify({ ...pruned, isDryRun }, null, 2));
+    const verb = isDryRun ? 'Would remove' : 'Removed';
+    for (const id of pruned.removed) context.say(`${verb} backup ${id}`);
+    for (const id of pruned.pinned) context.say(`Backup ${id} stays, because a restored cluster reads it`);
+    const freed = `${countText(pruned.objectCount, 'unused object')}, ${sizeText(pruned.sizeBytes)}`;
+    context.say(`${verb} ${countText(pruned.removed.length, 'backup')} and ${freed}; ${pruned.keptCount} kept.`);
+  });
+}

@@ -1,0 +1,147 @@
+/** `millrace node drain`: a node gives its partitions away, and may then leave the cluster. */
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { alterConfigs } from '../../../client/alter-configs.ts';
+import { KafkaError, refuseError } from '../../../client/errors.ts';
+import { unregisterController } from '../../kit/change-voters.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { countText } from '../../kit/count-text.ts';
+import { stuckSentences } from '../balance/explain.ts';
+import { balanceOnce, planFor, type RunSettings } from '../balance/once.ts';
+import { ReassignmentExecutor } from '../balance/reassignment-executor.ts';
+import type { ClusterSurvey } from '../balance/survey.ts';
+import type { NodeWork } from './node-work.ts';
+import { partitionsText, votersIn } from './safety.ts';
+import {
+  brokerResource,
+  cordonKey,
+  hostOf,
+  isKnown,
+  isUpIn,
+  readSetting,
+  uncordon,
+  untilBrokerIs,
+  untilSafeToStop,
+} from './steps.ts';
+import { localDaemon, runShell } from './switches.ts';
+import { mayChangeVoters, removeVoterOf } from './votes.ts';
+
+export async function decommissionNode(
+  work: NodeWork,
+  id: number,
+  moving: RunSettings,
+  removes: boolean,
+): Promise<void> {
+  const [survey, members] = [await work.survey(), await work.members()];
+  if (!isKnown(id, survey, members)) throw new CommandError(`The cluster has no node ${id}.`);
+  const voters = votersIn(members);
+  const isVoter = voters.some((each) => each.id === id);
+  if (removes && isVoter && (voters.length === 1 || !mayChangeVoters(members))) {
+    const why = voters.length === 1 ? 'it is the only controller' : 'its vote is fixed by controller.quorum.voters';
+    throw new CommandError(`Node ${id} cannot be removed: ${why}. Without --remove it is only emptied.`);
+  }
+  const isBroker = isKnown(id, survey, []);
+  if (removes) announceRemoval(work, id, isVoter ? voters.length - 1 : null);
+  if (isBroker) await emptyBroker(work, id, { ...moving, leaving: [id], evensOut: false }, isUpIn(survey, id));
+  if (!removes) {
+    const again = isBroker ? `, and \`millrace node add ${id}\` fills it again` : '';
+    work.say(`Node ${id} has no partitions. --remove takes it out of the cluster${again}.`);
+    return;
+  }
+  // One of two voters has to give its vote up while it runs. Others stop first, or they might take it back.
+  if (isVoter && voters.length === 2) await giveUpOneOfTwo(work, id, isUpIn(survey, id));
+  const isSilent = voters.some((each) => each.id === id && each.role === 'silent');
+  if (isBroker ? isUpIn(await work.survey(), id) : !isSilent) await stop(work, id, survey, isBroker);
+  else if (isBroker)
+    work.say(
+      `Broker ${id} is down, so a cordon that it has stays. \`millrace node add ${id}\` removes it from a later broker ${id}.`,
+    );
+  if (isBroker) await refuseLateReplicas(work, id);
+  if (isVoter) await removeVoterOf(work, id);
+  await unregister(work, id, isBroker, isVoter);
+  work.say(`Node ${id} has left the cluster.`);
+}
+
+/** @param votersLeft null if the node has no vote. */
+function announceRemoval(work: NodeWork, id: number, votersLeft: number | null): void {
+  work.say(`Node ${id} will be stopped, and will lose its registration${votersLeft === null ? '' : ' and its vote'}.`);
+  if (votersLeft === null || votersLeft > 2) return;
+  const quorum = `a quorum of ${countText(votersLeft, 'voter')}`;
+  work.say(`Warning: that leaves ${quorum}, which survives no failure. \`millrace node add\` adds a controller.`);
+}
+
+/** A topic may be created between the removal of the cordon and the stop. */
+async function refuseLateReplicas(work: NodeWork, id: number): Promise<void> {
+  const late = [...(await work.survey()).partitions.values()].filter(({ replicas }) => replicas.includes(id));
+  if (late.length === 0) return;
+  throw new CommandError(
+    `Broker ${id} got ${partitionsText(late)} before it stopped. Run the command again to move them.`,
+  );
+}
+
+async function emptyBroker(work: NodeWork, id: number, settings: RunSettings, isUp: boolean): Promise<void> {
+  await new ReassignmentExecutor(work.cluster, settings).finishEarlierRun(settings.sampleMs);
+  // Nothing is changed for a drain that cannot end.
+  const { stuck } = planFor(await work.cluster.weigh(0), settings);
+  if (stuck.length > 0) throw new CommandError(stuckSentences(stuck).join('\n'));
+  if (isUp) await cordon(work, id);
+  await balanceOnce(work.cluster, settings);
+}
+
+async function cordon(work: NodeWork, id: number): Promise<void> {
+  work.say(`Cordoning broker ${id}, so that it gets no new replicas.`);
+  await work.cluster.confirmLease();
+  try {
+    await alterConfigs(work.client, brokerResource(id), { set: new Map([[cordonKey, '*']]) });
+  } catch (error) {
+    const errors: readonly number[] = [errorCode.INVALID_CONFIG, errorCode.INVALID_REQUEST];
+    if (!(error instanceof KafkaError && errors.includes(error.code))) throw error;
+    work.say(`Going on without a cordon, so new topics may still use the broker: ${error.text}`);
+  }
+}
+
+async function giveUpOneOfTwo(work: NodeWork, id: number, isUp: boolean): Promise<void> {
+  const key = 'controller.quorum.auto.join.enable';
+  if (isUp && (await readSetting(work, id, key)) === 'true') {
+    throw new CommandError(`Node ${id} is one of two voters, and would take its vote back. Restart it without ${key}.`);
+  }
+  await removeVoterOf(work, id);
+}
+
+async function stop(work: NodeWork, id: number, survey: ClusterSurvey, isBroker: boolean): Promise<void> {
+  const { stopWith } = work.flags;
+  const daemon = stopWith === undefined ? await localDaemon(work, id, survey.clusterId) : null;
+  await untilSafeToStop(work, id);
+  // The config outlives the registration, and only a broker that runs accepts a change to it.
+  if (isBroker) await uncordon(work, id, `Removing the cordon, so that a later broker ${id} does not inherit it.`);
+  if (stopWith !== undefined) await runShell(work, stopWith, id, await hostOf(work, id, survey));
+  else if (daemon !== null) await daemon.stop();
+  else work.say(`Stop node ${id} now, on its machine.`);
+  if (isBroker) return untilBrokerIs(work, id, 'down');
+  await work.waitFor(`controller ${id} is down`, async () => {
+    const voter = votersIn(await work.members()).find((each) => each.id === id);
+    return voter === undefined || voter.role === 'silent' ? null : 'it was heard in the last seconds';
+  });
+}
+
+async function unregister(work: NodeWork, id: number, isBroker: boolean, isVoter: boolean): Promise<void> {
+  work.say(`Removing the registration of node ${id}.`);
+  await work.cluster.confirmLease();
+  if (isBroker) {
+    await work.waitFor(`broker ${id} is unregistered`, async () => {
+      if (!(await work.survey()).brokers.some((each) => each.id === id)) return null;
+      const response = await work.client.call(apiKey.UnregisterBroker, { brokerId: id }, { controller: true });
+      if (response.errorCode !== errorCode.BROKER_ID_NOT_REGISTERED) {
+        refuseError(response.errorCode, `broker ${id}`, response.errorMessage);
+      }
+      return 'the brokers have not heard of it yet';
+    });
+  }
+  if (!isVoter) return;
+  try {
+    await unregisterController(work.client, id);
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    work.say(`The registration of controller ${id} stays, which does no harm: ${error.text}`);
+  }
+}

@@ -1,0 +1,121 @@
+import type { ThreadIndex } from '../../base/brands.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import { acquiredCount, type ShareDelivery, type ShareFetchParams } from '../../protocol/share-calls.ts';
+import { emptyBytes } from '../../protocol/types.ts';
+import type { BrokerServices } from '../services.ts';
+import { byOwner, giveBack, itemOf, type Placed } from './share-owners.ts';
+import type { Locked, MemberSession, SessionPartition } from './share-sessions.ts';
+
+type Part = readonly [ThreadIndex, readonly Placed<SessionPartition>[]];
+export type Gathered = Map<SessionPartition, ShareDelivery>;
+
+const ofDeadShard = {
+  errorCode: errorCode.UNKNOWN_SERVER_ERROR,
+  errorMessage: null,
+  records: emptyBytes,
+  acquired: [],
+};
+
+export function lockedIn(gathered: Gathered): Locked[] {
+  const locked: Locked[] = [];
+  for (const [{ topicId, partition }, { acquired }] of gathered) {
+    if (acquired.length > 0) locked.push({ topicId, partition, acquired });
+  }
+  return locked;
+}
+
+/**
+ * Collects the records of one ShareFetch from the shards that own its partitions. Its limits apply to all of them
+ * together, so they are first polled one at a time. If none has records, the fetch waits on all of them. The first
+ * response wins, and the records in later ones are released.
+ */
+export class DelayedShareFetch {
+  private readonly services: BrokerServices;
+  private readonly session: MemberSession;
+  private readonly parts: readonly Part[];
+  private readonly done: (gathered: Gathered) => void;
+  private readonly gathered: Gathered = new Map();
+  /** The requests in flight. */
+  private readonly open: { readonly owner: ThreadIndex; readonly fetchId: number }[] = [];
+  private params: ShareFetchParams;
+  private isOver = false;
+
+  constructor(
+    services: BrokerServices,
+    session: MemberSession,
+    partitions: readonly Placed<SessionPartition>[],
+    params: ShareFetchParams,
+    done: (gathered: Gathered) => void,
+  ) {
+    this.services = services;
+    this.session = session;
+    this.parts = [...byOwner(partitions)];
+    this.params = { ...params, minBytes: Math.ceil(params.minBytes / this.parts.length) };
+    this.done = done;
+  }
+
+  begin(): void {
+    this.session.stopFetch?.();
+    this.session.stopFetch = () => this.finish();
+    if (this.parts.length === 1) this.waitAtAll();
+    else this.askInTurn(0);
+  }
+
+  private askInTurn(index: number): void {
+    const part = this.parts[index];
+    if (part !== undefined && this.params.maxRecords > 0 && this.params.maxBytes > 0) {
+      this.ask(part, { ...this.params, waitMs: 0 }, () => this.askInTurn(index + 1));
+    } else if (this.gathered.size > 0 || this.params.waitMs <= 0) this.finish();
+    else this.waitAtAll();
+  }
+
+  private waitAtAll(): void {
+    let left = this.parts.length;
+    const onResponse = (): void => {
+      left -= 1;
+      if (left === 0 || this.gathered.size > 0 || this.params.minBytes <= 0) this.finish();
+    };
+    for (const part of this.parts) if (!this.isOver) this.ask(part, this.params, onResponse);
+  }
+
+  private ask([owner, placed]: Part, params: ShareFetchParams, onResponse: () => void): void {
+    const { shares, shard, shards } = this.services;
+    const { groupId, memberId } = this.session;
+    const asked = { owner, fetchId: shares.sessions.nextFetchId(shard, shards) };
+    const items = placed.map(itemOf);
+    this.open.push(asked);
+    shares.ask(
+      owner,
+      { kind: 'share', step: 'fetch', fetchId: asked.fetchId, groupId, memberId, items, params },
+      (response) => {
+        this.open.splice(this.open.indexOf(asked), 1);
+        const deliveries = response ?? placed.map((_, index) => ({ ...ofDeadShard, index }));
+        const into = this.isOver ? new Map() : this.gathered;
+        for (const delivery of deliveries) into.set(placed[delivery.index]!.about, delivery);
+        if (this.isOver) {
+          giveBack(this.services, this.session, lockedIn(into));
+          return;
+        }
+        for (const delivery of deliveries) this.subtract(delivery);
+        onResponse();
+      },
+    );
+  }
+
+  private subtract({ acquired, records }: ShareDelivery): void {
+    if (acquired.length === 0) return;
+    const maxRecords = this.params.maxRecords - acquiredCount(acquired);
+    const maxBytes = this.params.maxBytes - records.length;
+    this.params = { ...this.params, maxRecords, maxBytes, minBytes: 1, takesOneBatch: false };
+  }
+
+  private finish(): void {
+    if (this.isOver) return;
+    this.isOver = true;
+    this.session.stopFetch = undefined;
+    for (const { owner, fetchId } of [...this.open]) {
+      this.services.shares.ask(owner, { kind: 'share', step: 'stop', fetchId }, () => {});
+    }
+    this.done(this.gathered);
+  }
+}

@@ -1,0 +1,14 @@
+import type { Logger } from '../base/logger.ts';
+import type { Random } from '../base/random.ts';
+import { digests } from '../io/digests.ts';
+import { fetchToken } from '../io/oauth-token.ts';
+import type { BrokerConfig } from '../metadata/config/broker-config.ts';
+import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
+import { nodeAuthentication, type RpcAuthentication } from '../rpc/rpc-authentication.ts';
+
+/** How this node authenticates to controllers. */
+export function controllerAuthentication(config: BrokerConfig, random: Random, logger: Logger): RpcAuthentication {
+  const effective = resolveBroker(config, noDynamicConfigs);
+  const listenerName = config.controllerListenerNames[0] ?? '';
+  return nodeAuthentication({ listenerName, config: () => effective, digests, fetchToken, random, logger });
+}

@@ -1,0 +1,83 @@
+import type { NodeId, PartitionRow } from '../../base/brands.ts';
+import { sleepLimits } from '../../base/partition-limits.ts';
+import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import { submitAlterPartition } from '../alter-partition.ts';
+import type { ReplicaHost } from '../host.ts';
+import { Leadership } from '../leadership.ts';
+
+interface Joining {
+  readonly leadership: Leadership;
+  /** The partition epoch that the change was asked for in. */
+  readonly partitionEpoch: number;
+}
+
+/**
+ * Adds followers without a log to the ISR of partitions whose leader has no log either, without opening them. Each
+ * partition has one such change in flight at most. If the partition is opened meanwhile, it inherits the `Leadership`,
+ * so that its high watermark waits for a follower that may already be in the ISR.
+ */
+export class EmptyReplicaJoins {
+  private readonly metadata: SharedMetadata;
+  private readonly host: ReplicaHost;
+  private readonly joining = new Map<PartitionRow, Joining>();
+
+  constructor(metadata: SharedMetadata, host: ReplicaHost) {
+    this.metadata = metadata;
+    this.host = host;
+  }
+
+  leadershipOf(row: PartitionRow): Leadership | null {
+    return this.joining.get(row)?.leadership ?? null;
+  }
+
+  /** The partition has no log and no object here. If the change fails, the follower asks again. */
+  join(row: PartitionRow, leaderEpoch: number, follower: NodeId, brokerEpoch: number): void {
+    const { topics, partitions } = this.metadata;
+    const { nodeId, brokers, lagTimeMaxMs } = this.host.replication;
+    const term = partitions.leaderAndIsrOf(row);
+    this.check(row);
+    if (term.leader !== nodeId || term.leaderEpoch !== leaderEpoch || this.joining.has(row)) return;
+    // The number is limited, because other ISR changes queue behind these at the controller.
+    if (this.joining.size >= sleepLimits.joinsAtOnce) return;
+    const leadership = new Leadership(nodeId, brokers, lagTimeMaxMs);
+    const nowMs = this.host.clock.monotonicMs();
+    leadership.assign(term, 0, nowMs);
+    if (!leadership.fetched(follower, 0, 0, brokerEpoch, 0, nowMs) || leadership.expansion(follower, 0) === null)
+      return;
+    this.joining.set(row, { leadership, partitionEpoch: term.partitionEpoch });
+    const topicRow = partitions.topicRow(row);
+    const identity = { topicId: topics.idOf(topicRow), partition: partitions.partition(row) };
+    const current = (): Leadership | null => this.leadershipOf(row);
+    const holder = {
+      identity,
+      name: `${topics.nameOf(topicRow)}-${identity.partition}`,
+      isOnline: true,
+      get leadership() {
+        return current();
+      },
+    };
+    // If the partition was opened meanwhile, the image with the new ISR moves its high watermark.
+    submitAlterPartition(holder, this.host, () => {});
+  }
+
+  /** Forgets a change that the image has decided, or that the controller has rejected. */
+  check(row: PartitionRow): void {
+    const known = this.joining.get(row);
+    if (known === undefined) return;
+    const { leadership, partitionEpoch } = known;
+    const isRefused = !leadership.isChanging && leadership.partitionEpoch === partitionEpoch;
+    if (isRefused || this.metadata.partitions.partitionEpoch(row) > partitionEpoch) this.forget(row);
+  }
+
+  forget(row: PartitionRow): void {
+    this.joining.delete(row);
+  }
+
+  /** This is work for `Slices`. */
+  *checkAll(): Generator<void> {
+    for (const row of this.joining.keys()) {
+      this.check(row);
+      yield;
+    }
+  }
+}

@@ -1,0 +1,169 @@
+import { assert } from '../../base/assert.ts';
+import type { NodeId, PartitionRow } from '../../base/brands.ts';
+import { sleepLimits } from '../../base/partition-limits.ts';
+import type { WakeListCursor } from '../../protocol/wake-list.ts';
+import type { ReplicaHost } from '../host.ts';
+import type { Partition } from '../partition.ts';
+import type { InheritedState } from '../partition-replication.ts';
+import type { ShardReplicas, ShardReplicasOptions } from '../shard-replicas.ts';
+import { EmptyReplicaJoins } from './empty-replica-joins.ts';
+import type { SleepOptions } from './sleep-options.ts';
+import type { SleepStateHost } from './sleep-state.ts';
+import { SleepingFollowers } from './sleeping-followers.ts';
+import { WakeList } from './wake-list.ts';
+
+/**
+ * Lets the idle partitions of a shard sleep although they have other replicas (docs/decisions/0048); `Rest` has the
+ * states. Sleeping never decides what is committed: like a newly elected leader, a reopened one knows nothing about its
+ * followers until they fetch.
+ */
+export class SleepManager implements SleepStateHost {
+  readonly wakeList: WakeList;
+  readonly followers: SleepingFollowers;
+  private readonly replicas: ShardReplicas;
+  private readonly parts: ShardReplicasOptions;
+  private readonly host: ReplicaHost;
+  private readonly options: SleepOptions;
+  private readonly emptyReplicaJoins: EmptyReplicaJoins;
+  /** When each broker last polled the wake list. */
+  private readonly heardMs = new Map<NodeId, number>();
+  /**
+   * An upper bound for the time of the last transaction marker in any closed partition, on the clock that all threads
+   * share.
+   */
+  lastMarkerMs = 0;
+  private isChecking = false;
+
+  constructor(replicas: ShardReplicas, parts: ShardReplicasOptions, options: SleepOptions) {
+    this.replicas = replicas;
+    this.parts = parts;
+    this.host = parts.host;
+    this.options = options;
+    this.wakeList = new WakeList(parts.shard, 1 + parts.environment.random.below(0x7ffffffe));
+    this.followers = new SleepingFollowers(replicas, parts.host, options);
+    this.emptyReplicaJoins = new EmptyReplicaJoins(parts.metadata, parts.host);
+  }
+
+  /** What the next object of a partition must know from the time when it was closed. */
+  inheritedBy(row: PartitionRow): InheritedState {
+    return { leadership: this.emptyReplicaJoins.leadershipOf(row), markersKnownSinceMs: this.lastMarkerMs };
+  }
+
+  /** The partition has a new object, which has no role yet. */
+  made(partition: Partition): void {
+    partition.sleepState.begin(this);
+  }
+
+  /** The object of an idle partition is dropped. */
+  closed({ sleepState, hasOtherReplicas }: Partition): void {
+    assert(sleepState.isAsleep || !hasOtherReplicas, 'sleep: a replicated partition must be asleep when it is closed');
+    this.lastMarkerMs = Math.max(this.lastMarkerMs, sleepState.neededMs);
+  }
+
+  imageChanged(row: PartitionRow): void {
+    this.emptyReplicaJoins.check(row);
+  }
+
+  /** This node leads the partition. If it was awake as a follower, it stays awake and wakes the other replicas. */
+  leads(partition: Partition, replicas: readonly NodeId[]): void {
+    const { identity, sleepState } = partition;
+    this.followers.opened(identity.row);
+    if (sleepState.isAsleep || replicas.length === 1) this.wakeList.remove(identity.row);
+    else this.wakeList.add(identity.row, identity, replicas);
+  }
+
+  /** The partition fetches, at least until it has heard from its present leader. */
+  follows({ identity, sleepState }: Partition): void {
+    sleepState.wakeAsFollower();
+    this.wakeList.remove(identity.row);
+    this.followers.opened(identity.row);
+  }
+
+  /** This node no longer has the partition. */
+  forget(row: PartitionRow): void {
+    this.wakeList.remove(row);
+    this.emptyReplicaJoins.forget(row);
+    this.followers.forget(row);
+  }
+
+  /** The ISR of a partition that is not open is being changed. */
+  isJoining(row: PartitionRow): boolean {
+    return this.emptyReplicaJoins.leadershipOf(row) !== null;
+  }
+
+  /** Another shard wakes followers and fetches for these partitions from now on. */
+  released(rows: readonly PartitionRow[]): void {
+    this.wakeList.release(new Set(rows));
+    for (const row of rows) this.followers.forget(row);
+  }
+
+  onWoken(partition: Partition): void {
+    const { identity, leadership } = partition;
+    if (leadership === null || this.replicas.peek(identity.row) !== partition) return;
+    leadership.endSleep((id) => this.heardMs.get(id) ?? Number.NEGATIVE_INFINITY);
+    this.wakeList.add(identity.row, identity, [leadership.nodeId, ...leadership.followers.keys()]);
+  }
+
+  isIsrPublished({ identity, leadership }: Partition): boolean {
+    const published = this.parts.metadata.partitions.partitionEpoch(identity.row);
+    return leadership === null || (!leadership.isChanging && leadership.partitionEpoch <= published);
+  }
+
+  idleMs(): number {
+    return this.replicas.idleMs;
+  }
+
+  /** A follower waits for wake-ups: see `WakeList.wait`. */
+  wait(follower: NodeId, cursor: WakeListCursor, moved: () => void): (() => void) | undefined {
+    if (this.host.replication.brokers.isAlive(follower)) this.heardMs.set(follower, this.host.clock.monotonicMs());
+    return this.wakeList.wait(follower, cursor, moved);
+  }
+
+  /** A follower without a log asks to join the ISR. False: it has to fetch, because there may be records. */
+  join(row: PartitionRow, leaderEpoch: number, follower: NodeId, brokerEpoch: number): boolean {
+    const { replicas } = this;
+    if (!replicas.hasStarted(row)) return true;
+    if (replicas.isLive(row) || replicas.metadata.runtime.logDirectory(row) !== -1) return false;
+    this.emptyReplicaJoins.join(row, leaderEpoch, follower, brokerEpoch);
+    return true;
+  }
+
+  /** To be called about once a second. */
+  tick(): void {
+    this.followers.tick();
+    if (this.isChecking) return;
+    this.isChecking = true;
+    this.options.slices().run(this.checkAll(), () => {
+      this.isChecking = false;
+    });
+  }
+
+  private *checkAll(): Generator<void> {
+    yield* this.emptyReplicaJoins.checkAll();
+    for (const partition of this.replicas.live()) {
+      const { hasOtherReplicas, isOnline, isOpen, isToLead } = partition;
+      if (hasOtherReplicas && isOnline && isOpen && !isToLead) this.check(partition);
+      yield;
+    }
+  }
+
+  private check(partition: Partition): void {
+    const { identity, sleepState } = partition;
+    sleepState.check();
+    if (!sleepState.isAsleep && this.maySleep(partition)) {
+      sleepState.fallAsleep();
+      this.parts.followers?.remove(identity.row);
+    }
+    if (partition.role !== 'leader') return;
+    this.followers.endTurn(identity.row);
+    if (sleepState.isAsleep) this.wakeList.remove(identity.row);
+  }
+
+  private maySleep(partition: Partition): boolean {
+    if (partition.role === 'follower') return this.followers.maySleep(partition);
+    const { sleepState } = partition;
+    const isCrowded = this.replicas.liveCount > sleepLimits.crowdedReplicas;
+    const restMs = isCrowded ? Math.min(this.idleMs(), sleepLimits.crowdedSleepMs) : this.idleMs();
+    return this.host.sharedMs() - sleepState.neededMs >= restMs && sleepState.areFollowersCaughtUp;
+  }
+}

@@ -1,0 +1,56 @@
+import type { Logger } from '../base/logger.ts';
+import type { Random } from '../base/random.ts';
+import { type AskBroker, authenticate, renewalMs } from '../security/sasl/authenticate.ts';
+import { SaslRejection } from '../security/sasl/exchange.ts';
+import { type NodeClientsOptions, nodeClients } from '../security/sasl/node-clients.ts';
+import type { SaslConfig } from '../security/sasl/sasl-listeners.ts';
+
+/** How this node authenticates to the other nodes of one listener. */
+export interface RpcAuthentication {
+  /**
+   * Authenticates a connection. Resolves to the time until re-authentication is due, or null if authentication failed.
+   * Undefined if the listener requires no authentication.
+   */
+  begin(ask: AskBroker): Promise<number | null> | undefined;
+}
+
+/** The connection was lost before a response arrived. */
+export class LostConnection extends Error {}
+
+export interface NodeAuthenticationOptions extends Omit<NodeClientsOptions, 'config' | 'wasRefused'> {
+  readonly config: () => SaslConfig;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+export function nodeAuthentication({
+  config,
+  random,
+  logger,
+  ...others
+}: NodeAuthenticationOptions): RpcAuthentication {
+  let wasRefused = false;
+  const failed = (error: Error): null => {
+    wasRefused ||= error instanceof SaslRejection;
+    if (!(error instanceof LostConnection)) {
+      const { listenerName: listener } = others;
+      logger.warn(
+        { listener, reason: error.message },
+        'authentication failed: this node could not authenticate to another node',
+      );
+    }
+    return null;
+  };
+  return {
+    begin(ask) {
+      const clients = nodeClients({ ...others, config: config(), wasRefused });
+      return clients?.()
+        .then((client) => authenticate(ask, client))
+        .then((sessionMs) => {
+          wasRefused = false;
+          return renewalMs(sessionMs, random.below(1024) / 1024);
+        })
+        .catch(failed);
+    },
+  };
+}

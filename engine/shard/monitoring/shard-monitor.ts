@@ -1,0 +1,190 @@
+import type { Timer } from '../../base/clock.ts';
+import { countdown } from '../../base/countdown.ts';
+import type { Slices } from '../../base/slices.ts';
+import { ClientTelemetry } from '../../broker/client-telemetry.ts';
+import type { MonitoringServices } from '../../broker/monitoring-services.ts';
+import { TrafficCounts } from '../../broker/traffic-counts.ts';
+import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import { configResourceType } from '../../metadata/config/codes.ts';
+import type { ClusterView } from '../../metadata/delta.ts';
+import { scalarCell } from '../../metrics/cell-layout.ts';
+import { totalsOf, wholeGroups } from '../../metrics/lag.ts';
+import type { BrokerLoad, GroupTotals, ShardLoad } from '../../protocol/load-report.ts';
+import type { TierStatusResponse } from '../../protocol/tier-report.ts';
+import type { ReadPosition } from '../../protocol/unread-times.ts';
+import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { RpcAuthentication } from '../../rpc/rpc-authentication.ts';
+import { BrokerCalls } from '../broker-calls.ts';
+import type { GroupMachines } from '../groups/group-machines.ts';
+import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
+import type { MonitoringRequest, ShardResponse } from '../partitions/shard-requests.ts';
+import type { ShardTier } from '../remote/shard-tier.ts';
+import type { ResourceConfigTable } from '../resource-configs.ts';
+import type { ShardConfig } from '../shard-config.ts';
+import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
+import type { ShardShareState } from '../share-state/shard-share-state.ts';
+import { ConsumerLagFinder } from './consumer-lag.ts';
+import { askOwnersOf, findUnread, type UnreadResponse } from './local-unread.ts';
+import { monitoredGroups } from './monitored-groups.ts';
+import { askLeader } from './remote-unread.ts';
+
+/** The parts of a shard that are monitored. */
+export interface MonitoredShard {
+  readonly config: ShardConfig;
+  readonly replicas: ShardReplicas;
+  readonly replication: { readonly authentication: RpcAuthentication };
+  readonly groups: GroupMachines;
+  readonly shareState: ShardShareState;
+  readonly resourceConfigs: ResourceConfigTable;
+  readonly metadata: SharedMetadata;
+  readonly slices: Slices;
+  readonly requests: ShardRequests;
+  readonly tier: ShardTier | undefined;
+}
+
+/** Traffic is counted by partition and client until this long after the last request about it. */
+const countingMs = 15 * 60_000;
+/** For all shards together: what the thread that serves metrics can hold, and read with ease. */
+const positionsOfNode = 200_000;
+const pushedBytesPerSecond = 4 * 1024 * 1024;
+
+interface Counting {
+  readonly sinceMs: number;
+  readonly busyMs: number;
+  readonly requests: number;
+}
+
+/** A shard's monitoring: the consumer lag of its groups, its load, and client telemetry. */
+export class ShardMonitor implements MonitoringServices {
+  traffic: TrafficCounts | undefined;
+  readonly telemetry: ClientTelemetry | undefined;
+  readonly lag: ConsumerLagFinder;
+  private readonly shard: MonitoredShard;
+  private readonly start: ShardStart;
+  private readonly environment: ShardEnvironment;
+  /** Connections of its own, so that markers of transactions never wait for another broker's disk. */
+  private readonly calls: BrokerCalls | undefined;
+  private counting: Counting | undefined;
+  private countingEnd: Timer | undefined;
+
+  constructor(shard: MonitoredShard, start: ShardStart, environment: ShardEnvironment, cluster: () => ClusterView) {
+    this.shard = shard;
+    this.start = start;
+    this.environment = environment;
+    const { clock, connect, softwareVersion = 'unknown' } = environment;
+    const listener = shard.config.fixed.interBrokerListenerName;
+    const { authentication } = shard.replication;
+    const peers = { nodeId: start.nodeId, purpose: 'lag', softwareVersion, clock, authentication, listener, cluster };
+    this.calls = connect && new BrokerCalls({ ...peers, connect });
+    this.lag = this.createLagFinder();
+    this.telemetry = this.createTelemetry();
+  }
+
+  load(withGroups: boolean, onResponse: (load: BrokerLoad) => void): void {
+    const { placement } = this.shard.metadata;
+    const shards: (ShardLoad | null)[] = Array.from({ length: placement.runningShards }, () => null);
+    const oneDone = countdown(shards.length, () => onResponse({ shards, handoffs: placement.handoffs }));
+    for (const shard of shards.keys()) {
+      this.shard.requests.ask(shard, { kind: 'monitoring', about: 'load', withGroups }, (load) => {
+        shards[shard] = load ?? null;
+        oneDone();
+      });
+    }
+  }
+
+  tierStatus(onResponse: (response: TierStatusResponse | null) => void): void {
+    if (this.shard.tier === undefined) onResponse(null);
+    else this.shard.tier.status(onResponse);
+  }
+
+  unreadHere(positions: readonly ReadPosition[], onResponse: (responses: readonly UnreadResponse[]) => void): void {
+    const { metadata, requests } = this.shard;
+    askOwnersOf(
+      positions,
+      metadata,
+      (owner, own, done) => requests.ask(owner, { kind: 'monitoring', about: 'unread', positions: own }, done),
+      onResponse,
+    );
+  }
+
+  respond(request: MonitoringRequest, respond: (response: ShardResponse<MonitoringRequest>) => void): undefined {
+    const { start } = this;
+    const { metadata, slices } = this.shard;
+    const owner = { nodeId: start.nodeId, metadata, replicas: this.shard.replicas };
+    if (request.about === 'unread') findUnread(request.positions, owner, slices.walk(), respond);
+    else if (request.withGroups)
+      this.lag.find(({ groups }) => slices.run(this.ownLoad(wholeGroups(groups).map(totalsOf)), respond));
+    else slices.run(this.ownLoad([]), respond);
+  }
+
+  close(): void {
+    this.countingEnd?.cancel();
+    this.calls?.close();
+  }
+
+  private *ownLoad(groups: readonly GroupTotals[]): Generator<void, ShardLoad> {
+    const { start, environment } = this;
+    const { metadata } = this.shard;
+    const cells = new Float64Array(start.metrics);
+    const atMs = environment.sharedMs();
+    const busyMs = environment.loopTimes?.().busyMs ?? 0;
+    const requests = cells[scalarCell.requests]!;
+    const traffic = (this.traffic ??= new TrafficCounts());
+    const begun = (this.counting ??= { sinceMs: atMs, busyMs, requests });
+    this.countingEnd?.cancel();
+    this.countingEnd = environment.clock.schedule(countingMs, () => {
+      this.traffic = undefined;
+      this.counting = undefined;
+    });
+    return {
+      sinceMs: begun.sinceMs,
+      atMs,
+      busyMs: busyMs - begun.busyMs,
+      requests: requests - begun.requests,
+      connections: cells[scalarCell.openConnections]!,
+      groups,
+      clients: traffic.clients(),
+      partitions: yield* traffic.partitions(metadata.topics, metadata.partitions),
+    };
+  }
+
+  private createLagFinder(): ConsumerLagFinder {
+    const { start, environment } = this;
+    const { metadata, slices } = this.shard;
+    const { topics, partitions } = metadata;
+    return new ConsumerLagFinder({
+      clock: environment.clock,
+      slices,
+      maxPositions: Math.min(
+        this.shard.config.number('millrace.metrics.lag.offsets.max'),
+        positionsOfNode / this.shard.metadata.placement.homeShards,
+      ),
+      groups: () => monitoredGroups(this.shard.groups, this.shard.shareState, topics),
+      leaderOf: ({ topic, partition }) => {
+        const topicRow = topics.findByNameString(topic);
+        const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
+        return row < 0 ? -1 : partitions.leader(row);
+      },
+      ask: (leader, positions, onResponse) => {
+        if (leader === start.nodeId || this.calls === undefined) this.unreadHere(positions, onResponse);
+        else askLeader(this.calls, leader, positions, onResponse);
+      },
+    });
+  }
+
+  private createTelemetry(): ClientTelemetry | undefined {
+    const { config, resourceConfigs } = this.shard;
+    const { clock, random, checksum, compression, clientPushed: pushed } = this.environment;
+    if (pushed === undefined || !config.fixed.values.boolean('millrace.metrics.clients.enable')) return undefined;
+    return new ClientTelemetry({
+      clock,
+      random,
+      checksum,
+      compression,
+      pushed,
+      maxBytes: config.number('telemetry.max.bytes'),
+      bytesPerSecond: pushedBytesPerSecond / this.shard.metadata.placement.homeShards,
+      subscriptions: () => resourceConfigs.ofType(configResourceType.clientMetrics).values(),
+    });
+  }
+}

@@ -1,0 +1,259 @@
+import { countdown } from '../../base/countdown.ts';
+import { readerId } from '../../base/fetch-reader.ts';
+import { limits } from '../../base/limits.ts';
+import type {
+  AlterLogDirItem,
+  AlterLogDirResult,
+  DeleteRecordsItem,
+  DeleteRecordsResult,
+  EpochEndItem,
+  EpochEndResponse,
+  JoinItem,
+  ListOffsetsItem,
+  ListOffsetsResult,
+  LogSizeResponse,
+  PartitionItem,
+  PartitionRequest,
+  PartitionResponse,
+  ProducersItem,
+  ProducersResponse,
+  WakeListQuery,
+  WakeListResult,
+} from '../../broker/partition-requests.ts';
+import { lookupTimestamp, searchesRecord } from '../../log/offset-lookup.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import { restoreError } from '../../protocol/restore-error.ts';
+import { alterLogDirectory } from '../../replica/alter-log-directory.ts';
+import { findOffset } from '../../replica/find-offset.ts';
+import type { Partition } from '../../replica/partition.ts';
+import { consumerError, restoreStep } from '../../replica/restore.ts';
+import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+
+/** Serves other threads' requests about partitions that this shard owns: one result for each item, in order. */
+export function respondToPartitionRequest(
+  replicas: ShardReplicas,
+  request: PartitionRequest,
+  respond: (responses: PartitionResponse<PartitionRequest>) => void,
+): void {
+  switch (request.kind) {
+    case 'listOffsets':
+      forEach(
+        replicas,
+        request.items,
+        failedLookup,
+        respond,
+        (partition, item, done) => lookUpOffset(partition, item, request, done),
+        request.replicaId !== readerId.comparer,
+      );
+      break;
+    case 'epochEnds':
+      forEach(replicas, request.items, failedEpochEnd, respond, findEpochEnd);
+      break;
+    case 'deleteRecords':
+      forEach(replicas, request.items, failedDelete, respond, deleteRecords);
+      break;
+    case 'restore':
+      forEach(replicas, request.items, restoreError, respond, (partition, { step }, done) =>
+        restoreStep(partition, step, done),
+      );
+      break;
+    case 'producers':
+      forEach(
+        replicas,
+        request.items,
+        (code): ProducersResponse => ({ errorCode: code, producers: [] }),
+        respond,
+        describeProducers,
+      );
+      break;
+    case 'logSizes':
+      forEach(
+        replicas,
+        request.items,
+        (code): LogSizeResponse => ({ errorCode: code, sizeBytes: 0, logDirectory: -1 }),
+        respond,
+        sizeOf,
+      );
+      break;
+    case 'alterLogDirs':
+      alterLogDirs(replicas, request.items, respond);
+      break;
+    case 'joins':
+      respond(request.items.map((item) => join(replicas, item, request.follower, request.brokerEpoch)));
+      break;
+  }
+}
+
+/** The result cancels a wait. */
+export function respondToCallRequest(
+  { sleepManager }: ShardReplicas,
+  { step, follower, cursor }: WakeListQuery,
+  respond: (response: WakeListResult) => void,
+  sharedMs: () => number,
+): (() => void) | undefined {
+  if (step === 'wait' && sleepManager !== undefined) return sleepManager.wait(follower, cursor, () => respond(true));
+  respond(sleepManager && { ...sleepManager.wakeList.read(follower, cursor), readAtMs: sharedMs() });
+  return undefined;
+}
+
+function join(
+  { metadata, sleepManager }: ShardReplicas,
+  item: JoinItem,
+  follower: number,
+  brokerEpoch: number,
+): boolean {
+  const { row, topicGeneration, leaderEpoch } = item;
+  const isCurrent = metadata.partitions.isLive(row) && metadata.partitions.topicGeneration(row) === topicGeneration;
+  return isCurrent && sleepManager?.join(row, leaderEpoch, follower, brokerEpoch) === true;
+}
+
+function forEach<Item extends PartitionItem, Response>(
+  replicas: ShardReplicas,
+  items: readonly Item[],
+  failed: (code: number) => Response,
+  respond: (responses: Response[]) => void,
+  ask: (partition: Partition, item: Item, done: (response: Response) => void) => void,
+  onlyOfLeader = true,
+): void {
+  const responses: Response[] = new Array(items.length);
+  const one = countdown(items.length, () => respond(responses));
+  items.forEach((item, index) => {
+    const { row, topicGeneration } = item;
+    const partition = onlyOfLeader ? replicas.find(row, topicGeneration) : replicas.findReplica(row, topicGeneration);
+    if (typeof partition === 'number') {
+      responses[index] = failed(partition);
+      one();
+      return;
+    }
+    partition.whenOpen(() => {
+      const refused = partition.readError(-1, onlyOfLeader);
+      if (refused !== 0) {
+        responses[index] = failed(refused);
+        one();
+        return;
+      }
+      ask(partition, item, (given) => {
+        responses[index] = given;
+        one();
+      });
+    });
+  });
+}
+
+const failedLookup = (code: number): ListOffsetsResult => ({
+  errorCode: code,
+  offset: -1,
+  timestampMs: -1,
+  leaderEpoch: -1,
+});
+const failedEpochEnd = (code: number): EpochEndResponse => ({ errorCode: code, leaderEpoch: -1, endOffset: -1 });
+const failedDelete = (code: number): DeleteRecordsResult => ({ errorCode: code, lowWatermark: -1 });
+
+function lookUpOffset(
+  partition: Partition,
+  item: ListOffsetsItem,
+  request: Extract<PartitionRequest, { kind: 'listOffsets' }>,
+  done: (response: ListOffsetsResult) => void,
+): void {
+  const { readCommitted, replicaId } = request;
+  const refused =
+    partition.readError(item.currentLeaderEpoch, replicaId !== readerId.comparer) ||
+    (replicaId === readerId.consumer ? consumerError(partition) : 0);
+  if (refused !== 0) {
+    done(failedLookup(refused));
+    return;
+  }
+  const { log } = partition;
+  const isConsumer = replicaId === readerId.consumer;
+  const committed = readCommitted ? log.lastStableOffset : log.highWatermark;
+  const bound = isConsumer ? committed : log.logEndOffset;
+  const isUncertain = isConsumer && partition.isEndUncertain;
+  if (item.timestampMs === lookupTimestamp.latest) {
+    if (isUncertain) {
+      done(failedLookup(errorCode.OFFSET_NOT_AVAILABLE));
+      return;
+    }
+    done({ errorCode: 0, offset: bound, timestampMs: -1, leaderEpoch: partition.leaderEpoch });
+    return;
+  }
+  findOffset(partition, item.timestampMs, request.timeoutMs ?? 0, (found) => {
+    if (typeof found === 'number') {
+      done(failedLookup(found));
+      return;
+    }
+    // For this reader, records above the bound do not exist yet. Named positions in the log always do.
+    const hidden = searchesRecord(item.timestampMs) && found.offset >= bound;
+    done(
+      hidden
+        ? failedLookup(isUncertain ? errorCode.OFFSET_NOT_AVAILABLE : 0)
+        : { errorCode: 0, offset: found.offset, timestampMs: found.timestampMs, leaderEpoch: found.leaderEpoch },
+    );
+  });
+}
+
+function findEpochEnd(partition: Partition, item: EpochEndItem, done: (response: EpochEndResponse) => void): void {
+  const refused = partition.readError(item.currentLeaderEpoch) || consumerError(partition);
+  if (refused !== 0) {
+    done(failedEpochEnd(refused));
+    return;
+  }
+  const { epoch, endOffset } = partition.log.endOffsetFor(item.leaderEpoch);
+  done({ errorCode: 0, leaderEpoch: epoch, endOffset });
+}
+
+function deleteRecords(
+  partition: Partition,
+  item: DeleteRecordsItem,
+  done: (response: DeleteRecordsResult) => void,
+): void {
+  if (!partition.mayDeleteRecords) {
+    done(failedDelete(errorCode.POLICY_VIOLATION));
+    return;
+  }
+  const { log } = partition;
+  const offset = item.offset === -1 ? log.highWatermark : item.offset;
+  if (offset < 0 || offset > log.highWatermark) {
+    done(failedDelete(errorCode.OFFSET_OUT_OF_RANGE));
+    return;
+  }
+  partition.deleteRecordsBefore(offset, item.timeoutMs, (code, lowWatermark) =>
+    done({ errorCode: code, lowWatermark }),
+  );
+}
+
+function describeProducers(
+  partition: Partition,
+  item: ProducersItem,
+  done: (response: ProducersResponse) => void,
+): void {
+  const some = partition.log.producers.entries().entries().drop(item.skip).take(limits.producersPerResponse);
+  const producers = some.map(([producerId, entry]) => ({
+    producerId: BigInt(producerId),
+    producerEpoch: entry.epoch,
+    lastSequence: entry.lastSequence,
+    lastTimestampMs: entry.lastTimestampMs,
+    coordinatorEpoch: entry.coordinatorEpoch,
+    currentTxnStartOffset: entry.currentTxnFirstOffset,
+  }));
+  done({ errorCode: 0, producers: [...producers] });
+}
+
+function sizeOf(partition: Partition, _item: PartitionItem, done: (response: LogSizeResponse) => void): void {
+  done({ errorCode: 0, sizeBytes: partition.log.sizeBytes, logDirectory: partition.logDirectory });
+}
+
+/** In the order asked for, all at once. */
+function alterLogDirs(
+  replicas: ShardReplicas,
+  items: readonly AlterLogDirItem[],
+  respond: (responses: AlterLogDirResult[]) => void,
+): void {
+  const responses: AlterLogDirResult[] = new Array(items.length);
+  const oneDone = countdown(items.length, () => respond(responses));
+  items.forEach(({ topic, partition, directory }, index) => {
+    alterLogDirectory(replicas, topic, partition, directory, (code) => {
+      responses[index] = { errorCode: code };
+      oneDone();
+    });
+  });
+}

@@ -1,0 +1,457 @@
+/** What brokers ask of a controller over their lives, as `test/clients/controller-differential.test.ts` tells it. */
+
+import { type ControllerScenario, uuidOf } from '../support/apache/controller-scenario.ts';
+import { supportedFeatures } from '../support/worlds/controller-fixture.ts';
+
+export type Scenario = (scenario: ControllerScenario) => Promise<void>;
+
+const elrTopic = { 'min.insync.replicas': '2' };
+
+export const controllerScenarios: Readonly<Record<string, Scenario>> = {
+  'registrations are refused for what they say': async (scenario) => {
+    await scenario.register(11, { clusterId: 'bm90LXRoaXMtY2x1c3Rlcg' });
+    await scenario.register(11, { directories: [] });
+    await scenario.register(11, { directories: [uuidOf('d', 1), uuidOf('d', 1)] });
+    await scenario.register(11, { directories: ['AAAAAAAAAAAAAAAAAAAAAQ'] });
+    await scenario.register(11, { features: [] });
+    const old = { name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion: 20 };
+    await scenario.register(11, { features: [old] });
+    await scenario.register(11);
+    await scenario.register(12, { directories: [uuidOf('directory', 11)] });
+  },
+
+  'a registration lasts while its session does': async (scenario) => {
+    await scenario.register(11);
+    await scenario.register(11, { incarnation: 1 });
+    await scenario.heartbeat(11, { stale: true });
+    await scenario.heartbeat(11, { offset: 0n });
+    await scenario.heartbeat(11);
+    await scenario.register(11, { incarnation: 2 });
+    await scenario.register(11, { incarnation: 1, rack: 'b' });
+    await scenario.heartbeat(12);
+  },
+
+  'leaders move when brokers are fenced, and come back': async (scenario) => {
+    await scenario.start(11, 12, 13);
+    await scenario.createTopic('t', [
+      [11, 12, 13],
+      [12, 13, 11],
+    ]);
+    await scenario.heartbeat(11, { wantFence: true });
+    await scenario.heartbeat(12, { wantFence: true });
+    await scenario.heartbeat(13, { wantFence: true });
+    await scenario.heartbeat(12);
+    await scenario.heartbeat(13);
+    await scenario.heartbeat(11);
+  },
+
+  'who leaves below min.insync.replicas stays eligible': async (scenario) => {
+    await scenario.start(11, 12, 13);
+    await scenario.createTopic('t', [[11, 12, 13]], elrTopic);
+    await scenario.heartbeat(13, { wantFence: true });
+    await scenario.heartbeat(12, { wantFence: true });
+    await scenario.heartbeat(11, { wantFence: true });
+    await scenario.heartbeat(13);
+    await scenario.heartbeat(12);
+    await scenario.alterPartition(12, [{ topic: 't', leaderEpoch: 2, partitionEpoch: 4, isr: [12] }]);
+    await scenario.heartbeat(11);
+    await scenario.alterPartition(12, [{ topic: 't', leaderEpoch: 2, partitionEpoch: 4, isr: [12, 11] }]);
+  },
+
+  'a leader changes its ISR, and is refused where it may not': async (scenario) => {
+    await scenario.start(11, 12, 13);
+    await scenario.createTopic('t', [[11, 12, 13]], elrTopic);
+    const t = { topic: 't', leaderEpoch: 0, partitionEpoch: 0 };
+    await scenario.alterPartition(11, [{ ...t, isr: [11, 12] }]);
+    await scenario.alterPartition(11, [{ ...t, isr: [11] }]);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 1, isr: [11] }]);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 2, isr: [11, 12] }]);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 3, isr: [11, 12] }]);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 9, isr: [11] }]);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 3, leaderEpoch: 1, isr: [11] }]);
+    await scenario.alterPartition(12, [{ ...t, partitionEpoch: 3, isr: [11, 12] }]);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 3, isr: [12] }]);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 3, isr: [11, 14] }]);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 3, isr: [11, 11] }]);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 3, isr: [11], recovering: true }]);
+    await scenario.alterPartition(11, [{ ...t, partition: 7, isr: [11] }]);
+    await scenario.alterPartition(11, [{ ...t, topic: 'none', isr: [11] }]);
+    await scenario.heartbeat(12, { wantFence: true });
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 4, isr: [11, 12] }]);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 4, isr: [11, 13] }], 2);
+  },
+
+  'a broker that is registered anew is known by its new epoch': async (scenario) => {
+    await scenario.start(11, 12);
+    await scenario.createTopic('t', [[11, 12]]);
+    await scenario.register(12, { incarnation: 0, rack: 'r' });
+    await scenario.register(13);
+    await scenario.register(13, { incarnation: 1 });
+    await scenario.heartbeat(13);
+    await scenario.createTopic('u', [[11, 13]]);
+    const u = { topic: 'u', leaderEpoch: 0, partitionEpoch: 0 };
+    await scenario.alterPartition(11, [{ ...u, isr: [11, 13], stale: [13] }]);
+    await scenario.alterPartition(11, [{ ...u, isr: [11] }]);
+    await scenario.alterPartition(11, [{ ...u, partitionEpoch: 1, isr: [11, 13] }]);
+  },
+
+  'a broker shuts down when all others know': async (scenario) => {
+    await scenario.start(11, 12, 13);
+    await scenario.createTopic('t', [[11, 12, 13]], elrTopic);
+    await scenario.heartbeat(11, { wantShutDown: true });
+    await scenario.heartbeat(12, { offset: 1n });
+    await scenario.heartbeat(11, { wantShutDown: true });
+    await scenario.heartbeat(11);
+    await scenario.createTopic('u', [[11, 12]]);
+    await scenario.createTopic('v', [[11]]);
+    await scenario.heartbeat(12);
+    await scenario.heartbeat(13);
+    await scenario.shutDown(11);
+    await scenario.heartbeat(13, { wantShutDown: true });
+    await scenario.heartbeat(13, { wantShutDown: true, wantFence: true });
+  },
+
+  'a directory is lost, others are cordoned': async (scenario) => {
+    const [a, b] = [uuidOf('a', 11), uuidOf('b', 11)];
+    await scenario.register(11, { directories: [a, b] });
+    await scenario.heartbeat(11);
+    await scenario.start(12);
+    await scenario.createTopic('t', [[11, 12], [12, 11], [11]], elrTopic);
+    await scenario.heartbeat(11, { cordoned: [b] });
+    await scenario.heartbeat(11, { offline: [b], cordoned: [b] });
+    await scenario.heartbeat(11, { offline: [b], cordoned: null });
+    await scenario.heartbeat(11, { offline: [uuidOf('c', 11)] });
+  },
+
+  'a broker whose directories are all cordoned': async (scenario) => {
+    await scenario.start(11, 12);
+    await scenario.heartbeat(11, { cordoned: [uuidOf('directory', 11)] });
+    await scenario.createTopic('t', [[11, 12]]);
+    await scenario.createTopic('u', [[12]]);
+    await scenario.create('v', 1, 9);
+    await scenario.grow('u', 2, [[11]]);
+    await scenario.reassign('u', 0, [12, 11]);
+    await scenario.register(11, { rack: 'r' });
+    await scenario.heartbeat(11, { cordoned: null });
+    await scenario.heartbeat(11, { cordoned: [] });
+  },
+
+  'an unregistered broker is forgotten': async (scenario) => {
+    await scenario.start(11, 12);
+    await scenario.createTopic('t', [[11, 12], [11]], elrTopic);
+    await scenario.ask('unregister 11', 64, 0, { brokerId: 11 });
+    await scenario.ask('unregister 11', 64, 0, { brokerId: 11 });
+    await scenario.heartbeat(11);
+    await scenario.register(11, { incarnation: 1 });
+    await scenario.heartbeat(11);
+  },
+
+  'a broker that died loses what it was eligible for': async (scenario) => {
+    await scenario.start(11, 12);
+    await scenario.createTopic('t', [[11, 12]], elrTopic);
+    await scenario.heartbeat(12, { wantFence: true });
+    await scenario.heartbeat(11, { wantFence: true });
+    await scenario.ask('unregister 12', 64, 0, { brokerId: 12 });
+    await scenario.register(12, { incarnation: 1, previous: 'last' });
+    await scenario.heartbeat(12);
+    await scenario.ask('unregister 11', 64, 0, { brokerId: 11 });
+    await scenario.register(11, { incarnation: 1 });
+    await scenario.heartbeat(11);
+    await scenario.alterPartition(11, [{ topic: 't', leaderEpoch: 3, partitionEpoch: 6, isr: [11] }]);
+    await scenario.alterPartition(11, [{ topic: 't', leaderEpoch: 4, partitionEpoch: 6, isr: [11] }]);
+  },
+
+  'leaders are elected by wish': async (scenario) => {
+    await scenario.start(11, 12, 13);
+    await scenario.createTopic('t', [[11, 12], [12, 11], [13]]);
+    await scenario.heartbeat(11, { wantFence: true });
+    await scenario.elect(0, 't', [0, 1, 2, 3]);
+    await scenario.heartbeat(11);
+    await scenario.elect(0, 't', [0]);
+    await scenario.alterPartition(12, [{ topic: 't', leaderEpoch: 1, partitionEpoch: 1, isr: [12, 11] }]);
+    await scenario.elect(0, 't', [0, 0]);
+    await scenario.elect(0, 'none', [0]);
+    await scenario.elect(1, 't', [0, 2]);
+    await scenario.elect(7, 't', [0]);
+    await scenario.heartbeat(13, { wantFence: true });
+    await scenario.elect(1, 't', [2]);
+    await scenario.elect(0, null, []);
+    await scenario.elect(1, null, []);
+  },
+
+  'an unclean leader has to recover': async (scenario) => {
+    await scenario.start(11, 12);
+    await scenario.createTopic('t', [[11, 12]]);
+    await scenario.heartbeat(12, { wantFence: true });
+    await scenario.heartbeat(11, { wantFence: true });
+    await scenario.heartbeat(12);
+    await scenario.elect(0, 't', [0]);
+    await scenario.elect(1, 't', [0]);
+    const t = { topic: 't', leaderEpoch: 2, partitionEpoch: 4 };
+    await scenario.alterPartition(12, [{ ...t, isr: [12, 11], recovering: true }]);
+    await scenario.alterPartition(12, [{ ...t, isr: [12], recovering: true }]);
+    await scenario.alterPartition(12, [{ ...t, isr: [12] }]);
+    await scenario.heartbeat(11);
+    await scenario.alterPartition(12, [{ ...t, partitionEpoch: 5, isr: [12, 11] }]);
+    await scenario.alterPartition(12, [{ ...t, partitionEpoch: 4, isr: [12, 11] }]);
+    await scenario.alterPartition(12, [{ ...t, partitionEpoch: 3, isr: [12, 11] }]);
+  },
+
+  'where a topic allows it a leader is elected uncleanly at once': async (scenario) => {
+    await scenario.start(11, 12, 13);
+    await scenario.createTopic('t', [[11, 12, 13]], { 'unclean.leader.election.enable': 'true' });
+    await scenario.createTopic('u', [[11, 12]], { ...elrTopic, 'unclean.leader.election.enable': 'true' });
+    await scenario.alterPartition(11, [{ topic: 't', leaderEpoch: 0, partitionEpoch: 0, isr: [11] }]);
+    await scenario.alterPartition(11, [{ topic: 'u', leaderEpoch: 0, partitionEpoch: 0, isr: [11] }]);
+    await scenario.heartbeat(11, { wantFence: true });
+    await scenario.heartbeat(12, { wantFence: true });
+    await scenario.heartbeat(13, { wantFence: true });
+    await scenario.heartbeat(11);
+    await scenario.heartbeat(12);
+  },
+
+  'replicas are reassigned': async (scenario) => {
+    await scenario.start(11, 12, 13, 14);
+    await scenario.createTopic(
+      't',
+      [
+        [11, 12],
+        [12, 11],
+      ],
+      elrTopic,
+    );
+    await scenario.reassign('t', 0, [13, 14]);
+    await scenario.listReassignments(null);
+    await scenario.listReassignments({ t: [0, 1, 5], none: [0] });
+    const t = { topic: 't', leaderEpoch: 0, partitionEpoch: 1 };
+    await scenario.alterPartition(11, [{ ...t, isr: [11, 12, 13] }]);
+    await scenario.alterPartition(11, [{ ...t, partitionEpoch: 2, isr: [11, 12, 13, 14] }]);
+    await scenario.listReassignments(null);
+    await scenario.reassign('t', 1, [11, 12]);
+    await scenario.reassign('t', 1, [11, 12, 13]);
+    await scenario.reassign('t', 1, [11, 14]);
+    await scenario.listReassignments(null);
+    await scenario.reassign('t', 1, null);
+    await scenario.reassign('t', 1, null);
+    await scenario.listReassignments(null);
+  },
+
+  'reassignments are refused for what they say': async (scenario) => {
+    await scenario.start(11, 12, 13);
+    await scenario.createTopic('t', [[11, 12]]);
+    await scenario.reassign('none', 0, [11]);
+    await scenario.reassign('t', 5, [11]);
+    await scenario.reassign('t', 0, []);
+    await scenario.reassign('t', 0, [11, 11]);
+    await scenario.reassign('t', 0, [11, 99]);
+    await scenario.reassign('t', 0, [-1, 11]);
+    await scenario.reassign('t', 0, null);
+    await scenario.reassign('t', 0, [11], false);
+    await scenario.reassign('t', 0, [11, 12, 13], false);
+    await scenario.reassign('t', 0, [11, 13], false);
+    await scenario.reassign('t', 0, [12, 13], false);
+    await scenario.reassign('t', 0, [12], false);
+    await scenario.reassign('t', 0, null, false);
+  },
+
+  'a reassignment is replaced by another, of as many replicas': async (scenario) => {
+    await scenario.start(11, 12, 13, 14);
+    await scenario.createTopic('t', [[11, 12]]);
+    await scenario.reassign('t', 0, [11, 12, 13]);
+    await scenario.reassign('t', 0, [13, 14], false);
+    await scenario.reassign('t', 0, [11, 12, 14], false);
+    await scenario.reassign('t', 0, [14]);
+    await scenario.reassign('t', 0, [13, 14], false);
+    await scenario.reassign('t', 0, [13], false);
+    await scenario.listReassignments(null);
+  },
+
+  'a reassignment ends while a replica that stays is away, unless there are to be fewer': async (scenario) => {
+    await scenario.start(11, 12, 13, 14);
+    await scenario.createTopic('t', [
+      [11, 12, 13],
+      [11, 12, 13],
+    ]);
+    await scenario.createTopic('u', [[11, 13]]);
+    await scenario.heartbeat(12, { wantFence: true });
+    await scenario.reassign('t', 0, [11, 12, 14]);
+    await scenario.reassign('t', 1, [11, 12]);
+    await scenario.reassign('u', 0, [11, 12, 14]);
+    await scenario.listReassignments({ t: [0, 1], u: [0] });
+    const t = { topic: 't', leaderEpoch: 0, partitionEpoch: 2 };
+    await scenario.alterPartition(11, [
+      { ...t, isr: [11, 13, 14] },
+      { ...t, topic: 'u', partitionEpoch: 1, isr: [11, 13, 14] },
+    ]);
+    await scenario.listReassignments({ t: [0, 1], u: [0] });
+    await scenario.heartbeat(12);
+    await scenario.alterPartition(11, [{ ...t, partition: 1, isr: [11, 12, 13] }]);
+    await scenario.listReassignments({ t: [0, 1], u: [0] });
+  },
+
+  'a reassignment goes on while brokers die': async (scenario) => {
+    await scenario.start(11, 12, 13, 14);
+    await scenario.createTopic('t', [[11, 12]], elrTopic);
+    await scenario.reassign('t', 0, [13, 14]);
+    await scenario.alterPartition(11, [{ topic: 't', leaderEpoch: 0, partitionEpoch: 1, isr: [11, 12, 13] }]);
+    await scenario.heartbeat(11, { wantFence: true });
+    await scenario.heartbeat(12, { wantFence: true });
+    await scenario.reassign('t', 0, null);
+    await scenario.heartbeat(13, { wantFence: true });
+    await scenario.reassign('t', 0, null);
+    await scenario.heartbeat(12);
+    await scenario.listReassignments(null);
+  },
+
+  'brokers tell where replicas lie': async (scenario) => {
+    const [a, b, c] = [uuidOf('a', 11), uuidOf('b', 11), uuidOf('c', 11)];
+    await scenario.register(11, { directories: [a, b] });
+    await scenario.heartbeat(11);
+    await scenario.start(12);
+    await scenario.createTopic(
+      't',
+      [
+        [11, 12],
+        [12, 11],
+        [11, 12],
+      ],
+      elrTopic,
+    );
+    // Of whom nobody is eligible: a log that is gone keeps its broker so in Apache Kafka, and not here.
+    await scenario.createTopic('w', [
+      [11, 12],
+      [12, 11],
+    ]);
+    await scenario.assign(11, a, { t: [0, 1], w: [0, 1] });
+    await scenario.assign(11, a, { t: [0] });
+    await scenario.assign(11, b, { t: [2, 7], none: [0] });
+    await scenario.assign(12, uuidOf('directory', 12), { t: [0] });
+    await scenario.heartbeat(11, { offline: [b] });
+    await scenario.assign(11, c, { t: [0], w: [0] });
+    await scenario.assign(11, 'AAAAAAAAAAAAAAAAAAAAAg', { t: [1], w: [1] });
+    await scenario.createTopic('u', [[12]]);
+    await scenario.assign(11, a, { u: [0] });
+    await scenario.assign(11, a, { w: [0, 1] });
+    await scenario.heartbeat(11, { wantFence: true });
+    await scenario.heartbeat(11);
+  },
+
+  'partitions are added, replicas are placed': async (scenario) => {
+    await scenario.start(11, 12);
+    await scenario.createTopic('t', [[11, 12]]);
+    await scenario.grow('t', 3, [
+      [12, 11],
+      [11, 12],
+    ]);
+    await scenario.grow('t', 4, [[11]]);
+    await scenario.grow('t', 4, [[11, 99]]);
+    await scenario.grow('t', 4, [
+      [11, 12],
+      [12, 11],
+    ]);
+    await scenario.grow('t', 3, null);
+    await scenario.grow('t', 2, null);
+    await scenario.grow('none', 2, null);
+    await scenario.heartbeat(12, { wantFence: true });
+    await scenario.grow('t', 4, [[12, 11]]);
+    await scenario.heartbeat(11, { wantFence: true });
+    await scenario.grow('t', 5, [[12, 11]]);
+    await scenario.createTopic('u', [[11, 12]]);
+    await scenario.createTopic('u', [[11, 1], [1]]);
+    await scenario.createTopic('u', [[99]]);
+    await scenario.create('u', 1, 9);
+    await scenario.create('u', 1, 0);
+    await scenario.create('u', 0, 1);
+  },
+
+  'topics are deleted by name or by id, and not by both': async (scenario) => {
+    await scenario.start(11);
+    for (const name of ['a', 'b']) await scenario.createTopic(name, [[11]]);
+    const [a, idOfA] = [{ name: 'a' }, { idOf: 'a' }];
+    await scenario.delete(a, idOfA);
+    await scenario.delete(idOfA, a);
+    await scenario.delete(a, idOfA, idOfA);
+    await scenario.delete(a, idOfA, { name: 'b' });
+    await scenario.delete({ name: 'a', idOf: 'a' }, { name: 'a', idOf: 'a' }, {}, {});
+    await scenario.delete({ name: 'b' }, { idOf: 'b' }, { name: 'none' }, { idOf: 'none' });
+    await scenario.delete(a, a, idOfA);
+    await scenario.delete(a);
+  },
+
+  'configs of other nodes are taken': async (scenario) => {
+    await scenario.start(11);
+    const configure = async (resourceName: string, name: string, value: string, validateOnly: boolean) => {
+      const configs = [{ name, configOperation: 0, value }];
+      const request = { resources: [{ resourceType: 4, resourceName, configs }], validateOnly };
+      await scenario.ask(`configure broker ${resourceName}`, 44, 1, request);
+    };
+    for (const name of ['11', '99', '-1', 'x']) await configure(name, 'log.retention.ms', '5000', false);
+    // More than double of what the controller has: those who run with it are the brokers.
+    for (const name of ['', '11']) await configure(name, 'num.replica.fetchers', '8', true);
+  },
+
+  'min.insync.replicas changes under eligible leaders': async (scenario) => {
+    // Apache Kafka's controller stumbles over these brokers ever after: it forgets to clear an index of theirs.
+    await scenario.start(21, 22);
+    await scenario.createTopic('t', [[21, 22]], elrTopic);
+    await scenario.heartbeat(22, { wantFence: true });
+    const change = async (
+      resourceType: number,
+      resourceName: string,
+      configOperation: number,
+      value: string | null,
+    ) => {
+      const configs = [{ name: 'min.insync.replicas', configOperation, value }];
+      const request = { resources: [{ resourceType, resourceName, configs }], validateOnly: false };
+      await scenario.ask(`configure ${resourceType}:${resourceName}`, 44, 1, request);
+    };
+    await change(2, 't', 0, '3');
+    // Where there was something to clear, that was a change of the partition.
+    const t = { topic: 't', leaderEpoch: 0, isr: [21] };
+    await scenario.alterPartition(21, [{ ...t, partitionEpoch: 1 }]);
+    await scenario.alterPartition(21, [{ ...t, partitionEpoch: 2 }]);
+    await change(2, 't', 1, null);
+    await scenario.alterPartition(21, [{ ...t, partitionEpoch: 2 }]);
+    await scenario.heartbeat(21, { wantFence: true });
+    await change(4, '', 0, '2');
+    await scenario.heartbeat(21);
+    await change(4, '', 0, '1');
+    // Who may lead is forgotten, so nobody does: which epochs are known is told by the rejections.
+    await scenario.alterPartition(21, [{ ...t, leaderEpoch: 1, partitionEpoch: 4 }]);
+    await scenario.alterPartition(21, [{ ...t, leaderEpoch: 1, partitionEpoch: 5 }]);
+  },
+
+  'features are supported by every node, or not at all': async (scenario) => {
+    const update = async (feature: string, maxVersionLevel: number, upgradeType: number) => {
+      const featureUpdates = [{ feature, maxVersionLevel, upgradeType }];
+      const request = { timeoutMs: 10_000, featureUpdates, validateOnly: false };
+      await scenario.ask(`update ${feature} to ${maxVersionLevel}`, 57, 2, request);
+    };
+    const withStreams = (maxSupportedVersion: number) => [
+      ...supportedFeatures.filter(({ name }) => name !== 'streams.version'),
+      { name: 'streams.version', minSupportedVersion: 0, maxSupportedVersion },
+    ];
+    await update('streams.version', 0, 2);
+    await scenario.register(11, { features: withStreams(0) });
+    await update('streams.version', 1, 1);
+    await scenario.ask('unregister 11', 64, 0, { brokerId: 11 });
+    await update('streams.version', 1, 1);
+    await scenario.register(11, { features: withStreams(0) });
+    await scenario.register(11, { features: supportedFeatures.slice(0, 3) });
+    await update('streams.version', 0, 1);
+    await update('streams.version', 0, 3);
+    const controller = {
+      controllerId: 12,
+      incarnationId: uuidOf('controller', 12),
+      zkMigrationReady: false,
+      listeners: [{ name: 'CONTROLLER', host: '127.0.0.1', port: 9093, securityProtocol: 0 }],
+      features: supportedFeatures.slice(0, 3),
+    };
+    await scenario.ask('register controller 12', 70, 0, controller);
+    await update('streams.version', 1, 1);
+    await scenario.ask('register controller 12', 70, 0, { ...controller, features: withStreams(0) });
+    await update('streams.version', 1, 1);
+    await scenario.ask('register controller 12', 70, 0, { ...controller, features: supportedFeatures });
+    await update('streams.version', 1, 1);
+  },
+};

@@ -1,0 +1,162 @@
+import type { Clock } from '../../../engine/base/clock.ts';
+import type { PartitionLog } from '../../../engine/log/partition-log.ts';
+import { errorCode } from '../../../engine/protocol/errors.ts';
+import type { Append } from '../../../engine/replica/append.ts';
+import { AppendQueue, type AppendTarget } from '../../../engine/replica/append-queue.ts';
+import { FetchWaiters } from '../../../engine/replica/fetch-waiters.ts';
+import type { ReplicaHost } from '../../../engine/replica/host.ts';
+import { WaitingAppends } from '../../../engine/replica/waiting-appends.ts';
+import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { validationConfig } from '../../support/samples/validation-config.ts';
+import { LeaderLog } from './leader-log.ts';
+
+const validation = validationConfig();
+/** The usual time until all replicas in sync have a batch. */
+const replicationMs = 6;
+
+/** A partition from the view of the controller and of all replicas together. */
+export class SharedPartition {
+  readonly topic: string;
+  readonly index: number;
+  readonly row: number;
+  leader: number;
+  leaderEpoch = 0;
+  /** The number of batches that every replica in sync has, so that every leader has them. */
+  committed: number;
+  /** Replicas are missing, so nothing is committed until they are back. */
+  isShort = false;
+  readonly #first: readonly Uint8Array[];
+  #last: LedPartition | null = null;
+
+  /** @param first the batches that it has from the beginning. */
+  constructor(topic: string, index: number, row: number, leader: number, first: readonly Uint8Array[]) {
+    this.#first = first;
+    this.committed = first.length;
+    this.topic = topic;
+    this.index = index;
+    this.row = row;
+    this.leader = leader;
+  }
+
+  /** Followers copy from this leader from now on, unless they already know a later one. */
+  handTo(next: LedPartition): void {
+    if (next.leaderEpoch > (this.#last?.leaderEpoch ?? -1)) this.#last = next;
+  }
+
+  isLedBy(led: LedPartition): boolean {
+    return this.#last === led;
+  }
+
+  /** The batches of the next leader: all committed ones, and some of the others. */
+  batchesOfNext(random: SeededRandom): readonly Uint8Array[] {
+    const batches = this.#last?.log.batches ?? this.#first;
+    return batches.slice(0, this.committed + random.below(batches.length - this.committed + 1));
+  }
+}
+
+export interface LedPartitionOptions {
+  readonly shared: SharedPartition;
+  readonly leaderEpoch: number;
+  /** The node has followed another leader earlier in this life. */
+  readonly hasFollowed: boolean;
+  readonly host: Pick<ReplicaHost, 'checksum' | 'clock' | 'compression' | 'logger' | 'needsSubmit'>;
+  readonly random: SeededRandom;
+}
+
+/** A partition on its leader: the engine's queue of appends, over a log in memory. */
+export class LedPartition {
+  readonly log: LeaderLog;
+  readonly shared: SharedPartition;
+  readonly leaderEpoch: number;
+  readonly hasLog = true;
+  readonly markersKnownSinceMs: number;
+  readonly validation = validation;
+  readonly watches = new FetchWaiters();
+  readonly name: string;
+  readonly identity: { readonly row: number };
+  readonly #waiting: WaitingAppends;
+  readonly #queue: AppendQueue;
+  readonly #clock: Clock;
+  readonly #random: SeededRandom;
+  isOver = false;
+
+  constructor({ shared, leaderEpoch, hasFollowed, host, random }: LedPartitionOptions) {
+    const { clock } = host;
+    this.shared = shared;
+    this.leaderEpoch = leaderEpoch;
+    this.name = `${shared.topic}-${shared.index}`;
+    this.identity = { row: shared.row };
+    this.log = new LeaderLog(shared.batchesOfNext(random));
+    this.#clock = clock;
+    this.#random = random;
+    this.markersKnownSinceMs = hasFollowed ? clock.monotonicMs() : 0;
+    this.#waiting = new WaitingAppends(clock);
+    this.#queue = new AppendQueue(this as unknown as AppendTarget, host as ReplicaHost);
+    shared.handTo(this);
+    this.#replicate();
+  }
+
+  append(append: Append): void {
+    this.#queue.push(append);
+  }
+
+  appendError({ acks }: Append): number {
+    if (this.isOver) return errorCode.NOT_LEADER_OR_FOLLOWER;
+    return this.shared.isShort && acks === -1 ? errorCode.NOT_ENOUGH_REPLICAS : 0;
+  }
+
+  countAppended(): void {
+    // These values are not used.
+  }
+
+  written(appends: readonly Append[]): void {
+    if (this.isOver) {
+      for (const append of appends) append.fail(errorCode.NOT_LEADER_OR_FOLLOWER);
+      return;
+    }
+    for (const append of appends) this.#waiting.add(append);
+    this.#replicate();
+  }
+
+  #replicate(): void {
+    const count = this.log.batches.length;
+    const end = this.log.nextOffset;
+    const delayMs = this.#random.oneIn(20) ? this.#random.below(300) : 1 + this.#random.below(replicationMs);
+    this.#clock.schedule(delayMs, () => this.#commit(count, end));
+  }
+
+  #commit(count: number, end: number): void {
+    const { shared, log } = this;
+    if (this.isOver || !shared.isLedBy(this) || end < log.highWatermark) return;
+    if (shared.isShort) {
+      this.#replicate();
+      return;
+    }
+    shared.committed = Math.max(shared.committed, count);
+    log.moveTo(end);
+    this.#waiting.reached(end, 0);
+    this.watches.notify();
+  }
+
+  /** This node has learned that another one leads. */
+  end(): void {
+    this.isOver = true;
+    this.#queue.submit();
+    this.#waiting.failAll(errorCode.NOT_LEADER_OR_FOLLOWER);
+    this.watches.notify();
+  }
+
+  // The interface that the reader of an internal topic uses
+
+  whenOpen(action: () => void): void {
+    action();
+  }
+
+  readError(): number {
+    return this.isOver ? errorCode.NOT_LEADER_OR_FOLLOWER : 0;
+  }
+
+  hasLeft(_log: PartitionLog, _error: Error): boolean {
+    return false;
+  }
+}

@@ -1,0 +1,186 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  type BatchFacts,
+  type RestorePoint,
+  RestorePointFinder,
+} from '../../../../../cli/millrace/restore/restore-point.ts';
+import { Outcomes } from '../../../../../cli/millrace/restore/transactions.ts';
+import { byLength } from '../../../../support/nodes/run-length.ts';
+import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+
+type Written = Omit<BatchFacts, 'nextOffset'> & { readonly transaction?: number };
+
+const batch = (kind: BatchFacts['kind'], timeMs: number, producerEpoch = 0, producerId = 7n): Written => {
+  return { kind, timeMs, producerEpoch, producerId };
+};
+
+/** Each batch has one offset. */
+function decide(logs: readonly (readonly Written[])[], atMs: number) {
+  const cutters = logs.map((log) => {
+    const hasTransactions = log.some(({ kind }) => kind !== 'plain');
+    const cutter = new RestorePointFinder(atMs, 0, new Map(), hasTransactions);
+    for (const [offset, each] of log.entries()) if (!cutter.take({ ...each, nextOffset: offset + 1 })) break;
+    return cutter;
+  });
+  const outcomes = new Outcomes(cutters.flatMap((cutter) => cutter.evidence()));
+  return { cuts: cutters.map((cutter) => cutter.finish(outcomes)), isCertain: outcomes.isCertain(7n) };
+}
+
+const cut = (logs: readonly (readonly Written[])[], atMs: number): RestorePoint[] => decide(logs, atMs).cuts;
+
+const brief = (cuts: readonly RestorePoint[]): string[] =>
+  cuts.map(({ endOffset, closings }) =>
+    [endOffset, ...closings.map((each) => (each.isCommit ? 'commit' : 'abort'))].join(' '),
+  );
+
+test('a partition ends before its first batch with a later timestamp', () => {
+  const log = [10, 20, 30, 15].map((timeMs) => batch('plain', timeMs));
+  assert.deepEqual(
+    [5, 10, 29, 30].flatMap((atMs) => brief(cut([log], atMs))),
+    ['0', '1', '2', '4'],
+  );
+});
+
+test('a marker in time keeps a record before it whose timestamp is from the future', () => {
+  const log = [batch('plain', 9999), batch('data', 10), batch('commit', 20, 1), batch('plain', 40)];
+  assert.deepEqual(brief(cut([log], 30)), ['3']);
+  assert.deepEqual(brief(cut([log], 15)), ['0']);
+});
+
+for (const [protocol, step] of [
+  ['with an epoch for each transaction', 1],
+  ['with one epoch', 0],
+] as const) {
+  test(`${protocol}, a time between the markers of a transaction commits it everywhere`, () => {
+    const first = [
+      batch('data', 10),
+      batch('commit', 20, step),
+      batch('data', 30, step),
+      batch('commit', 40, 2 * step),
+    ];
+    const second = [
+      batch('data', 11),
+      batch('commit', 22, step),
+      batch('data', 31, step),
+      batch('commit', 42, 2 * step),
+    ];
+    assert.deepEqual(brief(cut([first, second], 19)), ['1 abort', '1 abort']);
+    assert.deepEqual(brief(cut([first, second], 21)), ['2', '1 commit']);
+    assert.deepEqual(brief(cut([first, second], 35)), ['3 abort', '3 abort']);
+  });
+}
+
+test('with one epoch and old timestamps, a marker belongs to the nearer one of another partition', () => {
+  const logs = [0, 2].map((lateMs) =>
+    [20, 40].flatMap((timeMs) => [batch('data', 1), batch('commit', timeMs + lateMs)]),
+  );
+  logs[0]![3] = batch('commit', 44);
+  assert.deepEqual(brief(cut(logs, 21)), ['3 abort', '1 commit']);
+  assert.deepEqual(brief(cut(logs, 30)), ['3 abort', '3 abort']);
+});
+
+test('with one epoch, a record that is stamped before the previous marker does not commit half of its transaction', () => {
+  const earlier = [batch('data', 5), batch('commit', 10)];
+  const outcome = (...others: Written[][]) => {
+    const { cuts, isCertain } = decide([earlier, ...others], 400);
+    return [...brief(cuts).slice(1), isCertain];
+  };
+  for (const [debitMs, creditMs] of [
+    [700, 700],
+    [700, 703],
+    [703, 700],
+  ] as const) {
+    const debit = [batch('data', 9), batch('commit', debitMs)];
+    assert.deepEqual(outcome(debit, [batch('data', 110), batch('commit', creditMs)]), ['1 abort', '1 abort', true]);
+  }
+  // These markers may also be late ones of the first transaction.
+  const late = [batch('data', 9), batch('commit', 700)];
+  assert.deepEqual(outcome(late), ['1 abort', false]);
+  assert.deepEqual(outcome(late, [batch('data', 110), batch('commit', 900)]), ['1 abort', '1 abort', false]);
+});
+
+test('with one epoch, a producer whose clock is ahead gets its transaction committed everywhere', () => {
+  const logs = [20, 21].map((timeMs, index) => [batch('data', index === 0 ? 10 : 500), batch('commit', timeMs)]);
+  assert.deepEqual(brief(cut(logs, 20)), ['2', '1 commit']);
+});
+
+test('a transaction that is aborted in one partition is not committed in another', () => {
+  const logs = [20, 22].map((timeMs) => [batch('data', 10), batch('abort', timeMs, 1)]);
+  assert.deepEqual(brief(cut(logs, 21)), ['2', '1 abort']);
+});
+
+/** Producers write and end transactions in turns; each step takes a millisecond, also each marker. */
+function randomHistory(random: SeededRandom, hasOwnEpochs: boolean) {
+  const logs: Written[][] = [[], [], []];
+  const commitsMs = new Map<number, number>();
+  const producers = [1n, 2n, 3n].map((producerId, transaction) => {
+    return {
+      producerId,
+      transaction,
+      epoch: 0,
+      partitions: new Set<number>(),
+      ending: null as 'commit' | 'abort' | null,
+    };
+  });
+  let [nowMs, transactionCount] = [0, producers.length];
+  for (; nowMs < 150 || producers.some(({ ending }) => ending !== null); nowMs++) {
+    const producer = producers[random.below(producers.length)]!;
+    const { producerId, transaction, epoch, partitions } = producer;
+    if (producer.ending === null && partitions.size > 0 && random.oneIn(3))
+      producer.ending = random.oneIn(4) ? 'abort' : 'commit';
+    if (producer.ending !== null) {
+      const partition = [...partitions][random.below(partitions.size)]!;
+      logs[partition]!.push(batch(producer.ending, nowMs, epoch + Number(hasOwnEpochs), producerId));
+      if (producer.ending === 'commit' && !commitsMs.has(transaction)) commitsMs.set(transaction, nowMs);
+      partitions.delete(partition);
+      if (partitions.size > 0) continue;
+      Object.assign(producer, { ending: null, epoch: epoch + Number(hasOwnEpochs), transaction: transactionCount++ });
+      continue;
+    }
+    const partition = random.below(logs.length);
+    // Clocks of producers may be wrong. The old protocol needs them to be right.
+    const timeMs = nowMs + (hasOwnEpochs && random.oneIn(10) ? random.below(60) - 30 : 0);
+    if (random.oneIn(4)) logs[partition]!.push(batch('plain', timeMs, -1, -1n));
+    else {
+      logs[partition]!.push({ ...batch('data', timeMs, epoch, producerId), transaction });
+      partitions.add(partition);
+    }
+  }
+  return { logs, commitsMs, endMs: nowMs };
+}
+
+/** The batches of transactions that a reader of committed records gets. */
+function committedIn(log: readonly Written[], { endOffset, closings }: RestorePoint): Written[] {
+  const markers = closings.map(({ isCommit, producerId }) => batch(isCommit ? 'commit' : 'abort', 0, 0, producerId));
+  let open: Written[] = [];
+  const committed: Written[] = [];
+  for (const each of [...log.slice(0, endOffset), ...markers]) {
+    if (each.kind === 'data') open.push(each);
+    if (each.kind === 'commit') committed.push(...open.filter(({ producerId }) => producerId === each.producerId));
+    if (each.kind === 'commit' || each.kind === 'abort')
+      open = open.filter(({ producerId }) => producerId !== each.producerId);
+  }
+  assert.deepEqual(open, [], 'no transaction stays open');
+  return committed.sort((a, b) => log.indexOf(a) - log.indexOf(b));
+}
+
+for (const hasOwnEpochs of [true, false]) {
+  test(`random histories ${hasOwnEpochs ? 'with' : 'without'} KIP-890: exactly what was committed by then is read`, () => {
+    const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
+    for (let seed = firstSeed; seed < firstSeed + byLength(20, 1000); seed++) {
+      const { logs, commitsMs, endMs } = randomHistory(new SeededRandom(seed), hasOwnEpochs);
+      for (let atMs = 0; atMs < endMs; atMs++) {
+        const isInTime = ({ transaction }: Written) => (commitsMs.get(transaction ?? -1) ?? endMs) <= atMs;
+        for (const [index, each] of cut(logs, atMs).entries()) {
+          const log = logs[index]!;
+          assert.deepEqual(
+            committedIn(log, each),
+            log.filter(isInTime),
+            `seed ${seed}, time ${atMs}, partition ${index}`,
+          );
+        }
+      }
+    }
+  });
+}

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { responsesInOrder } from '../../../../gateway/rest/v3/responses-in-order.ts';
+
+/** Work whose responses come when the test says so. */
+function workOf(count: number) {
+  const begun: PromiseWithResolvers<number>[] = [];
+  let isRead = false;
+  async function* items(): AsyncGenerator<number, void, void> {
+    try {
+      for (let index = 0; index < count; index++) yield index;
+    } finally {
+      isRead = true;
+    }
+  }
+  const begin = async () => {
+    const work = Promise.withResolvers<number>();
+    begun.push(work);
+    return { response: work.promise, size: 10 };
+  };
+  return { items: items(), begin, begun, isRead: () => isRead };
+}
+
+/** Long enough for everything that needs no response. */
+async function rest(): Promise<void> {
+  for (let index = 0; index < 20; index++) await turn();
+}
+
+test('items begin without waiting for responses, which come in the order of the items', async () => {
+  const { items, begin, begun } = workOf(5);
+  const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 1000 });
+  const first = responses.next();
+  await rest();
+  assert.equal(begun.length, 3);
+  begun[1]!.resolve(1);
+  begun[2]!.resolve(2);
+  await rest();
+  assert.equal(begun.length, 3);
+  begun[0]!.resolve(0);
+  assert.deepEqual((await first).value, [0, 1, 2]);
+  const next = responses.next();
+  await rest();
+  assert.equal(begun.length, 5);
+  begun[3]!.resolve(3);
+  assert.deepEqual((await next).value, [3]);
+  begun[4]!.resolve(4);
+  assert.deepEqual((await responses.next()).value, [4]);
+  assert.equal((await responses.next()).done, true);
+});
+
+test('items that are large together wait for each other', async () => {
+  const { items, begin, begun } = workOf(5);
+  const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 15 });
+  const first = responses.next();
+  await rest();
+  assert.equal(begun.length, 2);
+  begun[0]!.resolve(0);
+  assert.deepEqual((await first).value, [0]);
+  await rest();
+  assert.equal(begun.length, 3);
+});
+
+test('an error comes after the responses before it, and ends the work', async () => {
+  const { items, begin, begun, isRead } = workOf(9);
+  const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 1000 });
+  const first = responses.next();
+  await rest();
+  begun[1]!.reject(new Error('broken'));
+  begun[0]!.resolve(0);
+  assert.deepEqual((await first).value, [0]);
+  await assert.rejects(responses.next(), /broken/);
+  await rest();
+  assert.ok(isRead());
+  assert.ok(begun.length < 9);
+});

@@ -19,6 +19,12 @@ export const bans: readonly Ban[] = [
   },
   { pattern: /\b(?:test|it|describe)\.(?:only|todo)\(/, instead: 'a test that runs', scope: 'all' },
   { pattern: /\.skip\(['"]/, instead: 'skipForWant, which does not skip where nothing may be missing', scope: 'all' },
+  {
+    pattern:
+      /\b(?:most(?!Lagging)|least(?!Busy))[A-Z]|[a-z](?<!'No)(?:Answer|Question|Refusal|Upkeep|LogIn)s?(?![a-z.'])/,
+    instead: "Kafka's term: max, min, response, request, error, maintenance, authentication",
+    scope: 'all',
+  },
   { pattern: /\bDate\.now\(|\bnew Date\(\)/, instead: 'the injected Clock', scope: 'pure' },
   { pattern: /\bMath\.random\(/, instead: 'the injected Random', scope: 'pure' },
   { pattern: /\bperformance\.now\(/, instead: 'the injected Clock', scope: 'pure' },

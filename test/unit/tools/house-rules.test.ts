@@ -60,6 +60,8 @@ test('the tidy rules see what they ban', () => {
   const fields = 'class A {\n  readonly #a = 1;\n  private b = 2;\n}\n';
   assert.equal(tidy('client/x.ts', fields, false).length, 1);
   assert.equal(tidy('engine/x.ts', fields, true).length, 0);
+  assert.equal(tidy('x.ts', `const ${'most'}Rows = read${'Answer'}();\n`, false).length, 1);
+  assert.equal(tidy('x.ts', 'const maxRows = readResponse(atMost);\n', false).length, 0);
 });
 
 test('types and classes have names of their own', () => {

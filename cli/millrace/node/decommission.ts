@@ -1,4 +1,4 @@
-/** `millrace node drain`: a node gives its partitions away, and may then leave the cluster. */
+/** `millrace node drain`: reassigns a node's partitions, and can then decommission the node. */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { alterConfigs } from '../../../client/alter-configs.ts';

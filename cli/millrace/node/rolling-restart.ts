@@ -1,4 +1,7 @@
-/** `millrace node restart`: nodes stop and start one after the other, each when the cluster can do without it. */
+/**
+ * `millrace node restart`: a rolling restart or rolling upgrade. Nodes stop and start one at a time, each when the
+ * cluster can do without it.
+ */
 
 import { CommandError } from '../../kit/command-error.ts';
 import type { ClusterSurvey } from '../balance/survey.ts';

@@ -1,4 +1,4 @@
-/** `millrace backup restore` */
+/** `millrace backup restore`: disaster recovery of a whole cluster, or a point-in-time restore of some topics. */
 
 import type { Command } from 'commander';
 import type { Client } from '../../../client/client.ts';

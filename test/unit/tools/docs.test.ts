@@ -70,20 +70,21 @@ test('the index links to every page of the manual', () => {
   );
 });
 
-test("operators' search terms appear in a heading of the right page", () => {
+test("operators' search terms appear in a heading of the right page, and in the right source file", () => {
   const expected = {
-    truncation: 'failures',
-    'authentication failed': 'troubleshooting',
-    'consumer lag': 'monitoring',
-    decommission: 'nodes',
-    'disaster recovery': 'restore',
-    'rolling upgrade': 'upgrades',
-    reassignment: 'balancing',
-    'under-replicated': 'troubleshooting',
-    fencing: 'failures',
-    backpressure: 'tuning',
+    truncation: ['failures', 'engine/log/truncation.ts'],
+    'authentication failed': ['troubleshooting', 'engine/broker/sasl-authentication.ts'],
+    'consumer lag': ['monitoring', 'engine/shard/monitoring/consumer-lag.ts'],
+    decommission: ['nodes', 'cli/millrace/node/decommission.ts'],
+    'disaster recovery': ['restore', 'cli/millrace/restore/command.ts'],
+    'rolling upgrade': ['upgrades', 'cli/millrace/node/rolling-restart.ts'],
+    reassignment: ['balancing', 'engine/controller/reassignment.ts'],
+    'under-replicated': ['troubleshooting', 'engine/metrics/collect-partitions.ts'],
+    fencing: ['failures', 'engine/controller/broker-fencing.ts'],
+    backpressure: ['tuning', 'engine/connections/connections.ts'],
   };
-  for (const [term, page] of Object.entries(expected)) {
+  for (const [term, [page, source]] of Object.entries(expected)) {
+    assert.ok(readSource(source).toLowerCase().includes(term), `${source}: ${term}`);
     assert.match(readSource(`docs/operations/${page}.md`), new RegExp(`^#+ .*${term}`, 'im'), `${page}: ${term}`);
   }
 });

@@ -73,8 +73,8 @@ export class Progress {
     const leftSeconds = this.allSeconds - this.doneSeconds;
     if (leftSeconds <= 0) return '';
     const goneSeconds = (this.nowMs() - this.startedAtMs) / 1000;
-    const pace = this.doneSeconds > 0 ? goneSeconds / this.doneSeconds : 1;
-    return `, about ${showSeconds(leftSeconds * pace)} left`;
+    const slowdown = this.doneSeconds > 0 ? goneSeconds / this.doneSeconds : 1;
+    return `, about ${showSeconds(leftSeconds * slowdown)} left`;
   }
 }
 

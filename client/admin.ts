@@ -80,7 +80,7 @@ export class Admin {
     }
   }
 
-  /** Offsets of places in partitions, in the order of the questions. Throws KafkaError. */
+  /** Offsets of places in partitions, in the order of the queries. Throws KafkaError. */
   offsets(requests: readonly OffsetRequest[], isolation: IsolationLevel = 'read_uncommitted'): Promise<FoundOffset[]> {
     return allOrError(listOffsets(this.cluster, requests, isolation, true));
   }

@@ -42,7 +42,7 @@ interface Waiting {
 }
 
 /**
- * One connection to a broker. Requests may be sent before earlier ones get responses; responses come in the order of
+ * One connection to a broker. Requests may be sent before earlier responses arrive; responses come in the order of
  * the requests. A request that gets no response in time ends the connection, and with it those behind it.
  */
 export class ClientConnection implements AsyncDisposable {
@@ -115,7 +115,7 @@ export class ClientConnection implements AsyncDisposable {
     return this.end !== null;
   }
 
-  /** Logs in with SASL, and again before the session ends. Throws KafkaError or NoResponse. */
+  /** Authenticates with SASL, and again before the session ends. Throws KafkaError or NoResponse. */
   async authenticate(clients: SaslClients): Promise<void> {
     const { requestTimeoutMs } = this.options;
     const ask: AskBroker = (apiKey, version, body) => this.exchangeNow(apiKey, version, body, requestTimeoutMs);

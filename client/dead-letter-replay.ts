@@ -127,7 +127,7 @@ async function route(
   if (found.record === null) return missing(found.problem, target);
   // With --to, a forged letter without a copy could still have a record of any topic copied there.
   if (to === undefined || (!hasRecord && to !== target)) {
-    let error = await targets.refusal(letter);
+    let error = await targets.replayError(letter);
     if (error === null && retryTopic === null && !found.isFromSource) error = await targets.copyError(topic);
     if (error !== null) {
       const isUsable = (await targets.topicError(target!)) === null;

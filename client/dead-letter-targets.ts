@@ -46,7 +46,7 @@ export class ReplayTargets {
   }
 
   /** Why the letter does not go to the topic that it names. */
-  async refusal({ target, retryTopic, group }: StoredLetter): Promise<string | null> {
+  async replayError({ target, retryTopic, group }: StoredLetter): Promise<string | null> {
     if (target === null) return 'the letter names no topic';
     const unusable = await this.topicError(target);
     if (unusable !== null) return unusable;

@@ -101,7 +101,7 @@ export async function listDeadLetters(client: Client, name: string, search: Lett
     if (letters.length >= limit || bytes > pageBytes) {
       return { letters, next: { partition: letter.partition, offset: letter.offset } };
     }
-    letters.push({ ...letter, replayedMs, refusal: await targets.refusal(letter) });
+    letters.push({ ...letter, replayedMs, refusal: await targets.replayError(letter) });
     bytes += sizeOfRecord(letter);
   }
   return { letters, next: null };
@@ -121,7 +121,7 @@ export async function readDeadLetter(
     refuseError(errorCode.TOPIC_AUTHORIZATION_FAILED, `topic ${letter.target}`);
   }
   const replayedMs = await (await readReplays(client, topic, sources)).replayedMs(letter);
-  const error = await new ReplayTargets(client, name).refusal(letter);
+  const error = await new ReplayTargets(client, name).replayError(letter);
   return { letter: { ...letter, replayedMs, refusal: error }, record: found.record };
 }
 

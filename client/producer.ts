@@ -31,7 +31,7 @@ export interface ProducerSettings {
   readonly batchBytes?: number;
   /**
    * A batch holds so many bytes before compression, or one record that is larger: more than `batchBytes` where records
-   * come faster than they get responses. By default as many.
+   * come faster than they are acknowledged. By default as many.
    */
   readonly maxBatchBytes?: number;
   /** Whether brokers drop a batch that comes twice after a lost response. Only with acks=all. */
@@ -176,7 +176,7 @@ export class Producer implements AsyncDisposable {
     }
     const waiters = [...this.waiters];
     this.waiters.clear();
-    for (const watcher of waiters) watcher();
+    for (const waiter of waiters) waiter();
   }
 
   private async lookUp(topic: string, first: PendingRecord): Promise<void> {

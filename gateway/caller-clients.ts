@@ -29,7 +29,7 @@ export interface SessionLimits {
   /** A session that no request uses for this long is closed. */
   readonly idleMs: number;
   readonly maxSessions: number;
-  /** After this time a caller logs in again, because its password may be changed or its token revoked. */
+  /** After this time a caller authenticates again, because its password may be changed or its token revoked. */
   readonly checkMs: number;
 }
 

@@ -25,10 +25,10 @@ static inline char *take_text(napi_env env, napi_value text) {
   return taken;
 }
 
-/* Gives the work to libuv's pool, and returns the promise of `answer`. NULL: the work is deleted, and an error thrown. */
-static inline napi_value queue_work(napi_env env, napi_async_work work, napi_deferred *answer) {
+/* Gives the work to libuv's pool, and returns the promise of `deferred`. NULL: the work is deleted, and an error thrown. */
+static inline napi_value queue_work(napi_env env, napi_async_work work, napi_deferred *deferred) {
   napi_value promise;
-  if (napi_create_promise(env, answer, &promise) == napi_ok && napi_queue_async_work(env, work) == napi_ok) return promise;
+  if (napi_create_promise(env, deferred, &promise) == napi_ok && napi_queue_async_work(env, work) == napi_ok) return promise;
   napi_delete_async_work(env, work);
   napi_throw_error(env, NULL, "libuv's pool takes nothing");
   return NULL;

@@ -8,7 +8,7 @@
  * Another tells whether a part of a file is in the page cache, so that reading it does not wait for a disk
  * (engine/io/disk/real-disk.ts).
  *
- * Two tell whether the machine at the other end of a connection still answers (engine/io/net/host-line.ts).
+ * Two tell whether the machine at the other end of a connection still responds (engine/io/net/host-line.ts).
  */
 #define _GNU_SOURCE
 #define NAPI_VERSION 8
@@ -62,13 +62,13 @@ static void close_offers(void *env) {
 
 #define MOST_ARGUMENTS 3
 
-/* Reads the integers that JavaScript passed. False: there are not `wanted` integers, and `refusal` was thrown. */
-static int read_numbers(napi_env env, napi_callback_info info, size_t wanted, int64_t *numbers, const char *refusal) {
+/* Reads the integers that JavaScript passed. False: there are not `wanted` integers, and `usage` was thrown. */
+static int read_numbers(napi_env env, napi_callback_info info, size_t wanted, int64_t *numbers, const char *usage) {
   napi_value given[MOST_ARGUMENTS];
   size_t count = MOST_ARGUMENTS;
   int are_well = napi_get_cb_info(env, info, &count, given, NULL, NULL) == napi_ok && count >= wanted;
   for (size_t i = 0; are_well && i < wanted; i++) are_well = napi_get_value_int64(env, given[i], &numbers[i]) == napi_ok;
-  if (!are_well) napi_throw_range_error(env, NULL, refusal);
+  if (!are_well) napi_throw_range_error(env, NULL, usage);
   return are_well;
 }
 
@@ -126,13 +126,13 @@ static napi_value call_close(napi_env env, napi_callback_info info) {
 
 /* isCached(fd, positionBytes, lengthBytes): false also if the kernel does not tell; true for a length of 0 */
 static napi_value call_is_cached(napi_env env, napi_callback_info info) {
-  static const char refusal[] = "isCached takes a descriptor, a position and a length";
+  static const char usage[] = "isCached takes a descriptor, a position and a length";
   napi_value value;
   int64_t given[3];
-  if (!read_numbers(env, info, 3, given, refusal)) return NULL;
+  if (!read_numbers(env, info, 3, given, usage)) return NULL;
   int64_t position = given[1], length = given[2];
   if (position < 0 || length < 0) {
-    napi_throw_range_error(env, NULL, refusal);
+    napi_throw_range_error(env, NULL, usage);
     return NULL;
   }
   if (length == 0) return napi_get_boolean(env, 1, &value) == napi_ok ? value : NULL;
@@ -148,7 +148,7 @@ static int set_option(int fd, int level, int name, int value) {
   return setsockopt(fd, level, name, &value, sizeof value) == 0;
 }
 
-/* The most that Linux allows. The connection ends after so many probes in a row without an answer. */
+/* The maximum that Linux allows. The connection ends after so many probes in a row without a response. */
 #define MOST_PROBES 127
 
 /*

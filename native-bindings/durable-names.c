@@ -23,7 +23,7 @@
 struct task {
   int (*run)(struct task *);
   napi_async_work work;
-  napi_deferred answer;
+  napi_deferred deferred;
   char *path;
   char *bytes;
   size_t length;
@@ -205,7 +205,7 @@ static void complete(napi_env env, napi_status status, void *data) {
   napi_value outcome;
   napi_delete_async_work(env, task->work);
   if (napi_create_int32(env, status == napi_ok ? task->outcome : ECANCELED, &outcome) == napi_ok)
-    napi_resolve_deferred(env, task->answer, outcome);
+    napi_resolve_deferred(env, task->deferred, outcome);
   release(task);
 }
 
@@ -243,7 +243,7 @@ static napi_value call(napi_env env, napi_callback_info info) {
     release(task);
     return refuse(env, "a path is missing, or the bytes that go there");
   }
-  napi_value promise = queue_work(env, task->work, &task->answer);
+  napi_value promise = queue_work(env, task->work, &task->deferred);
   if (promise == NULL) release(task);
   return promise;
 }

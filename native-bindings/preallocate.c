@@ -146,7 +146,7 @@ static int read_request(napi_env env, napi_callback_info info, struct request *r
  * descriptor is no longer used
  */
 static napi_value call_preallocate(napi_env env, napi_callback_info info) {
-  napi_value answer;
+  napi_value result;
   if (own == NULL) own = start_allocator(env);
   struct request *request = own == NULL ? NULL : calloc(1, sizeof *request);
   if (request != NULL && !read_request(env, info, request)) {
@@ -161,7 +161,7 @@ static napi_value call_preallocate(napi_env env, napi_callback_info info) {
     pthread_cond_signal(&own->changed);
     pthread_mutex_unlock(&own->lock);
   }
-  return napi_get_boolean(env, request != NULL, &answer) == napi_ok ? answer : NULL;
+  return napi_get_boolean(env, request != NULL, &result) == napi_ok ? result : NULL;
 }
 
 NAPI_MODULE_INIT() {

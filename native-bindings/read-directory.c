@@ -31,7 +31,7 @@ struct entry_head {
 
 struct task {
   napi_async_work work;
-  napi_deferred answer;
+  napi_deferred deferred;
   char *path;
   /* Longer files are not read, nor are any once so many bytes are collected. */
   uint32_t longest;
@@ -88,7 +88,7 @@ static int add_entry(struct task *task, int directory, const char *name) {
     int failure = length < 0 ? errno : 0;
     close(fd);
     if (failure != 0) return failure;
-    /* The file was cut meanwhile: it is left to the caller. */
+    /* The file was truncated meanwhile: it is left to the caller. */
     if (length == found.st_size) head.read_length = (uint32_t)length;
   }
   memcpy(at, &head, sizeof head);
@@ -122,14 +122,14 @@ static void release(struct task *task) {
 
 static void complete(napi_env env, napi_status status, void *data) {
   struct task *task = data;
-  napi_value answer;
+  napi_value result;
   void *bytes;
   int failure = status == napi_ok ? task->failure : ECANCELED;
   napi_delete_async_work(env, task->work);
-  if (failure == 0 && napi_create_arraybuffer(env, task->length, &bytes, &answer) != napi_ok) failure = ENOMEM;
+  if (failure == 0 && napi_create_arraybuffer(env, task->length, &bytes, &result) != napi_ok) failure = ENOMEM;
   if (failure == 0 && task->length > 0) memcpy(bytes, task->packed, task->length);
-  if (failure == 0 || napi_create_int32(env, failure, &answer) == napi_ok)
-    napi_resolve_deferred(env, task->answer, answer);
+  if (failure == 0 || napi_create_int32(env, failure, &result) == napi_ok)
+    napi_resolve_deferred(env, task->deferred, result);
   release(task);
 }
 
@@ -148,7 +148,7 @@ static napi_value read_directory(napi_env env, napi_callback_info info) {
     release(task);
     return refuse(env, "a path and two limits are needed");
   }
-  napi_value promise = queue_work(env, task->work, &task->answer);
+  napi_value promise = queue_work(env, task->work, &task->deferred);
   if (promise == NULL) release(task);
   return promise;
 }

@@ -439,7 +439,7 @@ static bool read_arguments(napi_env env, napi_callback_info info, size_t wanted,
   return true;
 }
 
-static napi_value answer(napi_env env, uint32_t number) {
+static napi_value to_uint32(napi_env env, uint32_t number) {
   napi_value value;
   return napi_create_uint32(env, number, &value) == napi_ok ? value : NULL;
 }
@@ -452,7 +452,7 @@ static napi_value call_sum(napi_env env, napi_callback_info info, Sum *sum) {
   uint32_t numbers[MOST_ARGUMENTS];
   if (!read_arguments(env, info, 4, &bytes, &length, numbers)) return refuse(env, "crc32c takes a Uint8Array and three numbers");
   if (numbers[1] > numbers[2] || numbers[2] > length) return refuse(env, "crc32c: positions outside of the array");
-  return answer(env, sum(numbers[0], bytes + numbers[1], numbers[2] - numbers[1]));
+  return to_uint32(env, sum(numbers[0], bytes + numbers[1], numbers[2] - numbers[1]));
 }
 
 /* crc32c(bytes, initial, start, end) */
@@ -474,7 +474,7 @@ static napi_value call_walk(napi_env env, napi_callback_info info) {
   if (!read_arguments(env, info, 4, &bytes, &length, numbers)) return refuse(env, "walk takes a Uint8Array and three numbers");
   if (numbers[0] > numbers[1] || numbers[1] > length) return refuse(env, "walk: positions outside of the array");
   if (napi_get_instance_data(env, (void **)&walked) != napi_ok) return NULL;
-  return answer(env, (uint32_t)walk(bytes + numbers[0], bytes + numbers[1], numbers[2], walked));
+  return to_uint32(env, (uint32_t)walk(bytes + numbers[0], bytes + numbers[1], numbers[2], walked));
 }
 
 static bool export_function(napi_env env, napi_value exports, const char *name, napi_callback call) {

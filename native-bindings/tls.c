@@ -33,7 +33,7 @@ typedef struct {
 
 /*
  * Connections on their way to another thread, each under the number of its descriptor's offer (descriptors.c), which is
- * never used again. One thread answers for each, and frees it if it ends before another has taken it.
+ * never used again. One thread owns each, and frees it if it ends before another has taken it.
  */
 typedef struct Offer {
   struct Offer *next;
@@ -411,7 +411,7 @@ static Tls *begin_offer(napi_env env, napi_callback_info info, napi_value *given
   return is_good ? data : NULL;
 }
 
-/* hold(number): this thread answers for the offer from now on, or with `discard` frees it. -ENOENT: it is gone. */
+/* hold(number): this thread owns the offer from now on, or with `discard` frees it. -ENOENT: it is gone. */
 static napi_value hold_or_discard(napi_env env, napi_callback_info info, int holds) {
   napi_value given[1];
   int64_t offered;

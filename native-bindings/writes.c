@@ -134,8 +134,8 @@ static int read_buffers(napi_env env, napi_value array, uint32_t from, uint32_t 
  * long as it takes.
  */
 static napi_value call_write_now(napi_env env, napi_callback_info info) {
-  static const char refusal[] = "writeNow takes a descriptor, a position, buffers and bytes";
-  napi_value given[4], answer;
+  static const char usage[] = "writeNow takes a descriptor, a position, buffers and bytes";
+  napi_value given[4], returned;
   size_t count = 4;
   int32_t fd;
   int64_t position, piece_bytes;
@@ -144,7 +144,7 @@ static napi_value call_write_now(napi_env env, napi_callback_info info) {
       napi_get_value_int32(env, given[0], &fd) != napi_ok || napi_get_value_int64(env, given[1], &position) != napi_ok ||
       napi_get_array_length(env, given[2], &length) != napi_ok ||
       napi_get_value_int64(env, given[3], &piece_bytes) != napi_ok) {
-    napi_throw_type_error(env, NULL, refusal);
+    napi_throw_type_error(env, NULL, usage);
     return NULL;
   }
   struct iovec buffers[MOST_BUFFERS];
@@ -152,7 +152,7 @@ static napi_value call_write_now(napi_env env, napi_callback_info info) {
   for (uint32_t from = 0; from < length; from += MOST_BUFFERS) {
     uint32_t taken = length - from < MOST_BUFFERS ? length - from : MOST_BUFFERS;
     if (!read_buffers(env, given[2], from, taken, buffers)) {
-      napi_throw_type_error(env, NULL, refusal);
+      napi_throw_type_error(env, NULL, usage);
       return NULL;
     }
     double wanted = 0;
@@ -161,7 +161,7 @@ static napi_value call_write_now(napi_env env, napi_callback_info info) {
     written = result < 0 ? result : written + result;
     if (result != wanted) break;
   }
-  return napi_create_double(env, written, &answer) == napi_ok ? answer : NULL;
+  return napi_create_double(env, written, &returned) == napi_ok ? returned : NULL;
 }
 
 /* open(): returns a writer with its thread, or undefined */
@@ -197,7 +197,7 @@ static int take_buffers(napi_env env, struct writer *writer, napi_value array) {
  * follow.
  */
 static napi_value call_write(napi_env env, napi_callback_info info) {
-  napi_value given[6], answer;
+  napi_value given[6], returned;
   size_t count = 6;
   struct writer *writer;
   double piece_bytes, longest_ms;
@@ -213,7 +213,7 @@ static napi_value call_write(napi_env env, napi_callback_info info) {
   writer->piece_bytes = (size_t)piece_bytes;
   struct timespec longest = {(time_t)(longest_ms / 1000), (long)(longest_ms * 1e6) % 1000000000L};
   change(writer, ASKED);
-  return napi_get_boolean(env, is_done_within(writer, &longest), &answer) == napi_ok ? answer : NULL;
+  return napi_get_boolean(env, is_done_within(writer, &longest), &returned) == napi_ok ? returned : NULL;
 }
 
 static void await_end(napi_env env, void *data) {

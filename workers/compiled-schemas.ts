@@ -25,9 +25,9 @@ export class CompiledSchemas {
   private keptTextBytes = 0;
 
   /**
-   * `unknown`: the subject has no such schema any more. `unanswered`: the thread that reads schemas does not respond.
+   * `unknown`: the subject has no such schema any more. `no-response`: the thread that reads schemas does not respond.
    */
-  async find(ids: SchemaIds, subject: string, schema: SchemaName): Promise<CompiledSchema | 'unknown' | 'unanswered'> {
+  async find(ids: SchemaIds, subject: string, schema: SchemaName): Promise<CompiledSchema | 'unknown' | 'no-response'> {
     const key = `${subject} ${describeSchema(schema)}`;
     const { change, known } = { change: ids.changes, known: this.kept.get(key) };
     if (known?.change === change) {
@@ -35,7 +35,7 @@ export class CompiledSchemas {
       return known;
     }
     const response = await this.ask(ids, { subject, schema, fingerprint: known?.fingerprint ?? null });
-    if (response === null) return 'unanswered';
+    if (response === null) return 'no-response';
     if (response.kind === 'unknown') {
       this.forget(key);
       return 'unknown';

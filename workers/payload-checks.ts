@@ -118,7 +118,7 @@ class Part {
     for (const [key, schema] of named) {
       const found = await schemas.find(ids, subject, schema);
       // Producers try again after this code.
-      if (found === 'unanswered') {
+      if (found === 'no-response') {
         const message = `the schemas of subject ${subject} cannot be read at present`;
         return { code: errorCode.NOT_ENOUGH_REPLICAS, message };
       }

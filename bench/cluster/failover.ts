@@ -43,7 +43,10 @@ export async function controllerFailover(cluster: BenchCluster, name: string): P
   return { 'controller killed, topic made ms': ms };
 }
 
-/** From SIGKILL of a partition's leader, which is not the active controller, until acks=all gets a response again. */
+/**
+ * From SIGKILL of a partition's leader, which is not the active controller, until a produce with acks=all succeeds
+ * again.
+ */
 export async function leaderFailover(cluster: BenchCluster, name: string): Promise<Figures> {
   const { client } = cluster;
   const topic = await createClusterTopic(cluster, name, 3);

@@ -1,21 +1,22 @@
 /*
- * The load client: sends frames that were built beforehand and counts the answers, so that it takes as little of the
+ * The load client: sends frames that were built beforehand and counts the responses, so that it takes as little of the
  * machine as can be from the broker it measures. It knows nothing of the protocol but that a frame begins with its size
- * in four bytes, and where in an answer an error code lies.
+ * in four bytes, and where in a response an error code lies.
  *
- *   client FRAMES host ports connections threads in-flight warm-up-ms duration-ms max-bytes error-at answers gather rate
+ *   client FRAMES host ports connections threads in-flight warm-up-ms duration-ms max-bytes error-at responses gather rate
  *
  * ports: one, or several with commas between, which the connections take in turn.
  * FRAMES: u32 count, so many (u32 length, frame), then repeated (u32 connection, u32 frame), in the machine's byte order;
  * a connection sends its frames round and round. error-at: where the two bytes of an error code are, from the frame's
- * first byte; 0 looks nowhere. answers: 0 where none are to come (acks=0). gather: how many frames one system call may
- * send. rate: 0 sends as much as goes; what is counted then is what was answered (or, without answers, taken by the
- * kernel) between the end of the warm-up and the end of the run; where that is nothing, the run goes on until something
- * was, for a minute at most: a broker that has just started may take longer than a short run. A request's time runs from
- * the moment at which it had a place in flight, so that a broker with small socket buffers hides no waiting. With a rate each connection sends so many requests a
- * second, the connections one after the other; a request's time runs from the moment at which it was due, even where it
- * had to wait for room in flight or in the socket, and all that were due between the end of the warm-up and the end of
- * the run count: the client waits for their answers. One line of JSON at the end. Times are monotonic.
+ * first byte; 0 looks nowhere. responses: 0 where none are to come (acks=0). gather: how many frames one system call
+ * may send. rate: 0 sends as much as goes; what is counted then is what was acknowledged (or, without responses, taken
+ * by the kernel) between the end of the warm-up and the end of the run; where that is nothing, the run goes on until
+ * something was, for a minute at most: a broker that has just started may take longer than a short run. A request's
+ * time runs from the moment at which it had a place in flight, so that a broker with small socket buffers hides no
+ * waiting. With a rate each connection sends so many requests a second, the connections one after the other; a
+ * request's time runs from the moment at which it was due, even where it had to wait for room in flight or in the
+ * socket, and all that were due between the end of the warm-up and the end of the run count: the client waits for their
+ * responses. One line of JSON at the end. Times are monotonic.
  */
 #define _GNU_SOURCE
 #include "common.h"
@@ -33,9 +34,9 @@
 #define MAX_IN_FLIGHT 4096
 #define MAX_GATHERED 64
 #define LANDING_BYTES (1 << 20)
-#define UNANSWERED_AT_ONCE 16 /* system calls for one connection before the others, where no answer limits them */
-#define SEND_BUFFER_BYTES (128 << 10) /* where no answers come: else the kernel takes seconds of small requests. Apache's producer has as much. */
-#define GRACE_NS 60000000000LL /* for the last answers of a run at a rate, and for the first of any other */
+#define SENDS_AT_ONCE 16 /* system calls for one connection before the others, where no response limits them */
+#define SEND_BUFFER_BYTES (128 << 10) /* where no responses come: else the kernel takes seconds of small requests. Apache's producer has as much. */
+#define GRACE_NS 60000000000LL /* for the last responses of a run at a rate, and for the first of any other */
 #define SLOTS 4096 /* of the latency histogram: 64 to a power of two, in microseconds */
 
 typedef struct {
@@ -50,13 +51,14 @@ typedef struct {
   int next;            /* frame to send next */
   uint32_t offset;     /* bytes of it that are sent */
   int in_flight;
-  int ring_head;       /* oldest request without answer */
+  int ring_head;       /* oldest request without a response */
   int64_t due, begun;  /* at a rate: requests that were due so far, and those of them that were begun */
   int64_t sent_at[MAX_IN_FLIGHT];
   uint32_t sent_bytes[MAX_IN_FLIGHT];
-  char head[64];       /* start of the answer that is coming in */
+  char head[64];       /* start of the response that is coming in */
   uint32_t head_length;
-  int64_t answer_left; /* bytes of it that are still to come; -1: its size is not known yet */
+  /* Bytes of it that are still to come; -1: its size is not known yet. */
+  int64_t response_left;
   int writable;
 } Connection;
 
@@ -71,7 +73,7 @@ typedef struct {
 } Worker;
 
 static Connection connections[MAX_CONNECTIONS];
-static int connection_count, thread_count, max_in_flight, error_at, answers, gather;
+static int connection_count, thread_count, max_in_flight, error_at, responses, gather;
 static int64_t start_ns, warm_until_ns, end_ns, max_bytes, warm_up_ns, duration_ns;
 static double interval_ns; /* between two requests of a connection; 0: as much as goes */
 static pthread_barrier_t all_open;
@@ -122,10 +124,10 @@ static void read_frames(const char *path) {
   fclose(file);
 }
 
-static void counted(Worker *w, uint32_t request_bytes, uint32_t answer_bytes, int64_t sent_at, int64_t now) {
+static void counted(Worker *w, uint32_t request_bytes, uint32_t response_bytes, int64_t sent_at, int64_t now) {
   w->all_requests++;
   w->all_bytes_sent += request_bytes;
-  w->all_bytes_received += answer_bytes;
+  w->all_bytes_received += response_bytes;
   int64_t judged_at = interval_ns > 0 ? sent_at : now;
   if (interval_ns > 0) w->missing--;
   if (judged_at < warm_until_ns) return;
@@ -135,7 +137,7 @@ static void counted(Worker *w, uint32_t request_bytes, uint32_t answer_bytes, in
   w->last_ns = now;
   w->requests++;
   w->bytes_sent += request_bytes;
-  w->bytes_received += answer_bytes;
+  w->bytes_received += response_bytes;
   int64_t us = (now - sent_at) / 1000;
   if (us > w->max_us) w->max_us = us;
   w->histogram[slot_of(us)]++;
@@ -149,14 +151,14 @@ static void gone(Connection *c, Worker *w) {
 }
 
 static void send_more(Connection *c, Worker *w, int64_t now) {
-  int left = answers || interval_ns > 0 ? INT_MAX : UNANSWERED_AT_ONCE;
+  int left = responses || interval_ns > 0 ? INT_MAX : SENDS_AT_ONCE;
   while (c->writable && !stop && left-- > 0) {
     struct iovec gathered[MAX_GATHERED];
-    int count = 0, next = c->next, room = answers ? max_in_flight - c->in_flight : MAX_GATHERED;
+    int count = 0, next = c->next, room = responses ? max_in_flight - c->in_flight : MAX_GATHERED;
     uint32_t offset = c->offset;
     size_t total = 0;
     /* A frame that was begun holds its place in flight already. */
-    if (offset > 0 && answers) room++;
+    if (offset > 0 && responses) room++;
     int64_t owed = c->due - c->begun + (offset > 0);
     if (interval_ns > 0 && room > owed) room = (int)owed;
     while (count < gather && count < room && total < (1 << 20)) {
@@ -179,10 +181,10 @@ static void send_more(Connection *c, Worker *w, int64_t now) {
       Frame *f = c->frames[c->next];
       uint32_t left = f->length - c->offset;
       if (c->offset == 0) {
-        int at = (c->ring_head + (answers ? c->in_flight++ : 0)) % MAX_IN_FLIGHT;
+        int at = (c->ring_head + (responses ? c->in_flight++ : 0)) % MAX_IN_FLIGHT;
         if (interval_ns > 0) c->sent_at[at] = due_ns(c, c->begun);
-        else if (!answers) c->sent_at[at] = now;
-        else if (c->begun < max_in_flight) c->sent_at[at] = start_ns; /* for all others: see `answered` */
+        else if (!responses) c->sent_at[at] = now;
+        else if (c->begun < max_in_flight) c->sent_at[at] = start_ns; /* for all others: see `on_response` */
         c->sent_bytes[at] = f->length;
         c->begun++;
       }
@@ -193,12 +195,12 @@ static void send_more(Connection *c, Worker *w, int64_t now) {
       sent -= left;
       c->offset = 0;
       c->next = c->next + 1 == c->frame_count ? 0 : c->next + 1;
-      if (!answers) counted(w, f->length, 0, c->sent_at[c->ring_head], now);
+      if (!responses) counted(w, f->length, 0, c->sent_at[c->ring_head], now);
     }
   }
 }
 
-static void answered(Connection *c, Worker *w, uint32_t size, int64_t now) {
+static void on_response(Connection *c, Worker *w, uint32_t size, int64_t now) {
   if (c->in_flight == 0) return gone(c, w);
   int at = c->ring_head;
   if (error_at > 0 && (c->head_length < (uint32_t)error_at + 2 || c->head[error_at] || c->head[error_at + 1])) w->errors++;
@@ -211,35 +213,35 @@ static void answered(Connection *c, Worker *w, uint32_t size, int64_t now) {
 
 static void landed(Connection *c, Worker *w, const char *bytes, ssize_t length, int64_t now) {
   while (length > 0) {
-    if (c->answer_left < 0) {
+    if (c->response_left < 0) {
       while (c->head_length < 4 && length > 0) {
         c->head[c->head_length++] = *bytes++;
         length--;
       }
       if (c->head_length < 4) return;
-      c->answer_left = be32(c->head);
+      c->response_left = be32(c->head);
     }
-    ssize_t take = length < c->answer_left ? length : (ssize_t)c->answer_left;
+    ssize_t take = length < c->response_left ? length : (ssize_t)c->response_left;
     uint32_t room = sizeof(c->head) - c->head_length;
     uint32_t kept = take < room ? (uint32_t)take : room;
     memcpy(c->head + c->head_length, bytes, kept);
     c->head_length += kept;
     bytes += take;
     length -= take;
-    c->answer_left -= take;
-    if (c->answer_left > 0) return;
-    answered(c, w, be32(c->head) + 4, now);
+    c->response_left -= take;
+    if (c->response_left > 0) return;
+    on_response(c, w, be32(c->head) + 4, now);
     c->head_length = 0;
-    c->answer_left = -1;
+    c->response_left = -1;
   }
 }
 
 static void open_connection(Connection *c, int epoll) {
   c->fd = connect_to(&addresses[c->index % port_count]);
   int buffer = SEND_BUFFER_BYTES;
-  if (!answers) setsockopt(c->fd, SOL_SOCKET, SO_SNDBUF, &buffer, sizeof(buffer));
+  if (!responses) setsockopt(c->fd, SOL_SOCKET, SO_SNDBUF, &buffer, sizeof(buffer));
   fcntl(c->fd, F_SETFL, O_NONBLOCK);
-  c->answer_left = -1;
+  c->response_left = -1;
   c->writable = 1;
   struct epoll_event event = {.events = EPOLLIN | EPOLLOUT | EPOLLET, .data.ptr = c};
   if (epoll_ctl(epoll, EPOLL_CTL_ADD, c->fd, &event) != 0) die("epoll_ctl");
@@ -270,8 +272,11 @@ static int is_over(const Worker *w, int64_t now) {
   return (w->all_due && w->missing == 0) || now > end_ns + GRACE_NS;
 }
 
-/* Without answers nothing says when to send but room in the socket: every connection in turn. Answers whether there is more room. */
-static int send_unanswered(Worker *w) {
+/*
+ * Without responses nothing says when to send but room in the socket: every connection in turn. Returns whether there
+ * is more room.
+ */
+static int send_without_acks(Worker *w) {
   int more = 0;
   for (int i = w->index; i < connection_count; i += thread_count) {
     Connection *c = &connections[i];
@@ -303,7 +308,7 @@ static void *run(void *argument) {
   while (!stop) {
     int more = 0;
     if (interval_ns > 0) send_due(w, timer);
-    else if (!answers) more = send_unanswered(w);
+    else if (!responses) more = send_without_acks(w);
     /* At a rate in small portions: what comes due meanwhile waits for them. */
     int count = epoll_wait(epoll, events, interval_ns > 0 ? 32 : 256, more ? 0 : 20);
     int64_t now = now_ns();
@@ -319,7 +324,7 @@ static void *run(void *argument) {
         if (length < LANDING_BYTES || c->fd < 0) break;
         now = now_ns();
       }
-      if (c->fd >= 0 && (answers || interval_ns > 0)) send_more(c, w, now);
+      if (c->fd >= 0 && (responses || interval_ns > 0)) send_more(c, w, now);
     }
     uint64_t moved = w->all_bytes_sent + w->all_bytes_received;
     if (now >= warm_until_ns && __atomic_add_fetch(&bytes_of_all, (int64_t)(moved - told), __ATOMIC_RELAXED) >= max_bytes && anything_counted) stop = 1;
@@ -349,7 +354,7 @@ int main(int argc, char **argv) {
   if (connection_count > MAX_CONNECTIONS || max_in_flight > MAX_IN_FLIGHT || thread_count > 64) return 2;
   max_bytes = atoll(argv[9]);
   error_at = atoi(argv[10]);
-  answers = atoi(argv[11]);
+  responses = atoi(argv[11]);
   gather = atoi(argv[12]);
   double rate = atof(argv[13]);
   interval_ns = rate > 0 ? 1e9 / rate : 0;

@@ -9,7 +9,7 @@
  * SPEC: for each lane a produce frame of one record, then a fetch frame from where that record will lie, each as (u32
  * lane, u32 length, frame).
  * offset-at: where the fetch offset lies in the fetch frame; records-at: where the length of the records lies in the
- * answer to it; error-at: where the error code lies in the answer to a produce. One line of JSON at the end.
+ * response to it; error-at: where the error code lies in the response to a produce. One line of JSON at the end.
  */
 #define _GNU_SOURCE
 #include "common.h"
@@ -81,7 +81,7 @@ static void came(Lane *lane, int64_t next_offset, int64_t now) {
   }
 }
 
-static void answer(Side *side, const char *frame, uint32_t length, int64_t now) {
+static void on_response(Side *side, const char *frame, uint32_t length, int64_t now) {
   Lane *lane = side->lane;
   if (!side->is_consumer) {
     if (length < (uint32_t)error_at + 2 || frame[error_at] || frame[error_at + 1]) errors++;
@@ -117,7 +117,7 @@ static void readable(Side *side) {
       uint32_t size = be32(side->in + at) + 4;
       if (size > BUFFER_BYTES) die("answer too large");
       if (side->in_length - at < size) break;
-      answer(side, side->in + at, size, now);
+      on_response(side, side->in + at, size, now);
       at += size;
     }
     memmove(side->in, side->in + at, side->in_length - at);

@@ -1,12 +1,12 @@
 /*
  * Consumers that follow producers: each connection reads its share of a topic's partitions, each time from where its
- * last answer ended. One thread.
+ * last response ended. One thread.
  *
  *   tail SPEC host ports connections warm-up-ms duration-ms offset-at partitions-at
  *
  * SPEC: repeated (u32 connection, u32 length, frame), a Fetch request of version 11 for each connection.
- * offset-at: where a request has the fetch offset of its first partition; partitions-at: where an answer has the number
- * of its partitions. One line of JSON at the end.
+ * offset-at: where a request has the fetch offset of its first partition; partitions-at: where a response has the
+ * number of its partitions. One line of JSON at the end.
  */
 #define _GNU_SOURCE
 #include "common.h"
@@ -19,7 +19,7 @@
 /* A partition in a request: index, leader epoch, fetch offset, start of the log, limit */
 #define ENTRY_BYTES 28
 #define INDEX_BEFORE_OFFSET 8
-/* A partition in an answer: index, error code, three offsets; then aborted transactions, and the replica to prefer */
+/* A partition in a response: index, error code, three offsets; then aborted transactions, and the replica to prefer */
 #define ERROR_AT 4
 #define ABORTED_AT 30
 #define ABORTED_BYTES 16
@@ -80,7 +80,7 @@ static void take_batches(char *offset, const char *at, const char *end, int is_c
   }
 }
 
-static void answered(Reader *r, uint32_t size, int is_counted) {
+static void on_response(Reader *r, uint32_t size, int is_counted) {
   const char *at = r->in + partitions_at, *end = r->in + size;
   if (end - at < 4) die("answer too short");
   uint32_t count = be32(at);
@@ -114,7 +114,7 @@ static void readable(Reader *r) {
   if (size > IN_BYTES) die("answer too large");
   if (r->in_length < size) return;
   int64_t now = now_ns();
-  answered(r, size, now >= warm_until_ns && now <= end_ns);
+  on_response(r, size, now >= warm_until_ns && now <= end_ns);
   r->in_length = 0;
   request(r);
 }

@@ -1,7 +1,7 @@
 /*
- * Transactions one after the other on each connection: a produce request with all records, its answer, the end of the
- * transaction, its answer, and the next one with the epoch that this answer names (KIP-890). So each transaction costs
- * what it costs a producer that waits for its commit. One thread.
+ * Transactions one after the other on each connection: a produce request with all records, its response, the end of the
+ * transaction, its response, and the next one with the epoch that this response names (KIP-890). So each transaction
+ * costs what it costs a producer that waits for its commit. One thread.
  *
  *   transactions SPEC host port warm-up-ms duration-ms
  *
@@ -19,12 +19,12 @@
 #define MAX_PRODUCERS 4096
 #define IN_BYTES (64 << 10)
 #define AGAIN_NS 5000000LL
-#define PATIENCE_NS 10000000000LL
+#define TIMEOUT_NS 10000000000LL
 
 typedef struct {
   uint32_t producers, partitions;
-  uint32_t error_at, error_step; /* of the partitions' error codes in the answer to a produce request */
-  uint32_t end_error_at;         /* of the error code in the answer to EndTxn; producer id and epoch follow it */
+  uint32_t error_at, error_step; /* of the partitions' error codes in the response to a produce request */
+  uint32_t end_error_at;         /* of the error code in the response to EndTxn; producer id and epoch follow it */
 } Head;
 
 typedef struct {
@@ -43,7 +43,7 @@ typedef struct {
   uint32_t in_length;
   int fd, is_ending;
   int64_t begun_ns, sent_ns;
-  int64_t again_ns; /* 0: an answer is awaited */
+  int64_t again_ns; /* 0: a response is awaited */
 } Producer;
 
 static Head head;
@@ -107,7 +107,7 @@ static void send_request(Producer *p, int64_t now) {
 }
 
 static void refused(Producer *p, uint32_t code, int64_t now) {
-  if (now - p->begun_ns > PATIENCE_NS) {
+  if (now - p->begun_ns > TIMEOUT_NS) {
     fprintf(stderr, "%s was refused for ten seconds, last with error %u\n", p->is_ending ? "EndTxn" : "Produce", code);
     exit(3);
   }
@@ -194,7 +194,7 @@ int main(int argc, char **argv) {
     for (uint32_t i = 0; i < head.producers; i++) {
       Producer *p = &producers[i];
       if (p->again_ns != 0 && p->again_ns <= now) send_request(p, now);
-      if (p->again_ns == 0 && now - p->sent_ns > PATIENCE_NS) {
+      if (p->again_ns == 0 && now - p->sent_ns > TIMEOUT_NS) {
         fprintf(stderr, "no answer in ten seconds\n");
         return 3;
       }

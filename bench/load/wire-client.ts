@@ -79,7 +79,7 @@ export class WireClient {
     return codec.decode(reader, version) as T;
   }
 
-  /** Sends a frame; resolves to the response without its size. Frames may be sent before earlier ones get responses. */
+  /** Sends a frame; resolves to the response without its size. Frames may be sent before earlier responses arrive. */
   send(frame: Buffer): Promise<Buffer> {
     if (this.error !== null) return Promise.reject(this.error);
     return new Promise((resolve, reject) => {

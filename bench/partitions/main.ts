@@ -44,7 +44,7 @@ async function run(options: Options, nodes: number, replicas: number): Promise<v
     const chart = join(dirname(options.results), `partitions-${name}-${shape.join('-').replaceAll('=', '')}.svg`);
     mkdirSync(dirname(chart), { recursive: true });
     writeFileSync(chart, timelineChart(`${targetNames[name]}: partitions ${shape.join(' ')}`, life.timeline));
-    progress.note(`the course of the run: ${chart}`);
+    progress.note(`the timeline of the run: ${chart}`);
   }
   const result: RunResult = { workload: `partitions ${shape.join(' ')}`, rounds, details: { ended } };
   const line = lineOf(result, options, new Date().toISOString());

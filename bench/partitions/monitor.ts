@@ -11,7 +11,7 @@ export interface Moment {
   readonly residentMb: number;
   readonly files: number;
   /** Cores in use since the previous moment. */
-  readonly processors: number;
+  readonly cores: number;
 }
 
 export interface Hold {
@@ -110,8 +110,8 @@ export class RunMonitor {
         // The process has ended, so it has no figures any more.
       }
     }
-    const processors = seconds / Math.max(0.001, (atMs - this.lastMs) / 1000);
-    this.moments.push({ atMs, residentMb: resident, files, processors });
+    const cores = seconds / Math.max(0.001, (atMs - this.lastMs) / 1000);
+    this.moments.push({ atMs, residentMb: resident, files, cores });
     this.lastMs = atMs;
   }
 }

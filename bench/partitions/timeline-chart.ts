@@ -23,7 +23,7 @@ export function timelineChart(title: string, timeline: Timeline): string {
   const panels = [
     line('resident memory, MB', timeline, ({ residentMb }) => residentMb),
     line('open files', timeline, ({ files }) => files),
-    line('cores in use', timeline, ({ processors }) => processors),
+    line('cores in use', timeline, ({ cores }) => cores),
     holdsPanel(timeline),
   ];
   const whole = top + panels.length * (height + gap);

@@ -35,7 +35,7 @@ export class HttpClient implements Disposable {
       response.resume();
       response.once('end', () => {
         if (response.statusCode === 200) resolve((performance.now() - startedAt) * 1000);
-        else reject(new Error(`${method} ${path} was answered with status ${response.statusCode}`));
+        else reject(new Error(`${method} ${path} returned status ${response.statusCode}`));
       });
     });
     asked.once('error', reject);
@@ -43,7 +43,7 @@ export class HttpClient implements Disposable {
     return promise;
   }
 
-  /** Waits until the path gets a response. */
+  /** Waits until a request for the path succeeds. */
   served(path: string): Promise<void> {
     return until(() =>
       this.ask(path).then(

@@ -30,7 +30,7 @@ async function atRate(perSecond: number, seconds: number, max: number, begin: ()
   return begun;
 }
 
-/** Returns the authentications a second that were reached. */
+/** Returns the achieved rate of authentications per second. */
 export async function authenticateOften(
   port: number,
   tls: TlsClient,

@@ -1,17 +1,18 @@
 /*
  * A broker that stores nothing: the bare limit of sockets and system calls on this machine. It reads frames into one
- * buffer a thread, looks at nothing but their size, correlation id and client id, and answers with the answer that was
- * built beforehand under the number that stands in the client id.
+ * buffer a thread, looks at nothing but their size, correlation id and client id, and replies with the response that
+ * was built beforehand under the number that stands in the client id.
  *
- *   sink ANSWERS port threads [DIRECTORY keep|reuse]
+ *   sink RESPONSES port threads [DIRECTORY keep|reuse]
  *
- * ANSWERS: repeated (u32 number, u32 length, frame), in the machine's byte order. Says "listening" when it is.
+ * RESPONSES: repeated (u32 number, u32 length, frame), in the machine's byte order. Says "listening" when it is.
  * Connections are dealt out to the threads in turn.
  *
- * With a DIRECTORY it is the limit of who stores. All that is read is written there before it is answered, by each
- * thread to files of its own, with nothing checked and nothing in order (`reuse`: a file is emptied when it has 32 MB,
- * as retention frees the pages of a broker's segments); and large answers, those of fetches, are sent
- * from a file (`sendfile`) that has many copies of them, for who stores more than a processor's cache sends from memory.
+ * With a DIRECTORY it is the limit for a server that stores the data. All that is read is written there before the
+ * response is sent, by each thread to files of its own, with nothing checked and nothing in order (`reuse`: a file is
+ * emptied when it has 32 MB, as retention frees the pages of a broker's segments); and large responses, those of
+ * fetches, are sent from a file (`sendfile`) that has many copies of them, for who stores more than a processor's cache
+ * sends from memory.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -30,7 +31,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define MAX_ANSWERS 4096
+#define MAX_RESPONSES 4096
 #define MAX_THREADS 64
 #define MAX_WAITING 8192
 #define MAX_GATHERED 64
@@ -38,7 +39,7 @@
 #define HEAD_BYTES 64
 #define FILE_BYTES (1l << 30)
 #define REUSED_BYTES (32l << 20)
-#define LARGE_ANSWER_BYTES (64 << 10)
+#define LARGE_RESPONSE_BYTES (64 << 10)
 #define COPIED_BYTES (144l << 20)
 /* size, api key, version, correlation id, length of the client id */
 #define FIXED_BYTES 14
@@ -48,21 +49,21 @@ typedef struct {
   uint32_t length;
   uint32_t copies; /* in a file; 0: sent from memory */
   int copied_in;
-} Answer;
+} Response;
 
 typedef struct {
   int fd;
   char head[HEAD_BYTES]; /* start of the frame that is coming in */
   uint32_t head_length;
   int64_t left;          /* bytes of it still to come; -1: its size is not known yet */
-  int first, waiting;    /* answers that are not sent yet, in a ring */
+  int first, waiting;    /* responses that are not sent yet, in a ring */
   uint32_t offset;       /* bytes of the first that are sent */
-  uint32_t copy;         /* answers that were sent: each is another copy */
+  uint32_t copy;         /* responses that were sent: each is another copy */
   uint32_t number[MAX_WAITING];
   char correlation[MAX_WAITING][4];
 } Connection;
 
-static Answer table[MAX_ANSWERS];
+static Response table[MAX_RESPONSES];
 static int epolls[MAX_THREADS];
 static const char *stored_in;
 static int reuses;
@@ -84,26 +85,26 @@ static void write_all(int to, const char *bytes, size_t length) {
   }
 }
 
-static void copy_to_file(Answer *answer, uint32_t number) {
+static void copy_to_file(Response *response, uint32_t number) {
   char path[4096];
   snprintf(path, sizeof(path), "%s/answer-%u", stored_in, number);
-  answer->copied_in = open(path, O_CREAT | O_EXCL | O_RDWR, 0644);
-  if (answer->copied_in < 0) die(path);
-  for (int64_t copied = 0; copied < COPIED_BYTES; copied += answer->length, answer->copies++)
-    write_all(answer->copied_in, answer->bytes, answer->length);
+  response->copied_in = open(path, O_CREAT | O_EXCL | O_RDWR, 0644);
+  if (response->copied_in < 0) die(path);
+  for (int64_t copied = 0; copied < COPIED_BYTES; copied += response->length, response->copies++)
+    write_all(response->copied_in, response->bytes, response->length);
 }
 
-static void read_answers(const char *path) {
+static void read_responses(const char *path) {
   FILE *file = fopen(path, "rb");
   if (!file) die(path);
   uint32_t head[2];
   while (fread(head, 4, 2, file) == 2) {
-    if (head[0] >= MAX_ANSWERS) die("answer number");
-    Answer *answer = &table[head[0]];
-    answer->length = head[1];
-    answer->bytes = malloc(head[1]);
-    if (!answer->bytes || fread(answer->bytes, 1, head[1], file) != head[1]) die("answers");
-    if (stored_in && answer->length >= LARGE_ANSWER_BYTES) copy_to_file(answer, head[0]);
+    if (head[0] >= MAX_RESPONSES) die("answer number");
+    Response *response = &table[head[0]];
+    response->length = head[1];
+    response->bytes = malloc(head[1]);
+    if (!response->bytes || fread(response->bytes, 1, head[1], file) != head[1]) die("answers");
+    if (stored_in && response->length >= LARGE_RESPONSE_BYTES) copy_to_file(response, head[0]);
   }
   fclose(file);
 }
@@ -113,34 +114,36 @@ static void gone(Connection *c) {
   free(c);
 }
 
-/* The first of the answers that wait, which lies in a file: its size and the request's correlation id, then the rest. */
-static ssize_t send_copy(Connection *c, const Answer *answer) {
+/*
+ * The first of the responses that wait, which lies in a file: its size and the request's correlation id, then the rest.
+ */
+static ssize_t send_copy(Connection *c, const Response *response) {
   if (c->offset >= 8) {
-    off_t at = (off_t)(c->copy % answer->copies) * answer->length + c->offset;
-    return sendfile(c->fd, answer->copied_in, &at, answer->length - c->offset);
+    off_t at = (off_t)(c->copy % response->copies) * response->length + c->offset;
+    return sendfile(c->fd, response->copied_in, &at, response->length - c->offset);
   }
   char head[8];
-  memcpy(head, answer->bytes, 4);
+  memcpy(head, response->bytes, 4);
   memcpy(head + 4, c->correlation[c->first], 4);
   return send(c->fd, head + c->offset, 8 - c->offset, MSG_MORE);
 }
 
-/* The answer's size, the request's correlation id, and the rest of the answer, of as many answers as wait. */
+/* The response's size, the request's correlation id, and the rest of the response, of as many responses as wait. */
 static ssize_t send_gathered(Connection *c) {
   struct iovec gathered[MAX_GATHERED];
   int count = 0;
   uint32_t skip = c->offset;
   for (int i = 0; i < c->waiting && count + 3 <= MAX_GATHERED; i++) {
     int at = (c->first + i) % MAX_WAITING;
-    Answer *answer = &table[c->number[at]];
-    char *parts[3] = {answer->bytes, c->correlation[at], answer->bytes + 8};
-    uint32_t lengths[3] = {4, 4, answer->length - 8};
+    Response *response = &table[c->number[at]];
+    char *parts[3] = {response->bytes, c->correlation[at], response->bytes + 8};
+    uint32_t lengths[3] = {4, 4, response->length - 8};
     for (int p = 0; p < 3; p++) {
-      uint32_t cut = skip < lengths[p] ? skip : lengths[p];
-      skip -= cut;
-      if (cut == lengths[p]) continue;
-      gathered[count].iov_base = parts[p] + cut;
-      gathered[count++].iov_len = lengths[p] - cut;
+      uint32_t skipped = skip < lengths[p] ? skip : lengths[p];
+      skip -= skipped;
+      if (skipped == lengths[p]) continue;
+      gathered[count].iov_base = parts[p] + skipped;
+      gathered[count++].iov_len = lengths[p] - skipped;
     }
   }
   return writev(c->fd, gathered, count);
@@ -148,7 +151,7 @@ static ssize_t send_gathered(Connection *c) {
 
 static int send_waiting(Connection *c) {
   while (c->waiting > 0) {
-    const Answer *first = &table[c->number[c->first]];
+    const Response *first = &table[c->number[c->first]];
     ssize_t sent = first->copies > 0 ? send_copy(c, first) : send_gathered(c);
     if (sent < 0) return errno == EAGAIN || errno == EINTR ? 0 : -1;
     uint64_t done = c->offset + (uint64_t)sent;
@@ -171,8 +174,8 @@ static int frame_came(Connection *c) {
   if (c->head_length < FIXED_BYTES + (uint32_t)id_length || id_length >= sizeof(id) || c->waiting == MAX_WAITING) return -1;
   memcpy(id, c->head + FIXED_BYTES, id_length);
   int number = atoi(id);
-  if (number < 0) return 0; /* acks=0: no answer */
-  if (number >= MAX_ANSWERS || !table[number].bytes) return -1;
+  if (number < 0) return 0; /* acks=0: no response */
+  if (number >= MAX_RESPONSES || !table[number].bytes) return -1;
   int at = (c->first + c->waiting++) % MAX_WAITING;
   c->number[at] = (uint32_t)number;
   memcpy(c->correlation[at], c->head + 8, 4);
@@ -256,11 +259,11 @@ int main(int argc, char **argv) {
     fprintf(stderr, "usage: sink ANSWERS port threads [DIRECTORY keep|reuse]\n");
     return 2;
   }
-  /* Who closes with answers on their way ends a connection, not the sink. */
+  /* A client that closes with responses in flight ends a connection, not the sink. */
   signal(SIGPIPE, SIG_IGN);
   stored_in = argv[4];
   reuses = stored_in && strcmp(argv[5], "reuse") == 0;
-  read_answers(argv[1]);
+  read_responses(argv[1]);
   int threads = atoi(argv[3]);
   if (threads < 1 || threads > MAX_THREADS) return 2;
   int listener = socket(AF_INET, SOCK_STREAM, 0), one = 1;

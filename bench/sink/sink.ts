@@ -12,7 +12,7 @@ import { collect, type Target, target } from '../target.ts';
 /** With `storedIn`, the sink writes everything that it reads to files there. They grow without end, or are reused. */
 export async function startSink(frames: FrameSet, storedIn: string | null = null, isEndless = true): Promise<Target> {
   const directory = mkdtempSync(join(tmpdir(), 'millrace-sink-'));
-  const responses = join(directory, 'answers');
+  const responses = join(directory, 'responses');
   writeNumbered(
     responses,
     frames.responses.map((bytes, number) => ({ number, bytes })),

@@ -40,7 +40,7 @@ async function main(): Promise<void> {
   process.once('exit', () => rmSync(root, { recursive: true, force: true, maxRetries: 10 }));
   const soak = new Soak(stage);
   const { timeline } = soak;
-  process.stderr.write(`Three nodes run for ${minutes} min. ${values.out}.svg shows the course so far.\n`);
+  process.stderr.write(`Three nodes run for ${minutes} min. ${values.out}.svg shows the timeline so far.\n`);
   await soak.run(minutes * 60_000, () => timeline.samples.length % 6 === 0 && save(timeline));
   save(timeline);
   judge(timeline);

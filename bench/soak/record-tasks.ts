@@ -127,7 +127,7 @@ export async function tier(visitor: Visitor): Promise<void> {
 }
 
 /** Makes a topic and uses it. Deletes those of earlier visits, every other of which is tiered. */
-export async function passingTopic(visitor: Visitor, turn: number): Promise<void> {
+export async function temporaryTopic(visitor: Visitor, turn: number): Promise<void> {
   const all = await visitor.ask(lastingNode, apiKey.Metadata, 12, { topics: null });
   const topics = all.topics.filter(({ name }) => name?.startsWith('topic-')).map(({ name }) => ({ name }));
   if (topics.length > 0) {

@@ -13,7 +13,7 @@ const tasks: Readonly<Record<string, readonly [number, (visitor: Visitor, turn: 
   compaction: [4, records.compaction],
   delayed: [6, records.delayedRecord],
   tier: [6, records.tier],
-  topic: [30, records.passingTopic],
+  topic: [30, records.temporaryTopic],
   classic: [6, classicGroup],
   consumer: [6, consumerGroup],
   streams: [10, streamsGroup],

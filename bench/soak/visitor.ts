@@ -12,7 +12,7 @@ export class RetriableFailure extends Error {
 /** Throws RetriableFailure. */
 export function expectNoError(what: string, code: number | undefined): void {
   if (code !== 0)
-    throw new RetriableFailure(`${what}: ${code === undefined ? 'nothing in the answer' : errorName(code)}`);
+    throw new RetriableFailure(`${what}: ${code === undefined ? 'nothing in the response' : errorName(code)}`);
 }
 
 export interface Place {

@@ -40,8 +40,8 @@ export const fetchEntry = {
   firstBatch: 27,
   /** For records that stay in a file of another thread: see `SharedFileRegions`. */
   regionId: 28,
-  loanDescriptor: 29,
-  loanPosition: 30,
+  regionDescriptor: 29,
+  regionPosition: 30,
 } as const;
 
 export const fetchEntryWords = 32;

@@ -20,7 +20,7 @@ export interface MachineProducer {
 
 /** What a machine wants done, in order. `Message` is what it sends to other nodes, if it does. */
 export type MachineEffect<Reply, Rec, Message = never> =
-  | { readonly kind: 'answer'; readonly waiter: Waiter; readonly reply: Reply }
+  | { readonly kind: 'response'; readonly waiter: Waiter; readonly reply: Reply }
   /** Records to append as one batch; `appended` tells the machine the result. */
   | {
       readonly kind: 'append';

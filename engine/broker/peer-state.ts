@@ -3,7 +3,7 @@ import type { WantedMetrics } from './client-subscriptions.ts';
 
 /** The response to the client's last message. */
 export type AuthenticationResult =
-  | { readonly kind: 'answer'; readonly bytes: Uint8Array; readonly sessionMs: number }
+  | { readonly kind: 'response'; readonly bytes: Uint8Array; readonly sessionMs: number }
   | { readonly kind: 'refused'; readonly message: string };
 
 /** An authenticated session. Its times are on the thread's clock. */

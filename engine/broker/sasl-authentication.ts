@@ -93,7 +93,7 @@ export class Authentication implements SaslAuthentication {
     exchange: ExchangePort,
     onResponse: (response: AuthenticationResult) => void,
   ): void {
-    if (step.kind === 'challenge') onResponse({ kind: 'answer', bytes: step.bytes, sessionMs: 0 });
+    if (step.kind === 'challenge') onResponse({ kind: 'response', bytes: step.bytes, sessionMs: 0 });
     else if (step.kind === 'refused') this.refuse(step.reason, step.told ?? this.plainError, exchange, onResponse);
     else this.finish(step, exchange, onResponse);
   }
@@ -130,7 +130,7 @@ export class Authentication implements SaslAuthentication {
     const event = renewed === undefined ? 'a client has authenticated' : 'a client has re-authenticated';
     services.logger.debug({ client: peer.identity.host, principal: principalText(principal), mechanism }, event);
     onResponse({
-      kind: 'answer',
+      kind: 'response',
       bytes,
       sessionMs: sessionMs === Number.POSITIVE_INFINITY ? 0 : Math.floor(sessionMs),
     });

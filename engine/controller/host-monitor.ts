@@ -84,7 +84,7 @@ export class HostMonitor {
   private hostChanged({ id: brokerId, epoch }: BrokerState, state: HostState, before: HostState): void {
     const { logger } = this.options;
     if (state === 'silent') logger.warn({ brokerId, epoch }, 'the host of a broker is unreachable');
-    else if (state === 'answering' && (before === 'silent' || !this.seen.has(brokerId))) {
+    else if (state === 'reachable' && (before === 'silent' || !this.seen.has(brokerId))) {
       this.seen.add(brokerId);
       logger.info({ brokerId, epoch }, 'the host of a broker is reachable, and is being monitored');
     }

@@ -4,7 +4,7 @@ import { handshakeLimits } from '../base/io-limits.ts';
 import type { Endpoint } from '../metadata/image/states.ts';
 
 /** `unknown`: there is no line, or no probe was ever acknowledged. A proxy or a firewall may drop all probes. */
-export type HostState = 'unknown' | 'answering' | 'silent';
+export type HostState = 'unknown' | 'reachable' | 'silent';
 
 export interface MonitoredHostOptions {
   readonly endpoint: Endpoint;
@@ -77,7 +77,7 @@ export class MonitoredHost {
     this.openedMs = this.options.clock.monotonicMs();
     this.lostProbes = 0;
     this.after(lateMs, () => this.check(line));
-    if (this.state === 'silent') this.enter('answering');
+    if (this.state === 'silent') this.enter('reachable');
   }
 
   private closed(line: HostLine): void {
@@ -100,7 +100,7 @@ export class MonitoredHost {
       // The acknowledgement that opened the line does not show that probes get through.
       if (ageMs - quietMs < probeIntervalMs / 2) return;
       this.pauseMs = initialBackoffMs;
-      this.enter('answering');
+      this.enter('reachable');
     } else if (this.state === 'unknown') this.after(probeIntervalMs / 2, () => this.check(line));
     else {
       const leftMs = silenceMs - quietMs;

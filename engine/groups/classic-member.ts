@@ -32,7 +32,7 @@ export class ClassicMember {
   joining: Waiter | null = null;
   /** The SyncGroup request that waits for the assignment. */
   syncing: Waiter | null = null;
-  /** The member has not got a response to its first JoinGroup yet, so it cannot send heartbeats. */
+  /** The member has not received its first JoinGroup response yet, so it cannot send heartbeats. */
   isNew = false;
   /** When the member is removed unless it gives a sign of life. */
   readonly session: Deadline;

@@ -324,7 +324,7 @@ export class GroupMachine
   }
 
   respond<A extends GroupApi>(waiter: Waiter, _api: A, reply: GroupReplies[A]): void {
-    this.#effects.push({ kind: 'answer', waiter, reply });
+    this.#effects.push({ kind: 'response', waiter, reply });
   }
 
   append(records: readonly GroupRecord[], outcome: AppendOutcome, producer?: MachineProducer): void {

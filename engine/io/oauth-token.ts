@@ -68,7 +68,7 @@ export async function fetchToken(
   return known.token;
 }
 
-/** Concurrent authentications share a request. */
+/** Concurrent callers share a request. */
 function renew(key: string, request: TokenRequest): Promise<string> {
   const underWay = requested.get(key);
   if (underWay !== undefined) return underWay;

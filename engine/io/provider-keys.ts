@@ -6,7 +6,7 @@ import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
 import { requestFromProvider } from './provider-request.ts';
 
 const fetchMs = 10_000;
-/** How long an authentication waits for new keys while the old ones can be used. */
+/** How long token validation waits for new keys while the old ones can be used. */
 const refreshWaitMs = 1000;
 
 /**

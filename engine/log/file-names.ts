@@ -90,11 +90,11 @@ export function parseDirectoryName(name: string): ParsedDirectoryName {
   let base = name;
   for (const [suffix, renamedKind] of renamedSuffixes) {
     if (!name.endsWith(suffix)) continue;
-    const cut = name.slice(0, -suffix.length);
-    const dot = cut.lastIndexOf('.');
-    if (dot > 0 && isHex32(cut.slice(dot + 1))) {
+    const stem = name.slice(0, -suffix.length);
+    const dot = stem.lastIndexOf('.');
+    if (dot > 0 && isHex32(stem.slice(dot + 1))) {
       kind = renamedKind;
-      base = cut.slice(0, dot);
+      base = stem.slice(0, dot);
     }
     break;
   }

@@ -48,7 +48,7 @@ export interface RaftDriverOptions {
   readonly codec: MetadataRecordCodec;
   readonly logger: Logger;
   readonly snapshots: SnapshotSettings;
-  /** Sends requests to other nodes; `answered` or `unanswered` follows. Absent if there are no other nodes. */
+  /** Sends requests to other nodes; `onResponse` or `onNoResponse` follows. Absent if there are no other nodes. */
   readonly send?: (correlation: number, to: NodeId, request: RaftRequest) => void;
   /** The voter set in force changed. */
   readonly votersChanged?: () => void;
@@ -308,8 +308,8 @@ export class RaftDriver implements MetadataLog {
     this.#post({ type: 'response', correlation, response });
   }
 
-  pending(correlation: number): void {
-    this.#post({ type: 'unanswered', correlation });
+  onNoResponse(correlation: number): void {
+    this.#post({ type: 'no-response', correlation });
   }
 
   /** The hosts of these nodes, and of no others, have not responded for `silenceMs`. */

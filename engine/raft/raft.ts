@@ -88,7 +88,7 @@ export class Raft {
         return this.#onResponse(event.correlation, (from, request) =>
           handleResponse(core, from, request, event.response),
         );
-      case 'unanswered':
+      case 'no-response':
         return this.#pending(event.correlation);
       case 'silent-hosts':
         return handleSilentHosts(core, event.ids, event.silenceMs);

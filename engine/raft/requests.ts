@@ -15,7 +15,7 @@ import { sameReplica } from './voter-set.ts';
 
 /** No fetch is held back longer than this, whatever time it asks for. */
 const maxFetchWaitMs = 5_000;
-/** More fetches than this at once get a response without waiting. */
+/** Fetches beyond this number complete without waiting. */
 const maxParkedFetches = 10_000;
 
 export function handleRequest(core: RaftCore, id: number, request: RaftRequest) {

@@ -237,7 +237,7 @@ export type RaftEvent =
   | { readonly type: 'request'; readonly id: number; readonly request: RaftRequest }
   | { readonly type: 'response'; readonly correlation: number; readonly response: RaftResponse }
   /** The request will get no response: the connection dropped, or was refused. */
-  | { readonly type: 'unanswered'; readonly correlation: number }
+  | { readonly type: 'no-response'; readonly correlation: number }
   /** The hosts of these nodes, and of no others, have not responded for `silenceMs`. */
   | { readonly type: 'silent-hosts'; readonly ids: readonly NodeId[]; readonly silenceMs: number }
   /** This node, as leader, has written records in the current epoch; they end at `endOffset`. */

@@ -15,7 +15,7 @@ export type LinkReply<Response> = (error: Error | null, response?: Response) => 
 export type LinkMessage =
   | { readonly kind: 'hello' | 'welcome' }
   | { readonly kind: 'ask'; readonly id: string; readonly service: string; readonly request: unknown }
-  | { readonly kind: 'answer'; readonly id: string; readonly failure: string | null; readonly response: unknown };
+  | { readonly kind: 'response'; readonly id: string; readonly failure: string | null; readonly response: unknown };
 
 /** Beyond this many requests in flight, more fail at once: the other side is stuck, or dead and not started again. */
 const maxPending = 10_000;
@@ -56,7 +56,7 @@ export class Link {
     this.send({ kind: 'hello' });
   }
 
-  /** `answer` calls `reply` once, at once or later. */
+  /** `respond` calls `reply` once, immediately or later. */
   serve<Request, Response>(
     service: Service<Request, Response>,
     respond: (request: Request, reply: LinkReply<Response>) => void,
@@ -92,7 +92,7 @@ export class Link {
     if (!this.isOpen) return;
     if (message.kind === 'ask') {
       this.respond(message.id, message.service, message.request);
-    } else if (message.kind === 'answer') {
+    } else if (message.kind === 'response') {
       const done = this.pending.get(message.id);
       this.pending.delete(message.id);
       done?.(message.failure === null ? null : new LinkError(message.failure), message.response as never);
@@ -119,7 +119,7 @@ export class Link {
 
   private respond(id: string, service: string, request: unknown): void {
     const reply: LinkReply<unknown> = (error, response) =>
-      this.send({ kind: 'answer', id, failure: error?.message ?? null, response });
+      this.send({ kind: 'response', id, failure: error?.message ?? null, response });
     const respond = this.services.get(service);
     if (respond === undefined) reply(new LinkError(`nothing serves ${service}`));
     else respond(request as never, reply);

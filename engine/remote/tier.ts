@@ -108,7 +108,7 @@ export class Tier {
       this.surveyIn(this.isSurveying ? gatherMs : intervalMs(this.parts));
       if (this.isSurveying) return;
       this.isSurveying = true;
-      void this.attempt('upkeep', () => this.survey()).then(() => {
+      void this.attempt('maintenance', () => this.survey()).then(() => {
         this.isSurveying = false;
       });
     });

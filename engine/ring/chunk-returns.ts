@@ -12,7 +12,7 @@ export class ChunkReturns {
   private readonly refs: Int32Array;
   private count = 0;
 
-  /** `limit`: the most counts that this thread can hold on the peer's chunks. */
+  /** `limit`: the maximum number of references that this thread can hold on the peer's chunks. */
   constructor(limit: number) {
     this.refs = new Int32Array(limit);
   }

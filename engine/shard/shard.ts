@@ -413,7 +413,7 @@ export class Shard {
       case 'ask':
         this.requests.asked(thread, message);
         break;
-      case 'answer':
+      case 'response':
         this.requests.onResponse(message);
         break;
       case 'cancel':

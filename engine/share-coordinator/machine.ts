@@ -35,7 +35,7 @@ export interface Prune {
   readonly before: number;
 }
 
-/** A step of a call, or of the machine's own upkeep. */
+/** A step of a call, or of the machine's own maintenance. */
 interface Task {
   readonly id: string;
   decide(state: ShareState | undefined): StepDecision;
@@ -104,7 +104,7 @@ export class ShareStateMachine
     // The topic has no transactions.
   }
 
-  /** Calls wait until the tail is committed, because their answers would depend on it. */
+  /** Calls wait until the tail is committed, because their responses would depend on it. */
   beginTail(): void {
     this.tailLength = 0;
   }
@@ -128,7 +128,7 @@ export class ShareStateMachine
     this.now = now;
     if (steps.length === 0 || this.isLate || this.waiting.length >= groupLimits.waitingDecisions) {
       const reply = steps.map(() => stateResult(errorCode.COORDINATOR_NOT_AVAILABLE));
-      this.effects.push({ kind: 'answer', waiter, reply });
+      this.effects.push({ kind: 'response', waiter, reply });
       return;
     }
     const { partitionCount, config } = this.options;
@@ -136,7 +136,7 @@ export class ShareStateMachine
     const reply: StateResult[] = [];
     // Tasks end in their order.
     const done = (result: StateResult): void => {
-      if (reply.push(result) === steps.length) this.effects.push({ kind: 'answer', waiter, reply });
+      if (reply.push(result) === steps.length) this.effects.push({ kind: 'response', waiter, reply });
     };
     for (const step of steps) {
       const decide: Task['decide'] = (state) =>

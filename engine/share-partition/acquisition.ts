@@ -1,6 +1,6 @@
 import type { Acquired } from '../protocol/share-calls.ts';
 import type { Batches } from './batches.ts';
-import { type Lot, maxOffsets, recordState, type Span, type Spans, sizeOf } from './spans.ts';
+import { type InFlightBatch, maxOffsets, recordState, type Span, type Spans, sizeOf } from './spans.ts';
 
 /** What one member asks of one partition. */
 export interface Demand {
@@ -9,7 +9,7 @@ export interface Demand {
   readonly batchSize: number;
   /** True: `maxRecords` is a hard limit (KIP-1206). False: whole batches are acquired, even if that exceeds it. */
   readonly isStrict: boolean;
-  /** The bytes of the answer end before this offset. */
+  /** The bytes of the response end before this offset. */
   readonly upTo: number;
 }
 
@@ -53,8 +53,8 @@ export class Acquisition {
       const span = list[index]!;
       if (span.first >= upTo) break;
       if (span.state !== recordState.available) continue;
-      if (span.lot === null) this.takeNew(span.first, Math.min(span.last, upTo - 1), this.leftCount);
-      else if (!this.takeLot(index, span.lot)) return false;
+      if (span.inFlightBatch === null) this.takeNew(span.first, Math.min(span.last, upTo - 1), this.leftCount);
+      else if (!this.takeInFlightBatch(index, span.inFlightBatch)) return false;
     }
     return true;
   }
@@ -64,11 +64,11 @@ export class Acquisition {
    * that halve with each attempt, and the last attempt is one record at a time. This way a poison record does not
    * exhaust the attempts of its neighbours. Returns false if the batch had such records.
    */
-  private takeLot(from: number, lot: Lot): boolean {
+  private takeInFlightBatch(from: number, inFlightBatch: InFlightBatch): boolean {
     const { list } = this.spans;
     const { upTo, isStrict } = this.demand;
     const available: Span[] = [];
-    for (let index = from; list[index]?.lot === lot && list[index]!.first < upTo; index++) {
+    for (let index = from; list[index]?.inFlightBatch === inFlightBatch && list[index]!.first < upTo; index++) {
       if (list[index]!.state === recordState.available) available.push(list[index]!);
     }
     const suspect = available.find(({ deliveryCount }) => deliveryCount >= this.suspectFrom);
@@ -79,12 +79,12 @@ export class Acquisition {
       const isLastDelivery = this.deliveryLimit > 2 && span.deliveryCount === this.deliveryLimit - 1;
       if (isLastDelivery) max = 1;
       if (span === suspect) {
-        const part = Math.max(1, Math.floor(lot.size / 2 ** (span.deliveryCount - this.suspectFrom + 1)));
+        const part = Math.max(1, Math.floor(inFlightBatch.size / 2 ** (span.deliveryCount - this.suspectFrom + 1)));
         // As in Apache Kafka, the part is no limit if the records before the suspect have filled it already.
         if (taken < part) max = Math.min(max, part);
       }
       if (taken >= max) break;
-      this.spans.cut(Math.min(span.last + 1, upTo, span.first + max - taken));
+      this.spans.split(Math.min(span.last + 1, upTo, span.first + max - taken));
       taken += sizeOf(span);
       this.lock(span);
     }
@@ -97,8 +97,8 @@ export class Acquisition {
     const last = Math.min(limit, batches.roundUp(first + count - 1));
     spans.extendTo(last);
     if (this.demand.isStrict) {
-      const span = this.newLot(first, last);
-      spans.cut(Math.min(last + 1, first + count));
+      const span = this.newInFlightBatch(first, last);
+      spans.split(Math.min(last + 1, first + count));
       this.lock(span);
       return;
     }
@@ -106,14 +106,14 @@ export class Acquisition {
     for (let from = first; from <= last; ) {
       const index = batches.indexOf(batches.roundUp(from + size - 1) + 1);
       const next = Math.min(last + 1, batches.firsts[index] ?? last + 1);
-      this.lock(this.newLot(from, next - 1));
+      this.lock(this.newInFlightBatch(from, next - 1));
       from = next;
     }
   }
 
-  private newLot(first: number, last: number): Span {
+  private newInFlightBatch(first: number, last: number): Span {
     const span = this.spans.between(first, last)[0]!;
-    span.lot = { size: sizeOf(span) };
+    span.inFlightBatch = { size: sizeOf(span) };
     return span;
   }
 
@@ -146,8 +146,9 @@ function rangesOf(locked: readonly Span[]): Acquired[] {
   const ranges: { firstOffset: number; lastOffset: number; deliveryCount: number }[] = [];
   let before: Span | undefined;
   for (const span of locked) {
-    const { first, last, deliveryCount, lot } = span;
-    const joins = before?.lot === lot && before.last + 1 === first && before.deliveryCount === deliveryCount;
+    const { first, last, deliveryCount, inFlightBatch } = span;
+    const joins =
+      before?.inFlightBatch === inFlightBatch && before.last + 1 === first && before.deliveryCount === deliveryCount;
     if (joins) ranges.at(-1)!.lastOffset = last;
     else ranges.push({ firstOffset: first, lastOffset: last, deliveryCount });
     before = span;

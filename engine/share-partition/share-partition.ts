@@ -60,7 +60,7 @@ export class SharePartition {
       spans.extendTo(lastOffset);
       for (const span of spans.between(firstOffset, lastOffset)) {
         span.deliveryCount = deliveryCount;
-        span.lot = { size: sizeOf(span) };
+        span.inFlightBatch = { size: sizeOf(span) };
         if (deliveryState === recordState.archiving) {
           span.isRejected = deliveryCount < this.settings().deliveryLimit;
           spans.restoreState(span, recordState.deadLetter);

@@ -55,7 +55,7 @@ export const maxOffsets = 40_000;
  * Records that were first acquired together. If their delivery keeps failing, they are redelivered in ever smaller
  * parts.
  */
-export interface Lot {
+export interface InFlightBatch {
   readonly size: number;
 }
 
@@ -70,7 +70,7 @@ export interface Span {
   /** Monotonic: the end of the lock or of the pause. */
   dueMs: number;
   /** Null before the first delivery. */
-  lot: Lot | null;
+  inFlightBatch: InFlightBatch | null;
   /** A member rejected the records before they reached the delivery count limit. */
   isRejected: boolean;
   /** The share coordinator does not have this state yet. */
@@ -121,7 +121,7 @@ export class Spans {
       deliveryCount: 0,
       memberId: '',
       dueMs: 0,
-      lot: null,
+      inFlightBatch: null,
       isRejected: false,
       isChanged: false,
     });
@@ -154,7 +154,7 @@ export class Spans {
   }
 
   /** Splits a span so that one begins at `offset`, and returns its index. The earlier part keeps the object. */
-  cut(offset: number): number {
+  split(offset: number): number {
     const index = this.indexOf(offset);
     const span = this.list[index];
     if (span === undefined || span.first >= offset) return index;
@@ -165,7 +165,7 @@ export class Spans {
 
   /** The spans that consist of exactly these records, as far as they lie between start and end. */
   between(first: number, last: number): Span[] {
-    return this.list.slice(this.cut(first), this.cut(last + 1));
+    return this.list.slice(this.split(first), this.split(last + 1));
   }
 
   /** Moves the start beyond the finished records. */

@@ -42,7 +42,7 @@ export interface AskMessage {
 }
 
 export interface ResponseMessage {
-  readonly type: 'answer';
+  readonly type: 'response';
   readonly id: number;
   readonly response: unknown;
 }

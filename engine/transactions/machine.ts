@@ -286,7 +286,7 @@ export class TransactionMachine implements Machine {
   }
 
   private respond<A extends TransactionApi>(waiter: Waiter, _api: A, reply: TransactionReplies[A]): void {
-    this.effects.push({ kind: 'answer', waiter, reply });
+    this.effects.push({ kind: 'response', waiter, reply });
   }
 
   private record(entry: TransactionEntry, next: Transaction | null, concluded: (code: number) => void): void {
@@ -408,4 +408,4 @@ export class TransactionMachine implements Machine {
   }
 }
 
-const concurrent: TransactionDecision = { kind: 'answer', errorCode: errorCode.CONCURRENT_TRANSACTIONS };
+const concurrent: TransactionDecision = { kind: 'response', errorCode: errorCode.CONCURRENT_TRANSACTIONS };

@@ -28,7 +28,7 @@ export type TransactionDecision =
   /** The transaction becomes this one. */
   | { readonly kind: 'next'; readonly next: Transaction }
   /** Nothing changes; code 0: what was asked for is so already. */
-  | { readonly kind: 'answer'; readonly errorCode: number }
+  | { readonly kind: 'response'; readonly errorCode: number }
   /** To be decided again with an unused producer id. */
   | { readonly kind: 'needs-producer-id' }
   /** The open transaction is aborted first, under the epoch of `next`, which no client gets. */
@@ -40,7 +40,7 @@ function changed(transaction: Transaction, changes: Partial<Transaction>, nowMs:
 }
 
 const next = (transaction: Transaction): TransactionDecision => ({ kind: 'next', next: transaction });
-const refuse = (code: number): TransactionDecision => ({ kind: 'answer', errorCode: code });
+const refuse = (code: number): TransactionDecision => ({ kind: 'response', errorCode: code });
 const needsProducerId: TransactionDecision = { kind: 'needs-producer-id' };
 
 /** A transactional id that has never been used, or whose record has expired. */

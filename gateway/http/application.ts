@@ -120,7 +120,7 @@ export const openAccess: AccessControl = {
   onResponse: () => undefined,
 };
 
-/** A parsed value counts as this much of a body, until its request gets a response. */
+/** A parsed value counts as this much of a body, until the response is sent. */
 const valueBytes = 48;
 
 /** So many of the longest ones may arrive at the same time. */

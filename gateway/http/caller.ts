@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 
 const current = new AsyncLocalStorage<Caller>();
 
-/** The caller of a request, until the request gets a response. */
+/** The caller of a request, until the response is sent. */
 export class Caller {
   /** The `Authorization` header of the request. */
   readonly authorization: string | null;

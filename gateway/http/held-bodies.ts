@@ -15,7 +15,7 @@ export class HeldBodies {
     this.#maxBytes = maxBytes;
   }
 
-  /** For the request of one caller. When it gets a response, everything is given back. */
+  /** For the request of one caller. Everything is released when the response is sent. */
   of(caller: Caller): Hold {
     let own = 0;
     let hasResponse = false;

@@ -6,7 +6,7 @@ import type { NumberedResponse, SchemaRequest, SchemaResponse } from './schema-r
 /** Asks the thread that reads schemas for them. */
 export class SchemaRequests implements Disposable {
   readonly address: string;
-  private readonly replyTo = `millrace-schema-answers-${randomUUID()}`;
+  private readonly replyTo = `millrace-schema-responses-${randomUUID()}`;
   private readonly requests: BroadcastChannel;
   private readonly responses: BroadcastChannel;
   private readonly waiting = new Map<number, (response: SchemaResponse | null) => void>();
@@ -20,7 +20,7 @@ export class SchemaRequests implements Disposable {
       const { number, response } = data as NumberedResponse;
       this.waiting.get(number)?.(response);
     };
-    // A thread without a question may end.
+    // A thread without a pending request may end.
     this.requests.unref();
     this.responses.unref();
   }

@@ -18,7 +18,7 @@ export function associationRoutes(registry: () => Promise<Registry>): Route[] {
     summary: 'Subjects that are bound to a topic: always none',
     query: { resourceType: 'string', associationType: 'string', lifecycle: 'string', ...pages },
     handle: async () => {
-      // Only callers that may read schemas get a response.
+      // The caller must be allowed to read schemas.
       await registry();
       return [];
     },

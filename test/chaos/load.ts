@@ -17,7 +17,7 @@ export interface LoadOptions {
   readonly partitions: number;
   /** Of the producers; all unless given. */
   readonly acks?: number;
-  readonly paceMs?: number;
+  readonly intervalMs?: number;
   /** Client libraries at work besides our own clients. */
   readonly libraries?: readonly LibraryName[];
   /** Is told what is found while clients work. */
@@ -25,7 +25,7 @@ export interface LoadOptions {
 }
 
 const producersPerPartition = 2;
-const defaultPaceMs = 10;
+const defaultIntervalMs = 10;
 /** What has no outcome when the producers are to end is tried again for so long. */
 const settleTimeoutMs = 60_000;
 
@@ -38,12 +38,12 @@ export class Load {
   #consuming: Promise<void>[] = [];
 
   constructor(options: LoadOptions) {
-    const { topic, partitions, paceMs = defaultPaceMs, acks = -1 } = options;
+    const { topic, partitions, intervalMs = defaultIntervalMs, acks = -1 } = options;
     this.#options = options;
     this.recorder = new Recorder(options.say);
     this.#producers = Array.from({ length: partitions * producersPerPartition }, (_, id) => {
       const client = new ClusterClient(options.ports);
-      return new ChaosProducer(id, topic, id % partitions, client, this.recorder, paceMs, acks);
+      return new ChaosProducer(id, topic, id % partitions, client, this.recorder, intervalMs, acks);
     });
   }
 
@@ -123,11 +123,11 @@ export class Load {
   }
 
   #openLibraries(): LibraryLoad[] {
-    const { libraries: names = [], ports, topic, partitions, paceMs = defaultPaceMs } = this.#options;
+    const { libraries: names = [], ports, topic, partitions, intervalMs = defaultIntervalMs } = this.#options;
     const brokers = [...ports.values()].map((port) => `127.0.0.1:${port}`);
     return names.map((name, index) => {
       const firstProducer = this.#producers.length + index * partitions;
-      const options = { name, library: libraries[name], brokers, topic, partitions, firstProducer, paceMs };
+      const options = { name, library: libraries[name], brokers, topic, partitions, firstProducer, intervalMs };
       return new LibraryLoad(options, this.recorder);
     });
   }

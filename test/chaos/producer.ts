@@ -43,7 +43,7 @@ export class ChaosProducer {
   readonly #partition: number;
   readonly #client: ClusterClient;
   readonly #recorder: Recorder;
-  readonly #paceMs: number;
+  readonly #intervalMs: number;
   readonly #acks: number;
   #identity: Identity | null = null;
   #sequence = 0;
@@ -55,7 +55,7 @@ export class ChaosProducer {
     partition: number,
     client: ClusterClient,
     recorder: Recorder,
-    paceMs: number,
+    intervalMs: number,
     acks: number,
   ) {
     this.id = id;
@@ -63,7 +63,7 @@ export class ChaosProducer {
     this.#partition = partition;
     this.#client = client;
     this.#recorder = recorder;
-    this.#paceMs = paceMs;
+    this.#intervalMs = intervalMs;
     this.#acks = acks;
   }
 
@@ -83,7 +83,7 @@ export class ChaosProducer {
         outcome,
       });
       if (outcome.kind === 'acknowledged') this.acknowledged += 1;
-      await sleep(this.#paceMs);
+      await sleep(this.#intervalMs);
     }
     this.#client.close();
   }

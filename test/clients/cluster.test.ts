@@ -132,7 +132,7 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
           );
           const found = response.topics[0]!.partitions[0]!.errorCode;
           return found === errorCode.COORDINATOR_LOAD_IN_PROGRESS ? undefined : found;
-        }, `an answer of ${group}`);
+        }, `a response from ${group}`);
         assert.equal(code, id === coordinator ? 0 : errorCode.NOT_COORDINATOR, `${group} on ${id}`);
       }
     }

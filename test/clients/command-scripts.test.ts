@@ -50,10 +50,10 @@ test('topics are made, described and changed; a reader that has seen enough ends
 test('a command waits for a broker that does not listen yet, for as long as a call may take', async (t) => {
   const [port, controllerPort] = await freePorts(2);
   const home = tempDirFor(t);
-  const impatient = join(home, 'impatient.properties');
-  writeFileSync(impatient, 'default.api.timeout.ms=300\n');
+  const shortTimeout = join(home, 'short-timeout.properties');
+  writeFileSync(shortTimeout, 'default.api.timeout.ms=300\n');
   const list = ['--bootstrap-server', `127.0.0.1:${port}`, '--list'];
-  const late = await runScript('kafka-topics.sh', [...list, '--command-config', impatient]);
+  const late = await runScript('kafka-topics.sh', [...list, '--command-config', shortTimeout]);
   assert.equal(late.code, 1);
   assert.match(
     late.stdout,

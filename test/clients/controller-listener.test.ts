@@ -176,11 +176,11 @@ test('frames larger than socket.request.max.bytes, or of negative size, close th
 
 test('a frame that never becomes whole is given up when the connection has been idle for too long', async (t) => {
   const idleMs = 2000;
-  const impatient = await startMillrace({ properties: { 'connections.max.idle.ms': String(idleMs) } }, t);
+  const shortTimeout = await startMillrace({ properties: { 'connections.max.idle.ms': String(idleMs) } }, t);
   const head = Buffer.alloc(1000);
   head.writeInt32BE(900_000);
   const startedMs = performance.now();
-  await closedByPeer(await send(head, impatient));
+  await closedByPeer(await send(head, shortTimeout));
   assert.ok(performance.now() - startedMs >= idleMs * 0.9);
 });
 

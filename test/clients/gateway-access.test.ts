@@ -88,7 +88,7 @@ test('every route that shows or changes something refuses callers without a name
   for (const [method, path] of routes) {
     const [status] = await ask(null, path.replaceAll(/[{}]/g, ''), method, method === 'GET' ? undefined : {});
     const isPublic = publicRoutes.includes(path);
-    assert.equal(status === 401, !isPublic, `${method} ${path} answers ${status}`);
+    assert.equal(status === 401, !isPublic, `${method} ${path} returns ${status}`);
   }
   for (const route of ['/subjects', '/topics', '/console/api/traffic']) {
     for (const who of [':', 'ada:', 'ada:wrong', 'nobody:a:b'])

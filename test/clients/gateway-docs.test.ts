@@ -12,7 +12,7 @@ import { untilResponds } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
 
-test('the examples with curl get responses', async (t) => {
+test('the curl examples work', async (t) => {
   if (findProgram('curl') === null) return void skipForWant(t, 'curl');
   const page = ['docs/features/schema-registry.md', 'docs/features/rest-proxy.md']
     .map((path) => readFileSync(join(root, path), 'utf8'))

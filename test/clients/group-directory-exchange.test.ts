@@ -199,7 +199,7 @@ test('groups, offsets and transactions of offsets go from Apache Kafka to us, ov
   await transact(theirs, 'committed', 0, 77n, true);
   await transact(theirs, 'aborted', 1, 99n, false);
   await transact(theirs, 'open', 2, 55n, 'open');
-  // A transaction's end gets a response before its groups hear of it.
+  // The EndTxn response is sent before the groups learn the outcome.
   await until(async () => (await stability(theirs, [0, 1])).every((code) => code === 0), 'two transactions are over');
   const expected = { orders: ['2=5 of 5'], members: ['0=11 of 11'], transacted: ['0=77 of 77'], ours: [] as string[] };
   assert.deepEqual(await offsetsOf(theirs), expected);

@@ -68,7 +68,7 @@ class Producer {
   }
 }
 
-class Tale {
+class Scenario {
   readonly producer = new Producer();
   readonly #t: TestContext;
   #client!: NodeClient;
@@ -135,36 +135,36 @@ class Tale {
 test('a data directory goes back and forth between Apache Kafka and us, and all that is in it stays', async (t) => {
   if (!requireApacheKafka(t)) return;
   const logDirectory = join(tempDirFor(t), 'data');
-  const tale = new Tale(t);
+  const scenario = new Scenario(t);
   const apacheKafka = async (format: boolean) => {
     const apache = await startApacheKafka({ logDirectory, format, properties: quick });
     t.after(() => apache.kill());
     return apache;
   };
   const check = async (node: Served, expected: HandOverState): Promise<void> => {
-    const client = await tale.meet(node);
-    assert.deepEqual(await tale.state(node), expected);
-    await tale.producer.sendAgain(client);
+    const client = await scenario.meet(node);
+    assert.deepEqual(await scenario.state(node), expected);
+    await scenario.producer.sendAgain(client);
   };
 
   /** A kill takes back what of the log's start no checkpoint tells yet, as it does in Apache Kafka. */
   const checkpointed = async (): Promise<void> => {
-    const line = `plain 1 ${await tale.startOfPlain()}`;
+    const line = `plain 1 ${await scenario.startOfPlain()}`;
     const file = join(logDirectory, 'log-start-offset-checkpoint');
     const isThere = async () => readFileSync(file, 'utf8').split('\n').includes(line) && 'told';
     assert.equal(await eventually(isThere, `the checkpoint tells ${line}`), 'told');
   };
 
   const first = await apacheKafka(true);
-  await tale.begin(first);
-  let state = await tale.state(first);
+  await scenario.begin(first);
+  let state = await scenario.state(first);
   await first.stop();
 
   const node: Millrace = await startMillrace({ directory: logDirectory, properties: quick }, t);
   assert.ok(!node.output().includes('formatted '));
   await check(node, state);
-  await tale.addMore(node, 'b');
-  state = await tale.state(node);
+  await scenario.addMore(node, 'b');
+  state = await scenario.state(node);
   await checkpointed();
   await node.kill();
   await node.restart();
@@ -174,15 +174,15 @@ test('a data directory goes back and forth between Apache Kafka and us, and all 
 
   const second = await apacheKafka(false);
   await check(second, state);
-  await tale.addMore(second, 'c');
-  state = await tale.state(second);
+  await scenario.addMore(second, 'c');
+  state = await scenario.state(second);
   await checkpointed();
   await second.kill();
 
   await node.restart();
   await check(node, state);
-  await tale.addMore(node, 'd');
-  state = await tale.state(node);
+  await scenario.addMore(node, 'd');
+  state = await scenario.state(node);
   // The last word has Apache Kafka, over what a kill of ours left.
   await checkpointed();
   await node.kill();

@@ -103,7 +103,7 @@ for (const program of ['millrace', 'apache'] as const) {
     assert.ok(size > before);
     await eventually(async () => ((await sizeOf(portAfter)) === size ? true : undefined), 'the copy');
     await Promise.all([cluster.node(coordinator).kill(), cluster.node(follower).kill()]);
-    const told = await eventually(() => committed(portAfter, groupId), 'an answer of the new coordinator');
+    const told = await eventually(() => committed(portAfter, groupId), 'a response from the new coordinator');
     assert.equal(told, 1n);
     assert.equal((await fetched(portAfter, groupId, true))?.errorCode, errorCode.NOT_COORDINATOR);
     const partitionOf = (id: string): number => partitionOfGroup(id, 3);

@@ -92,12 +92,12 @@ test('@platformatic/kafka produces with every acknowledgement and compression', 
       );
     }
   }
-  await producer.send({ messages: [{ topic: 'all', value: 'unanswered', partition: 0 }], acks: 0 });
+  await producer.send({ messages: [{ topic: 'all', value: 'unacknowledged', partition: 0 }], acks: 0 });
   await producer.send({ messages: [{ topic: 'all', value: 'last', partition: 0 }], acks: -1 });
   const records = await fetchAll(node.port, 'all', 0);
   assert.deepEqual(
     records.map(({ value }) => value),
-    [...sent, 'unanswered', 'last'],
+    [...sent, 'unacknowledged', 'last'],
   );
 });
 

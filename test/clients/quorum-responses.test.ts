@@ -1,4 +1,4 @@
-/** What replicas of the metadata log get responses when they ask for what cannot be, here and by Apache Kafka. */
+/** The responses of Millrace and Apache Kafka to invalid requests from replicas of the metadata log. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -191,7 +191,7 @@ const voters: readonly Case[] = [
     () => ({ ...addition, listeners: [{ name: 'X', host: 'h', port: 1 }] }),
   ],
   ['a voter that is one', apiKey.AddRaftVoter, 0, (id) => ({ ...addition, voterId: 1, voterDirectoryId: id })],
-  ['a voter that does not answer', apiKey.AddRaftVoter, 0, () => addition],
+  ['a voter that does not respond', apiKey.AddRaftVoter, 0, () => addition],
   [
     'the end of a voter of another cluster',
     apiKey.RemoveRaftVoter,

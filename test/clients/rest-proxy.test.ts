@@ -183,7 +183,7 @@ test('topics, configurations, brokers and groups are managed by version 3', asyn
   assert.equal((await ask('GET', '/v3/clusters/other/topics')).status, 404);
 });
 
-test('many records in one body get responses one by one', async () => {
+test('each record of a body has its own response', async () => {
   const path = `/v3/clusters/${await clusterId()}/topics/orders/records`;
   const one = await ask('POST', path, {
     partition_id: 0,
@@ -215,7 +215,7 @@ test('many records in one body get responses one by one', async () => {
   assert.deepEqual([batch.status, batch.body.successes[0].id, batch.body.failures[0].id], [207, 'a', 'b']);
 });
 
-test('a record gets a response before the next one arrives', async () => {
+test('the response to a record is sent before the next record arrives', async () => {
   const path = `/v3/clusters/${await clusterId()}/topics/streamed/records`;
   await ask('POST', `/v3/clusters/${await clusterId()}/topics`, { topic_name: 'streamed', partitions_count: 1 });
   const sent = httpRequest(`${root}${path}`, { method: 'POST' });
@@ -245,7 +245,7 @@ test('a request with a mistake writes nothing', async () => {
     const response = await ask('POST', route, body, format);
     const code = Number(response.body.error_code);
     assert.ok(code === 400 || code === 422, `${code} ${JSON.stringify(body)}`);
-    // A stream of records got a response before the first of them fails.
+    // The response to a stream of records begins before the first of them fails.
     assert.equal(response.status, route.endsWith('/records') ? 200 : code);
   }
   assert.deepEqual((await ask('GET', `${path}/partitions/0/offsets`)).body, { beginning_offset: 0, end_offset: 0 });

@@ -62,26 +62,29 @@ const never = new Promise(() => {});
 
 testStoreContract('S3', async (t) => (await world(t))?.store ?? null);
 
-withS3('A multipart upload gets through 500, 503, 429 and cuts at each of its steps', async ({ proxy, store }) => {
-  const plans: [RegExp, HttpFault[]][] = [
-    [/uploads=/, [s3Error(503, 'SlowDown')]],
-    [/partNumber=1/, [s3Error(500, 'InternalError'), { cut: 'request' }]],
-    [/partNumber=2/, [{ status: 429 }, { cut: 'answer' }]],
-    [/^POST.*uploadId/, [s3Error(200, 'InternalError'), { cut: 'answer' }]],
-    [/^HEAD/, [{ status: 502 }]],
-  ];
-  proxy.fault = (line) => plans.find(([pattern]) => pattern.test(line))?.[1].shift() ?? null;
-  assert.equal(await store.put('k', inPieces(large, 1_000_003)), large.length);
-  assert.deepEqual(
-    plans.flatMap(([, faults]) => faults),
-    [],
-  );
-  assert.ok(large.equals(await bytesOf(store.get('k', null))));
-  assert.deepEqual(await uploadsOf(store), []);
-});
+withS3(
+  'A multipart upload gets through 500, 503, 429 and dropped connections at each of its steps',
+  async ({ proxy, store }) => {
+    const plans: [RegExp, HttpFault[]][] = [
+      [/uploads=/, [s3Error(503, 'SlowDown')]],
+      [/partNumber=1/, [s3Error(500, 'InternalError'), { cut: 'request' }]],
+      [/partNumber=2/, [{ status: 429 }, { cut: 'response' }]],
+      [/^POST.*uploadId/, [s3Error(200, 'InternalError'), { cut: 'response' }]],
+      [/^HEAD/, [{ status: 502 }]],
+    ];
+    proxy.fault = (line) => plans.find(([pattern]) => pattern.test(line))?.[1].shift() ?? null;
+    assert.equal(await store.put('k', inPieces(large, 1_000_003)), large.length);
+    assert.deepEqual(
+      plans.flatMap(([, faults]) => faults),
+      [],
+    );
+    assert.ok(large.equals(await bytesOf(store.get('k', null))));
+    assert.deepEqual(await uploadsOf(store), []);
+  },
+);
 
 withS3(
-  'A read goes on after cuts and silence, but not in another version of the object',
+  'A read goes on after dropped connections and silence, but not in another version of the object',
   async ({ proxy, store, open }) => {
     await store.put('k', small);
     const cut: HttpFault = { afterBytes: 20_000, next: 'cut' };

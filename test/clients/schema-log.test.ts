@@ -171,9 +171,9 @@ test('a gateway without requests notices that its topic can expire, logs it once
   const options = { schemas: { name: 'monitored', replicationFactor: 1 }, schemaIds, schemaCheckIntervalMs: 10 };
   await using _gateway = await startGatewayBeside(broker.address, logger, options);
   await setConfig('monitored', 'cleanup.policy', 'delete');
-  await eventually(() => new SchemaIds(schemaIds).isTopicRefused, 'the refusal');
+  await eventually(() => new SchemaIds(schemaIds).isTopicRefused, 'the rejection');
   await setConfig('monitored', 'cleanup.policy', 'compact');
-  await eventually(() => !new SchemaIds(schemaIds).isTopicRefused, 'the end of the refusal');
+  await eventually(() => !new SchemaIds(schemaIds).isTopicRefused, 'the end of the rejection');
   assert.equal(logger.lines.filter(({ message }) => /monitored can expire.*refuses/.test(message)).length, 1);
 });
 

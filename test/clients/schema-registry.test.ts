@@ -194,7 +194,7 @@ test('`millrace gateway` serves the schemas of any cluster, also while it checks
       body: JSON.stringify({ schemaType: 'JSON', schema: JSON.stringify({ anyOf }) }),
     }).then(
       ({ status }) => status,
-      () => 'no answer',
+      () => 'no response',
     );
   assert.equal(await register(texts), 200);
   const long = register([...texts.slice(1), ...numbers]);
@@ -202,6 +202,6 @@ test('`millrace gateway` serves the schemas of any cluster, also while it checks
   assert.equal(await Promise.race([long, short]), 'first 200');
   child.kill('SIGTERM');
   assert.deepEqual(await once(child, 'exit'), [0, null]);
-  assert.equal(await long, 'no answer');
+  assert.equal(await long, 'no response');
   assert.deepEqual(output, []);
 });

@@ -29,7 +29,7 @@ function responseOf<T extends { errorCode: number }>(port: number, key: number, 
     await callOnce(port, apiKey.FindCoordinator, 3, { key: member.groupId });
     const response = await callOnce<T>(port, key, version, { ...member, ...message });
     return isEarly.has(response.errorCode) ? undefined : response;
-  }, `an answer of the coordinator to API ${key}`);
+  }, `a response from the coordinator to API ${key}`);
 }
 
 const expected = {

@@ -112,7 +112,7 @@ export class Twins {
   async prepare(seeds: readonly number[]): Promise<void> {
     const resources = seeds.map((seed) => ({
       resourceType: 32,
-      resourceName: `course${seed}`,
+      resourceName: `scenario${seed}`,
       configs: [
         { name: 'streams.num.standby.replicas', configOperation: 0, value: String(seed % 3) },
         { name: 'streams.rack.aware.assignment.tags', configOperation: 0, value: seed % 4 === 0 ? 'zone,row' : '' },
@@ -134,8 +134,8 @@ function joining(groupId: string, subtopologies: readonly Init<Subtopology>[]): 
 }
 
 export async function errors(twins: Twins): Promise<void> {
-  const join = joining('refusals', parts);
-  const later = { groupId: 'refusals', memberId: 'a', memberEpoch: 2 };
+  const join = joining('rejections', parts);
+  const later = { groupId: 'rejections', memberId: 'a', memberEpoch: 2 };
   const none = { activeTasks: [], standbyTasks: [], warmupTasks: [] };
   const withPart = (part: Init<Subtopology>): Beat => joining('refused', [{ ...reading('0', ['s2']), ...part }]);
   const twice = { subtopologyId: '0', partition: 1, offset: 1n };
@@ -170,12 +170,12 @@ export async function errors(twins: Twins): Promise<void> {
   for (const [name, value] of Object.entries({ 'assignor.name': 'other', 'rack.aware.assignment.tags': 'a, a' })) {
     const configs = [{ name: `streams.${name}`, configOperation: 0, value }];
     await twins.same(apiKey.IncrementalAlterConfigs, 1, {
-      resources: [{ resourceType: 32, resourceName: 'refusals', configs }],
+      resources: [{ resourceType: 32, resourceName: 'rejections', configs }],
     });
   }
-  for (const groupId of ['refusals', 'refused', '']) await twins.describe(groupId);
-  await twins.same(apiKey.DescribeGroups, 6, { groups: ['refusals'] });
-  await twins.same(apiKey.ConsumerGroupDescribe, 1, { groupIds: ['refusals'] });
+  for (const groupId of ['rejections', 'refused', '']) await twins.describe(groupId);
+  await twins.same(apiKey.DescribeGroups, 6, { groups: ['rejections'] });
+  await twins.same(apiKey.ConsumerGroupDescribe, 1, { groupIds: ['rejections'] });
   await twins.same(apiKey.ConsumerGroupHeartbeat, 1, later);
   await twins.same(apiKey.StreamsGroupTopologyDescriptionUpdate, 0, { ...later, topologyDescription: {} });
 }
@@ -236,7 +236,7 @@ export class StreamsScenario {
   constructor(twins: Twins, seed: number) {
     this.twins = twins;
     this.random = new SeededRandom(seed);
-    this.groupId = `course${seed}`;
+    this.groupId = `scenario${seed}`;
   }
 
   async run(steps: number): Promise<void> {
@@ -333,7 +333,7 @@ export async function recordsOfScenarios(connection: TestConnection): Promise<st
   return records.flatMap(({ key, value }) => {
     const bytes = Buffer.from(key!, 'hex');
     const type = bytes.readInt16BE();
-    if (type < 17 || !bytes.toString('latin1', 4).startsWith('course')) return [];
+    if (type < 17 || !bytes.toString('latin1', 4).startsWith('scenario')) return [];
     const chance = { 17: /(?<=^.{12}).{16}/, 20: /(?<=^.{12}010008).{16}$/ }[type] ?? /^$/;
     return [`${type} ${JSON.stringify(bytes.toString('latin1', 2))} ${value?.replace(chance, '*')}`];
   });

@@ -143,7 +143,7 @@ test('the commands of this repository print the same of throttled moves and of e
       replace: [
         [/TopicId: \S+/g, 'TopicId: …'],
         [/Configs: .*/g, (found) => [...found.slice(9)].sort().join('')],
-        // Proposals are drawn by lot.
+        // Proposals are random.
         [/(?<=Proposed[\s\S]*"replicas":)\[[\d,]+\]/g, (found) => String(JSON.parse(found).length)],
       ],
     });

@@ -82,8 +82,8 @@ test('kafka-transactions prints and does what that of Apache Kafka does', async 
     await write(client, 'unknown', name, unknown);
     await write(client, 'stray', name, stray);
   }
-  const impatient = join(tempDirFor(t), 'impatient.properties');
-  writeFileSync(impatient, 'default.api.timeout.ms=1000\nrequest.timeout.ms=900\n');
+  const shortTimeout = join(tempDirFor(t), 'short-timeout.properties');
+  writeFileSync(shortTimeout, 'default.api.timeout.ms=1000\nrequest.timeout.ms=900\n');
 
   const orders = '--topic orders --partition 0';
   const lost = '--topic lost@ --partition 0';
@@ -100,8 +100,8 @@ test('kafka-transactions prints and does what that of Apache Kafka does', async 
     `describe-producers ${orders}`,
     `describe-producers ${lost} --broker-id 1`,
     'describe-producers --topic orders --partition 1',
-    `--command-config ${impatient} describe-producers --topic orders --partition 7`,
-    `--command-config ${impatient} describe-producers ${orders} --broker-id 9`,
+    `--command-config ${shortTimeout} describe-producers --topic orders --partition 7`,
+    `--command-config ${shortTimeout} describe-producers ${orders} --broker-id 9`,
     'describe-producers --topic orders --partition 99999999999',
     'find-hanging',
     'find-hanging --partition 0 --broker-id 1',

@@ -36,7 +36,7 @@ const properties = {
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': '10',
 };
 
-const courses = byLength(10, 100);
+const randomScenarioCount = byLength(10, 100);
 
 /** The records of the transaction topic, without times. Those of different ids may lie in any order. */
 async function recordsOf(client: Client): Promise<ReadonlyMap<string, readonly string[]>> {
@@ -53,7 +53,7 @@ async function recordsOf(client: Client): Promise<ReadonlyMap<string, readonly s
     return isComplete();
   }, 'all records are read');
   const byId = Map.groupBy(records, (record): string => JSON.parse(record).transactionalId);
-  for (const id of Object.keys(storedEpochs(courses))) byId.delete(id);
+  for (const id of Object.keys(storedEpochs(randomScenarioCount))) byId.delete(id);
   return byId;
 }
 
@@ -65,7 +65,7 @@ test('the coordinator responds and records what that of Apache Kafka does', asyn
   {
     await using client = await connect({ bootstrap: ours.bootstrap });
     await client.admin.createTopic({ name: topic, partitions: 3, replicationFactor: 1 });
-    await storeEpochs(ours.bootstrap, storedEpochs(courses));
+    await storeEpochs(ours.bootstrap, storedEpochs(randomScenarioCount));
   }
   await ours.stop();
   cpSync(directory, logDirectory, { recursive: true });
@@ -83,7 +83,7 @@ test('the coordinator responds and records what that of Apache Kafka does', asyn
         records: await recordsOf(client),
         errors: await errors(client),
         late: await lateScenarios(client),
-        random: await randomSteps(client, seed, courses),
+        random: await randomSteps(client, seed, randomScenarioCount),
       };
     }),
   );

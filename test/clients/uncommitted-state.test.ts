@@ -47,7 +47,7 @@ function succeeding<T extends { errorCode: number }>(port: number, key: number, 
   return eventually(async () => {
     const response = await callOnce<T>(port, key, version, message);
     return response.errorCode === 0 ? response : undefined;
-  }, `an answer of API ${key} without an error`);
+  }, `a response from API ${key} without an error`);
 }
 
 function requestOf(key: number, version: number, message: object): Request {
@@ -111,7 +111,7 @@ function respondOnceLoaded(request: Request, port: number): Promise<string> {
     const code = await request(port);
     const isEarly = code === errorCode.NOT_COORDINATOR || code === errorCode.COORDINATOR_LOAD_IN_PROGRESS;
     return isEarly ? undefined : errorName(code);
-  }, 'an answer of the new coordinator');
+  }, 'a response from the new coordinator');
 }
 
 /** To the heartbeat, the addition and SyncGroup. docs/reference/compatibility.md says why the last two differ. */

@@ -5,7 +5,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 
-test('what DeleteRecords got a response for stays deleted over kill -9', async (t) => {
+test('records stay deleted after kill -9 once DeleteRecords has responded', async (t) => {
   const node = await startMillrace({}, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('t', 2);

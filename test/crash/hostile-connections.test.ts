@@ -101,7 +101,7 @@ test('what came whole of a client that is done sending is served, half a frame i
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('frames that are cut anywhere by a reset leave nothing behind and append nothing', async () => {
+test('frames that are interrupted anywhere by a reset leave nothing behind and append nothing', async () => {
   await createTopic(node.port, 'cut', 2);
   const before = resourcesInUse(await node.quietStats());
   const random = new SeededRandom(20_261_125);
@@ -131,7 +131,7 @@ test('frames that are cut anywhere by a reset leave nothing behind and append no
   assert.deepEqual(await readAll(node.port, 'cut', 1), []);
 });
 
-test('requests in pieces of every size get responses as if they had come whole', async () => {
+test('requests in pieces of every size are handled as if they had arrived whole', async () => {
   await createTopic(node.port, 'pieces', 2);
   const sizes = [1, 2, 3, 5, 7, 64, 1000];
   const frames = await Promise.all(
@@ -180,18 +180,18 @@ test('a flood of connections beyond max.connections waits for room, and those wi
   for (let round = 0; round < 6; round++) {
     const flood = await Promise.all(Array.from({ length: 200 }, () => openSocket(node.port)));
     let responded = 0;
-    const isPatient = round % 2 === 0;
+    const waitsForAll = round % 2 === 0;
     for (const socket of flood) {
       socket.once('data', () => {
         responded += 1;
         // Who has been served makes room for the next one.
-        if (isPatient) socket.destroy();
+        if (waitsForAll) socket.destroy();
       });
       socket.write(hello);
     }
-    await until(() => responded >= (isPatient ? flood.length : 30));
+    await until(() => responded >= (waitsForAll ? flood.length : 30));
     assert.ok(node.node.counters().openConnections <= 50);
-    if (!isPatient) assert.equal(responded, 30, 'as many as there was room for, no more and no fewer');
+    if (!waitsForAll) assert.equal(responded, 30, 'as many as there was room for, no more and no fewer');
     for (const socket of flood) socket.destroy();
     await until(() => node.node.counters().openConnections === within.length);
   }

@@ -104,7 +104,7 @@ test('three requests at once that claim huge arrays take memory for their bytes,
   await checkServes();
 });
 
-/** Whether an ApiVersions request gets a response that has so many unknown tagged fields in its header. */
+/** Whether the broker responds to an ApiVersions request with this many unknown tagged fields in its header. */
 function hasResponse(port: number, tags: number): Promise<boolean> {
   const header = new Writer();
   header.int16(apiKey.ApiVersions);

@@ -125,7 +125,7 @@ test('connections on which nothing moves are closed, and those that wait for a r
   polling.close();
 });
 
-test('with queued.max.requests in progress the others wait, and all get responses', async (t) => {
+test('with queued.max.requests in progress the others wait, and all complete', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'queued.max.requests': '4' } });
   await createTopic(node.port, 'queued', 2);
   const before = resourcesInUse(await node.quietStats());
@@ -199,7 +199,7 @@ test('a peer that never reads its responses is held, in bounded memory, and harm
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('requests that trickle in hold what came of them, and get responses', async (t) => {
+test('requests that trickle in hold what came of them, and complete', async (t) => {
   const node = await EmbeddedNode.start(t);
   await createTopic(node.port, 'slow', 2);
   const before = resourcesInUse(await node.quietStats());

@@ -71,7 +71,7 @@ test('a request larger than any chunk goes to the other shard in pieces', async 
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('a request that names partitions again and again, with nothing for them, gets a response and holds up nobody', async () => {
+test('a request that names partitions again and again, with nothing for them, completes and blocks no other request', async () => {
   await createTopic(node.port, 'empty', 2);
   const before = resourcesInUse(await node.quietStats());
   const [client, other] = await Promise.all([TestConnection.connect(node.port), TestConnection.connect(node.port)]);

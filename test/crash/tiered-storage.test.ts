@@ -94,13 +94,13 @@ test('a leader is killed within a copy, and a topic is deleted while it is down'
   for (const topic of [kept, deleted]) await topic.leftDisk();
   await limitCopies(2, '1');
   // The thread learns of this topic no earlier than of the quota.
-  const cut = await create('cut', 2);
-  await cut.write(100);
-  const hanging = await eventually(async () => (await cut.segments())[0]);
+  const interrupted = await create('cut', 2);
+  await interrupted.write(100);
+  const hanging = await eventually(async () => (await interrupted.segments())[0]);
   assert.equal(hanging.state, segmentState.copyStarted);
   await client.admin.deleteTopic('deleted');
   await cluster.node(2).kill();
-  for (const topic of [kept, cut]) {
+  for (const topic of [kept, interrupted]) {
     await topic.write(100);
     await topic.leftDisk();
     await topic.tidy((segments) => segments.every(({ segmentId }) => segmentId !== hanging.segmentId));

@@ -27,23 +27,23 @@ async function assertHasNoHole(log: PartitionLog, description: string): Promise<
 
 /** A log that was durable as a whole, and is truncated to a third. */
 async function truncatedLog() {
-  const disk = new RecordingDisk<'cutting' | 'appending'>(new SimulatedDisk());
+  const disk = new RecordingDisk<'truncating' | 'appending'>(new SimulatedDisk());
   const log = await openTestLog(disk, logFixture(), { config });
   while (log.segmentCount < 7) await appendTo(log, { valueBytes: 100 });
   await completed((done) => log.flush(done));
   const { recoveryPoint, logEndOffset } = log;
-  const cut = Math.floor(logEndOffset / 3);
-  disk.mark('cutting');
-  await completed((done) => log.truncateTo(cut, done));
-  return { disk, log, cut, recoveryPoint };
+  const truncationOffset = Math.floor(logEndOffset / 3);
+  disk.mark('truncating');
+  await completed((done) => log.truncateTo(truncationOffset, done));
+  return { disk, log, truncationOffset, recoveryPoint };
 }
 
 type TruncatedLog = Awaited<ReturnType<typeof truncatedLog>>;
 
 /** After a power failure anywhere since then. */
 async function assertRecovers(
-  { disk, cut }: TruncatedLog,
-  since: 'cutting' | 'appending',
+  { disk, truncationOffset }: TruncatedLog,
+  since: 'truncating' | 'appending',
   recoveryPoint: number,
 ): Promise<void> {
   let states = 0;
@@ -53,7 +53,7 @@ async function assertRecovers(
     states++;
     const after = new SimulatedDisk(image);
     const again = await openTestLog(after, logFixture(), { cleanShutdown: false, recoveryPoint, config });
-    assert.ok(again.logEndOffset >= cut, `${description}: ends at ${again.logEndOffset}`);
+    assert.ok(again.logEndOffset >= truncationOffset, `${description}: ends at ${again.logEndOffset}`);
     await assertHasNoHole(again, description);
   }
   assert.ok(states > 30, `${states} states`);
@@ -61,7 +61,7 @@ async function assertRecovers(
 
 test('a truncation that a crash interrupts leaves the log whole up to some point at or beyond the truncation', async () => {
   const life = await truncatedLog();
-  await assertRecovers(life, 'cutting', life.recoveryPoint);
+  await assertRecovers(life, 'truncating', life.recoveryPoint);
 });
 
 test('what is appended after a truncation is verified by the recovery point that the truncation has left', async () => {

@@ -61,7 +61,7 @@ test('a consumer that is being sent what a deposed leader truncates gets all of 
   const files = Array.from({ length: riverPartitions }, (_, partition) =>
     join(first.running.directory, `${river}-${partition}`, '00000000000000000000.log'),
   );
-  await until(() => files.every((file) => statSync(file).size < 4_000_000), 'the first has cut its logs');
+  await until(() => files.every((file) => statSync(file).size < 4_000_000), 'the first has truncated its logs');
   // What was read into memory, because the directory stalled a moment ago, is sent as it was.
   const outcome = await reader.read().then(
     (response) => {

@@ -52,7 +52,7 @@ test(`broken bytes are refused with a ProtocolError, or read as another message 
   t.diagnostic(`${refused} refused, ${read} read`);
 });
 
-test('bytes cut short anywhere are refused', async () => {
+test('bytes truncated anywhere are refused', async () => {
   for (const message of messages) {
     const codec = await codecOf(message);
     const { lowest, highest } = message.versions;
@@ -62,7 +62,7 @@ test('bytes cut short anywhere are refused', async () => {
         assert.throws(
           () => codec.decode(new Reader(bytes, 0, end), version),
           (error) => error instanceof ProtocolError,
-          `${message.name} ${version} cut at ${end} of ${bytes.length}`,
+          `${message.name} ${version} truncated at ${end} of ${bytes.length}`,
         );
       }
     }

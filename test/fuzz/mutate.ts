@@ -1,6 +1,8 @@
 import type { SeededRandom } from '../support/samples/seeded-random.ts';
 
-/** A copy of `bytes` with a few of the changes that bytes suffer: flips, lengths and counts at their limits, cuts. */
+/**
+ * A copy of `bytes` with a few of the changes that bytes suffer: flips, lengths and counts at their limits, truncation.
+ */
 export function mutate(bytes: Uint8Array, random: SeededRandom): Uint8Array {
   const changed = bytes.slice();
   if (changed.length === 0) return changed;

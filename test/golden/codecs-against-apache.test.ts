@@ -90,7 +90,7 @@ function checkGoldenFile(cases: readonly Case[], responses: readonly string[]): 
 /** Says where the first difference is: some samples are too long to be printed. */
 function assertSameHex(ours: string, theirs: string, what: string): void {
   if (ours === theirs) return;
-  if (theirs.startsWith('error')) assert.fail(`${what}: Apache Kafka answers ${theirs}`);
+  if (theirs.startsWith('error')) assert.fail(`${what}: Apache Kafka returns ${theirs}`);
   let at = 0;
   while (ours[at] === theirs[at]) at++;
   const from = Math.max(0, at - 24);

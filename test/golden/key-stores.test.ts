@@ -172,7 +172,7 @@ describe('certificates are treated as in Java', () => {
     assert.deepEqual(await readTrustStore(store('both-java.jks', null)), [authority.certificate, certificate]);
   });
 
-  asJava('a JKS file that is cut short or has a changed byte is refused, or read as it was', async () => {
+  asJava('a JKS file that is truncated or has a changed byte is refused, or read as it was', async () => {
     const whole = readFileSync(join(directory, 'key-java.jks'));
     for (let at = 0; at < whole.length; at += 3) {
       for (const bytes of [whole.subarray(0, at), whole.with(at, whole[at]! ^ 0x81)]) {

@@ -12,12 +12,12 @@ export const rarePaths = [
   'snapshot installed',
   'old log removed',
   'leader starts again',
-  'write in doubt at a power cut',
+  'write in doubt at a power failure',
   'log shorter after a restart',
   'node ends at a disk fault',
   'connection reset',
   'change refused by a node that does not lead',
-  'change without an answer',
+  'change without a response',
   'change acknowledged',
   'broker fenced',
   'broker registered again',
@@ -31,7 +31,7 @@ export const rarePaths = [
 /** What only whole brokers show. */
 export const dataPaths = [
   'produce acknowledged',
-  'produce without an answer',
+  'produce without a response',
   'produce refused: NOT_ENOUGH_REPLICAS',
   'produce refused: NOT_LEADER_OR_FOLLOWER',
   'an ISR shrinks',

@@ -92,7 +92,7 @@ function namesToBeSeen({
   if (withTransactions === true) return [...transactionPaths, ...(withData === true ? [] : scenarioFaults)];
   // Memory of all replicas at once is not lost where records rest on it.
   if (withData) {
-    const kinds = faultKinds.filter((kind) => kind !== 'power cut of all');
+    const kinds = faultKinds.filter((kind) => kind !== 'power failure of all');
     return [...kinds, ...rarePaths, ...dataPaths, ...groupPaths, ...sleepPaths];
   }
   // Without a wire nobody checks what a disk gives.

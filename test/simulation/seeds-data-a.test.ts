@@ -9,7 +9,7 @@ test('what is acknowledged by brokers is readable for ever: seeds 1 to 100', (t)
 const foundFaults = [
   [737_686, 'static members whose ids were lost with their coordinator are not fenced'],
   [514_576, 'a generation has one assignment, also if its record is lost with a second coordinator'],
-  [757_633, 'a record wakes all replicas, also at a leader that no client has asked since its power cut'],
+  [757_633, 'a record wakes all replicas, also at a leader that no client has asked since its power failure'],
   [795_025, 'a paused node with a failed disk starts again while it writes a snapshot'],
   [552_505, 'a snapshot is installed while the metadata log is read'],
   [561_868, "a turned bit in a batch's epoch does not name a snapshot"],

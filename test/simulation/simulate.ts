@@ -210,7 +210,7 @@ class Simulation {
     this.#transactions = new Transactions(transactionWorldOf(this.cluster, this.#client));
     if (options.withTier !== true) return;
     // A power failure loses acknowledged records if another replica is down at the same time.
-    const mayKill = this.plan.every(({ kind }) => kind !== 'power cut') && setup.handoffs?.isFaultless !== true;
+    const mayKill = this.plan.every(({ kind }) => kind !== 'power failure') && setup.handoffs?.isFaultless !== true;
     this.#tiering = new Tiering(this.cluster, this.#client, world.chance(), mayKill);
     world.tier = this.#tiering.world;
   }
@@ -243,7 +243,7 @@ class Simulation {
     this.#transactions.calm();
     const endMs = scheduler.nowMs + healingMs;
     // Nothing that the faults left behind may show later.
-    await scheduler.run(scheduler.nowMs + 2_000 * cluster.setup.pace, look);
+    await scheduler.run(scheduler.nowMs + 2_000 * cluster.setup.timeScale, look);
     const before = this.#changes.acknowledged;
     const records = this.#records;
     const recordsBefore = records?.acknowledged ?? -1;
@@ -260,7 +260,7 @@ class Simulation {
     this.#finish(isUsable());
     await this.#tiering?.finish(look);
     this.#isSilent = true;
-    if (this.#world.handoffs !== undefined) this.#world.handoffs.movesOnlySleepers = true;
+    if (this.#world.handoffs !== undefined) this.#world.handoffs.movesOnlySleeping = true;
     // The tier keeps its partitions open.
     if (isPlain && this.#tiering === undefined) await this.#naps?.check(records as Records, look);
   }
@@ -278,7 +278,7 @@ class Simulation {
     const groups = this.#groups;
     this.#isQuiet = true;
     groups.stop();
-    // Open requests get responses, and their records replicated.
+    // Pending requests complete, and their records are replicated.
     await scheduler.run(scheduler.nowMs + 6_000, look);
     records.rereadAll();
     groups.readAll();
@@ -296,7 +296,7 @@ class Simulation {
     const transactions = this.#transactions;
     this.#isQuiet = true;
     transactions.stop();
-    await scheduler.run(scheduler.nowMs + settlingMs * cluster.setup.pace, look);
+    await scheduler.run(scheduler.nowMs + settlingMs * cluster.setup.timeScale, look);
     transactions.readAll();
     const isOver = () => transactions.isRead && cluster.isWhole && areReplicasEven(cluster);
     await scheduler.run(scheduler.nowMs + healingMs, look, isOver);

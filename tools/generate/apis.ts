@@ -26,7 +26,7 @@ const introduction = [
 
 type Row = Pick<Api<never>, 'key' | 'authorize'>;
 
-/** A sentence for each API whose requests would get a response without the check of a permission that they need. */
+/** A sentence for each API whose requests would be served without a required permission check. */
 export function apisWithoutCheck(): string[] {
   const served = new Set(controllerApis.map(({ key }) => key));
   const found: string[] = [];

@@ -13,7 +13,7 @@ import { throttleDirectories, throttleMoves } from './throttles.ts';
 
 /** How long moves between log directories may take to begin. */
 export const defaultTimeoutMs = 10_000;
-/** Between two questions whether a broker has a replica by now. */
+/** The interval between checks of whether a broker has the replica yet. */
 const pauseMs = 100;
 
 /** Throws CommandError or KafkaError. */

@@ -11,7 +11,7 @@ import { integerArgument } from './numbers.ts';
 
 const defaultTimeoutMinutes = 15;
 const minuteMs = 60_000;
-/** Partitions of one question to a broker: each may have many producers. */
+/** Partitions per request to a broker: each may have many producers. */
 const partitionsPerCall = 500;
 
 export interface Search {

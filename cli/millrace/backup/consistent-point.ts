@@ -104,17 +104,17 @@ async function tryConsistentPoint(
   const topics = seen.topics.filter(({ name, id }) => now.get(name)?.id === id);
   const all = offsets === null ? topics : [...topics, offsets];
   const starts = await offsetsAt(client, all, 'earliest');
-  const cuts = new Map<string, TopicPoint>();
+  const points = new Map<string, TopicPoint>();
   for (const { name, partitions } of all) {
     const topic = { ...now.get(name)!, partitions: now.get(name)!.partitions.slice(0, partitions.length) };
-    cuts.set(name, { topic, starts: offsetsOf(starts.get(name)), ends: offsetsOf(seen.ends.get(name)) });
+    points.set(name, { topic, starts: offsetsOf(starts.get(name)), ends: offsetsOf(seen.ends.get(name)) });
   }
   return {
     takenAtMs: seen.atMs,
-    topics: topics.map(({ name }) => cuts.get(name)!),
+    topics: topics.map(({ name }) => points.get(name)!),
     restoring: [...restoring],
     internalTopicIds: [...now.values()].filter(({ name }) => isBrokersTopic(name)).map(({ id }) => id),
-    offsets: cuts.get(offsetsTopic) ?? null,
+    offsets: points.get(offsetsTopic) ?? null,
   };
 }
 

@@ -44,8 +44,8 @@ export interface Copying extends Reading {
 export interface CopiedPartition {
   readonly entry: PartitionEntry;
   /**
-   * `cut`: the log was truncated, and the copy stops short. `compacted`: compaction may have removed records in favour
-   * of newer ones beyond the end. Both need another round.
+   * `truncated`: the log was truncated, and the copy stops short. `compacted`: compaction may have removed records in
+   * favour of newer ones beyond the end. Both need another round.
    */
   readonly doubt: 'truncated' | 'compacted' | null;
 }

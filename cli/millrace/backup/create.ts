@@ -123,8 +123,8 @@ class BackupRun {
     const unpaced = { client, signal, fetchBytes: maxFetchBytes, throttle: async () => {} };
     const groups = new GroupReader(unpaced, this.earlier.groups);
     const { takenAtMs, internalTopicIds } = await this.copyInRounds(unpaced, groups);
-    const cuts = [...this.topics.values()].map(({ point }) => point);
-    const groupsPart = await this.retrying(() => groups.finish(cuts, selection === null, this.isWhole));
+    const points = [...this.topics.values()].map(({ point }) => point);
+    const groupsPart = await this.retrying(() => groups.finish(points, selection === null, this.isWhole));
     this.sawProducer(await this.retrying(() => highestTransactionalProducer(client)));
     const topics = await this.writeTopics();
     this.warnOfLosses({ topics, internalTopicIds });

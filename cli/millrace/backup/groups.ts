@@ -103,10 +103,10 @@ export class GroupReader {
    */
   async finish(topics: readonly TopicPoint[], isOfAll: boolean, canResume: boolean): Promise<GroupsPart> {
     const { client } = this.reading;
-    const cuts = new Map(topics.map((each) => [each.topic.name, each]));
+    const points = new Map(topics.map((each) => [each.topic.name, each]));
     const offsets = new Map<string, GroupOffset[]>();
     const endOf = ({ topic, topicId, partition }: Pick<KnownOffset, 'topic' | 'topicId' | 'partition'>) => {
-      const point = cuts.get(topic);
+      const point = points.get(topic);
       return topicId === null || topicId === point?.topic.id ? point?.ends[partition] : undefined;
     };
     const upTo = (end: number, history: readonly Commit[]): Commit[] =>

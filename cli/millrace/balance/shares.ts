@@ -40,7 +40,7 @@ export function setShares(
   }
 }
 
-/** Parts of `total` in proportion to the weights, as far as each stays between `least` and `most`. */
+/** Parts of `total` in proportion to the weights, as far as each stays between `min` and `max`. */
 function divide(total: number, weights: readonly number[], min: number, max: number): number[] {
   const partsAt = (factor: number): number[] => weights.map((each) => Math.min(max, Math.max(min, factor * each)));
   let [low, high] = [0, total / Math.min(...weights)];

@@ -67,16 +67,16 @@ async function serve(options: GatewayCommandOptions, context: Context): Promise<
   const allowed = namesIn(`${allowedHosts},${properties.get('millrace.http.allowed.hosts') ?? ''}`);
   const hasCertificate =
     settings.tls !== undefined && ['ssl.keystore.location', 'ssl.keystore.key'].some((key) => properties.has(key));
-  const lendsCertificate = hasCertificate && mechanisms.length === 0;
+  const sharesCertificate = hasCertificate && mechanisms.length === 0;
   const isAllowed =
     options.allowAnonymous ?? /^true$/i.test(properties.get('millrace.http.allow.anonymous')?.trim() ?? '');
-  if (mechanisms.length === 0) checkAnonymous(listeners, { lendsCertificate, isAllowed }, logger);
+  if (mechanisms.length === 0) checkAnonymous(listeners, { sharesCertificate, isAllowed }, logger);
   try {
     await using gateway = await Gateway.start({
       cluster: settings,
       callers: { ...settings, authenticate: undefined, mechanisms },
       listeners,
-      hosts: { allowed, isOpen: lendsCertificate },
+      hosts: { allowed, isOpen: sharesCertificate },
       schemas: { name: schemasTopic, replicationFactor: 3 },
       version: millraceVersion(),
       logger,
@@ -99,17 +99,17 @@ async function serve(options: GatewayCommandOptions, context: Context): Promise<
 /** Callers that do not authenticate act with the gateway's certificate, if it has one. Throws CommandError. */
 function checkAnonymous(
   listeners: ReturnType<typeof listenersOf>,
-  { lendsCertificate, isAllowed }: { readonly lendsCertificate: boolean; readonly isAllowed: boolean },
+  { sharesCertificate, isAllowed }: { readonly sharesCertificate: boolean; readonly isAllowed: boolean },
   logger: Logger,
 ): void {
-  const rights = lendsCertificate ? "the rights of the gateway's client certificate" : 'the rights of User:ANONYMOUS';
+  const rights = sharesCertificate ? "the rights of the gateway's client certificate" : 'the rights of User:ANONYMOUS';
   const open = listeners.find(({ host }) => !isLoopback(host));
-  if (open !== undefined && lendsCertificate && !isAllowed) {
+  if (open !== undefined && sharesCertificate && !isAllowed) {
     throw new CommandError(
       `--listen has ${httpAddress(open, open.port)}, where other machines would get ${rights} without a login. Connect to a SASL listener, so that callers authenticate, or allow this with --allow-anonymous or millrace.http.allow.anonymous=true in --command-config`,
     );
   }
-  if (open !== undefined || lendsCertificate)
+  if (open !== undefined || sharesCertificate)
     logger.warn({}, `callers do not authenticate: everybody who reaches the gateway has ${rights}`);
 }
 

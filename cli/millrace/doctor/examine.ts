@@ -77,7 +77,7 @@ async function* examineMembers(
   yield* examineQuorum(address, broker);
 }
 
-/** Only callers that may describe the cluster get a response. */
+/** Only callers that may describe the cluster get this information. */
 async function* examineQuorum(address: Address, broker: KnownBroker): AsyncGenerator<Finding, void, void> {
   if (!broker.serves(apiKey.DescribeQuorum)) return;
   try {

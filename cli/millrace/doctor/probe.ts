@@ -1,4 +1,4 @@
-/** What responds at an address: the questions that a Kafka client's connection depends on, asked one by one. */
+/** What responds at an address: the checks that a Kafka client's connection depends on, run one by one. */
 import { lookup } from 'node:dns/promises';
 import { connect as connectPlain } from 'node:net';
 import { connect as connectTls, type PeerCertificate } from 'node:tls';
@@ -9,7 +9,7 @@ import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import type { ConnectSettings } from '../../../client/settings.ts';
 import { TlsClient } from '../../../engine/io/net/tls-client.ts';
 
-/** How long each question may take. A firewall that drops packets is found by this. */
+/** How long each check may take. A firewall that drops packets is found by this. */
 export const probeTimeoutMs = 5000;
 
 const options: ConnectionOptions = {

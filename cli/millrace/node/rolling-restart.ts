@@ -65,12 +65,12 @@ async function restart(work: NodeWork, id: number, nodeSwitch: NodeSwitch, isBro
   const isVoter = votersIn(members).some((each) => each.id === id);
   const { brokers } = await work.survey();
   // With `--force` nobody may be left to tell that the node is down.
-  const isWatched = quorumRisks(id, members).length === 0 && brokers.some((each) => each.isUp && each.id !== id);
+  const isObservable = quorumRisks(id, members).length === 0 && brokers.some((each) => each.isUp && each.id !== id);
   await work.uninterruptibly(`Node ${id} is started again before the command ends.`, async () => {
     try {
       await nodeSwitch.stop();
       // Until then the cluster would take the old process for the new one, and its replicas for caught up.
-      if (isBroker && isWatched) await untilBrokerIs(work, id, 'down');
+      if (isBroker && isObservable) await untilBrokerIs(work, id, 'down');
       await nodeSwitch.start();
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;

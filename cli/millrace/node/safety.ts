@@ -27,15 +27,15 @@ export function risksOfStop(
   const own = [...partitions].filter(({ replicas }) => replicas.includes(id));
   const needs = ({ topic, inSync }: ReplicaPlacement): boolean =>
     inSync.includes(id) && inSync.length <= minimumOf(topic);
-  const { lasting = [], passing = [] } = Object.groupBy(own.filter(needs), ({ topic, replicas }) =>
-    replicas.length <= minimumOf(topic) ? 'lasting' : 'passing',
+  const { lasting = [], temporary = [] } = Object.groupBy(own.filter(needs), ({ topic, replicas }) =>
+    replicas.length <= minimumOf(topic) ? 'lasting' : 'temporary',
   );
   const risks: StopRisk[] = [];
   if (lasting.length > 0) {
     risks.push({ text: `no replica can be spared in ${partitionsText(lasting)}`, isLasting: true });
   }
-  if (passing.length > 0) {
-    risks.push({ text: `too few other replicas are in sync in ${partitionsText(passing)}`, isLasting: false });
+  if (temporary.length > 0) {
+    risks.push({ text: `too few other replicas are in sync in ${partitionsText(temporary)}`, isLasting: false });
   }
   return [...risks, ...quorumRisks(id, members)];
 }

@@ -87,14 +87,14 @@ export async function untilWhole(work: NodeWork, id: number): Promise<void> {
   });
   let isSaid = false;
   await work.waitFor(`broker ${id} leads its partitions`, async () => {
-    const lent = [...(await work.survey()).partitions.values()].filter(
+    const ledByOthers = [...(await work.survey()).partitions.values()].filter(
       ({ replicas, leader, inSync }) => replicas[0] === id && leader >= 0 && leader !== id && inSync.includes(id),
     );
-    if (lent.length === 0) return null;
-    if (!isSaid) work.say(`Giving broker ${id} the lead of ${countText(lent.length, 'partition')} back.`);
+    if (ledByOthers.length === 0) return null;
+    if (!isSaid) work.say(`Giving broker ${id} the lead of ${countText(ledByOthers.length, 'partition')} back.`);
     isSaid = true;
-    await work.cluster.elect(lent);
-    return `other brokers lead ${partitionsText(lent)}`;
+    await work.cluster.elect(ledByOthers);
+    return `other brokers lead ${partitionsText(ledByOthers)}`;
   });
 }
 

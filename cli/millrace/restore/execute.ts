@@ -31,7 +31,7 @@ export async function execute(
   lanes: readonly Client[],
   place: BackupDestination,
   plan: RestorePlan,
-  watcher: RestoreListener,
+  listener: RestoreListener,
 ): Promise<RestoreOutcome> {
   const client = lanes[0]!;
   const error = plan.nextProducerId === null ? null : await skipProducerIds(client, plan.nextProducerId);
@@ -40,14 +40,14 @@ export async function execute(
   const topicIds = new Map<PlannedTopic, string>();
   await inParallel(plan.topics, requestsAtOnce, async (topic) => {
     topicIds.set(topic, await createTopic(client, topic));
-    watcher.closed(true);
+    listener.closed(true);
   });
   await publish(client, place, plan, topicIds);
   const free = [...lanes];
   const all = plan.topics.flatMap((topic) => topic.partitions.map((partition) => ({ topic, partition })));
   await inParallel(all, lanes.length, async ({ topic, partition }) => {
     const lane = free.pop()!;
-    await fill(lane, topic, partition, watcher.copied);
+    await fill(lane, topic, partition, listener.copied);
     free.push(lane);
   });
   // A log may begin within its first batch.
@@ -63,7 +63,7 @@ export async function execute(
     if (warning !== null) warnings.push(warning);
   });
   await openTopics(client, plan.topics);
-  watcher.closed(false);
+  listener.closed(false);
   const problems = await tryReading(client, plan);
   await restoreAccess(client, plan.access);
   return { topicIds, pins, warnings, problems };

@@ -66,13 +66,13 @@ export function clientRequest(
       return openEnvelopeResponse(result, key, version).errorCode === errorCode.NOT_CONTROLLER;
     },
     done: (outcome) => {
-      if (outcome.kind !== 'answered' || outcome.isOwn) {
+      if (outcome.kind !== 'response' || outcome.isOwn) {
         done(outcome);
         return;
       }
       const opened = openEnvelopeResponse(outcome.body, key, version);
       if (opened.body === null) done({ kind: 'failed', errorCode: opened.errorCode });
-      else done({ kind: 'answered', version, body: opened.body, isOwn: false });
+      else done({ kind: 'response', version, body: opened.body, isOwn: false });
     },
   };
 }

@@ -14,7 +14,7 @@ export interface ControllerNode {
 
 /** How a request ended. */
 export type ChannelOutcome =
-  | { readonly kind: 'answered'; readonly version: number; readonly body: Uint8Array; readonly isOwn: boolean }
+  | { readonly kind: 'response'; readonly version: number; readonly body: Uint8Array; readonly isOwn: boolean }
   /** No leader of the quorum responded in time. */
   | { readonly kind: 'timed-out' }
   /** Too many requests wait, or this node stops. */
@@ -213,7 +213,7 @@ export class ControllerChannel {
       return;
     }
     this.#backoff.succeeded();
-    if (isAwaited) this.#finish(pending, { kind: 'answered', version, body, isOwn });
+    if (isAwaited) this.#finish(pending, { kind: 'response', version, body, isOwn });
     this.#pump();
   }
 

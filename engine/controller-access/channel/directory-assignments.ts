@@ -175,7 +175,7 @@ export class DirectoryAssignments {
 
 /** 0, or the reason why the request was not accepted as a whole. */
 function codeOf(body: Uint8Array | null): string | 0 {
-  if (body === null) return 'unanswered';
+  if (body === null) return 'no response';
   try {
     const { errorCode: code } = decodeAssignReplicasToDirsResponse(new Reader(body), version);
     return code === 0 ? 0 : (errorName(code) ?? String(code));

@@ -36,7 +36,7 @@ export function leaderHighWatermark(
         context: { identity: ownIdentity, clientId: null, isOwnBroker: true },
         response: responses,
         encode: () => body,
-        done: (outcome) => done(outcome.kind === 'answered' ? highWatermarkIn(responses, outcome.body) : null),
+        done: (outcome) => done(outcome.kind === 'response' ? highWatermarkIn(responses, outcome.body) : null),
       }),
     );
   }, failed);

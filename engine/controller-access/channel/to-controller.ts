@@ -120,7 +120,7 @@ export class ToController {
       return writer.toBytes();
     };
     const finished = (outcome: ChannelOutcome): void => {
-      if (outcome.kind === 'answered') done(this.#decoded(row, response, outcome.version, outcome.body));
+      if (outcome.kind === 'response') done(this.#decoded(row, response, outcome.version, outcome.body));
       else done(outcome.kind === 'unsupported' ? { errorCode: errorCode.UNSUPPORTED_VERSION } : null);
     };
     const { key, stableMinVersion: minVersion, stableMaxVersion: maxVersion } = row;
@@ -140,9 +140,9 @@ export class ToController {
     const { replication, own, context, logger } = this.#options;
     const { version, body } = message;
     const done = (outcome: ChannelOutcome): void => {
-      if (outcome.kind !== 'answered')
+      if (outcome.kind !== 'response')
         logger.debug({ api: row.name, outcome: outcome.kind }, 'no controller responded');
-      onResponse(outcome.kind === 'answered' ? outcome.body : null);
+      onResponse(outcome.kind === 'response' ? outcome.body : null);
     };
     const asked = { apiKey: row.key, minVersion: version, maxVersion: version, timeoutMs: limits.attemptMs };
     replication.send(brokerRequest(own, { ...asked, bytes: body.length, context, response, encode: () => body, done }));
@@ -179,7 +179,7 @@ export class ToController {
   ): void {
     const { forwarding, own } = this.#options;
     const done: Parameters<typeof clientRequest>[4] = (outcome) => {
-      if (outcome.kind !== 'answered') this.#refuse(row, message, response, outcome, onResponse);
+      if (outcome.kind !== 'response') this.#refuse(row, message, response, outcome, onResponse);
       else if (outcome.isOwn || lookups.has(row.key)) onResponse(outcome.body);
       else this.#whenSeenHere(outcome.body, onResponse);
     };
@@ -208,7 +208,7 @@ export class ToController {
     row: ApiRow,
     message: ForwardMessage,
     response: MessageCodec,
-    outcome: Exclude<ChannelOutcome, { kind: 'answered' }> | { readonly kind: 'failed'; readonly errorCode: number },
+    outcome: Exclude<ChannelOutcome, { kind: 'response' }> | { readonly kind: 'failed'; readonly errorCode: number },
     onResponse: (body: Uint8Array | null) => void,
   ): void {
     const { logger, failed } = this.#options;
@@ -240,7 +240,7 @@ export class ToController {
  * is closed.
  */
 function rejectionCode(
-  outcome: Exclude<ChannelOutcome, { kind: 'answered' }> | { readonly kind: 'failed'; readonly errorCode: number },
+  outcome: Exclude<ChannelOutcome, { kind: 'response' }> | { readonly kind: 'failed'; readonly errorCode: number },
 ): number | null {
   switch (outcome.kind) {
     case 'timed-out':

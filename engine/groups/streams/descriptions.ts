@@ -18,7 +18,7 @@ import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';
 import { streamsLimits } from './limits.ts';
-import { blankFault, invalidRequest, lengthFault } from './request-checks.ts';
+import { emptyFieldFault, invalidRequest, lengthFault } from './request-checks.ts';
 import type { ServedStreams } from './served-streams.ts';
 
 /** Whether the member whose heartbeat is being handled should send a description. One member at a time is asked. */
@@ -38,7 +38,7 @@ export function readDescription(bytes: Uint8Array): TopologyDescription {
 export function updateDescription(context: GroupContext, { request }: StreamsDescriptionCall, waiter: Waiter) {
   const { groupId, memberId } = request;
   const respond = (reply: Partial<Rejection>): void => context.respond(waiter, 'streamsDescription', reply);
-  const fault = blankFault({ MemberId: memberId, GroupId: groupId }) ?? lengthFault(request);
+  const fault = emptyFieldFault({ MemberId: memberId, GroupId: groupId }) ?? lengthFault(request);
   if (fault !== null) return respond(invalidRequest(fault));
   const served = groupOfType<ServedStreams>(context, 'streams', groupId);
   if (served === undefined) return respond(missingGroup(context, 'streams', groupId));

@@ -16,7 +16,7 @@ export function ownedBy({ activeTasks, standbyTasks, warmupTasks }: Request): Ta
 }
 
 /** The first of these fields that is blank. A field that is left out is not. */
-export function blankFault(fields: Readonly<Record<string, string | null>>): string | null {
+export function emptyFieldFault(fields: Readonly<Record<string, string | null>>): string | null {
   const name = Object.keys(fields).find((key) => fields[key]?.trim() === '');
   return name === undefined ? null : `${name} can't be empty.`;
 }
@@ -40,7 +40,7 @@ export function heartbeatFault(request: Request, clientId: string): Rejection | 
     return invalidRequest('Regular expressions for source topics are not supported yet.');
   const { memberId: MemberId, groupId: GroupId, instanceId: InstanceId, rackId: RackId } = request;
   const fault =
-    blankFault({ MemberId, GroupId, InstanceId, RackId }) ??
+    emptyFieldFault({ MemberId, GroupId, InstanceId, RackId }) ??
     (request.memberEpoch === 0 ? joinFault(request) : laterFault(request)) ??
     lengthFault([request, clientId]) ??
     idsFault(roles.flatMap((role) => request[`${role}Tasks`] ?? [])) ??

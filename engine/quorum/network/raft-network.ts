@@ -18,7 +18,7 @@ export type ConnectTo = (address: ControllerAddress, events: TransportEvents, co
 /** Gets the results of requests; this is the driver. */
 export interface RaftRequester {
   onResponse(correlation: number, response: RaftResponse): void;
-  pending(correlation: number): void;
+  onNoResponse(correlation: number): void;
 }
 
 export interface RaftNetworkOptions {
@@ -62,11 +62,11 @@ export class RaftNetwork {
     const { requester, clock } = this.#options;
     const peer = this.#peer(to);
     if (peer === null) {
-      clock.schedule(0, () => requester.pending(correlation));
+      clock.schedule(0, () => requester.onNoResponse(correlation));
       return;
     }
     peer.served.choose(rpcOf(request), (version) => {
-      if (version === null) requester.pending(correlation);
+      if (version === null) requester.onNoResponse(correlation);
       else if (version >= 0) this.#ask(correlation, to, peer, request, version);
       else if (request.kind === 'vote' && request.preVote) this.#askOlder(correlation, to, peer, request);
       else this.#cannotAsk(correlation, to, peer, request);
@@ -83,7 +83,7 @@ export class RaftNetwork {
     // Since the node reported its versions it may have gone away, or come back as a newer release.
     peer.served.forget();
     peer.served.choose(rpcOf({ ...preVote, preVote: false }), (version) => {
-      if (version === null) requester.pending(correlation);
+      if (version === null) requester.onNoResponse(correlation);
       else if (version < 0) this.#cannotAsk(correlation, to, peer, preVote);
       else if (version >= rpcOf(preVote).lowestVersion) this.#ask(correlation, to, peer, preVote, version);
       else {
@@ -95,7 +95,7 @@ export class RaftNetwork {
 
   #cannotAsk(correlation: number, to: NodeId, peer: Peer, request: RaftRequest): void {
     this.#warnOnce(to, peer, `it does not serve api ${rpcOf(request).apiKey} in a version that is known here`);
-    this.#options.requester.pending(correlation);
+    this.#options.requester.onNoResponse(correlation);
   }
 
   /** The levels of kraft.version that a possible new voter knows; null if it does not respond. */
@@ -148,12 +148,12 @@ export class RaftNetwork {
       if (response === null) {
         // The node may run another release when the connection is made again.
         peer.served.forget();
-        requester.pending(correlation);
+        requester.onNoResponse(correlation);
         return;
       }
       const decoded = this.#decode(to, peer, request, response, version);
       if (decoded === null) {
-        requester.pending(correlation);
+        requester.onNoResponse(correlation);
         return;
       }
       peer.lastWarning = '';

@@ -210,7 +210,7 @@ export class SleepingFollowers {
     if (this.isPlanned || !(this.opening.canBegin || this.mayJoin)) return;
     this.isPlanned = true;
     this.host.clock.schedule(sleepLimits.gatherMs, () => {
-      this.options.slices().run(this.beginTurns(), () => {
+      this.options.slices().run(this.beginInSlices(), () => {
         this.isPlanned = false;
       });
     });
@@ -222,7 +222,7 @@ export class SleepingFollowers {
     return isStarted && this.joining.canBegin && this.host.replication.brokers.activeEpoch(this.nodeId) !== undefined;
   }
 
-  private *beginTurns(): Generator<void> {
+  private *beginInSlices(): Generator<void> {
     while (!this.isClosed && (this.opening.canBegin || this.mayJoin)) {
       if (this.mayJoin) this.askToJoin(this.joining.begin(sleepLimits.joinsPerRequest, this.nowMs));
       yield;

@@ -16,8 +16,8 @@ class PeerFileRegion implements FileRegion {
   private onTruncated: (() => void) | undefined;
 
   constructor(words: Int32Array, at: number, release: () => void) {
-    this.fd = words[at + fetchEntry.loanDescriptor]!;
-    this.positionBytes = getWide(words, at + fetchEntry.loanPosition);
+    this.fd = words[at + fetchEntry.regionDescriptor]!;
+    this.positionBytes = getWide(words, at + fetchEntry.regionPosition);
     this.lengthBytes = words[at + fetchEntry.length]!;
     this.release = release;
   }
@@ -74,8 +74,8 @@ export class SharedFileRegions {
     this.lastRegionId = regionId;
     this.pinnedRegions.set(regionId, { link, range });
     link.arenaWords[at + fetchEntry.regionId] = regionId;
-    link.arenaWords[at + fetchEntry.loanDescriptor] = range.fd;
-    putWide(link.arenaWords, at + fetchEntry.loanPosition, range.positionBytes);
+    link.arenaWords[at + fetchEntry.regionDescriptor] = range.fd;
+    putWide(link.arenaWords, at + fetchEntry.regionPosition, range.positionBytes);
     range.whenTruncated(() => this.mesh.sendSmall(link, kind.fileRegionTruncated, regionId));
   }
 

@@ -64,8 +64,8 @@ export class ShardRequests {
       // The requests of the dead thread's successor have the same numbers.
       if (asker.isDead) return;
       this.open.get(thread)?.delete(id);
-      const sent = this.mesh.sendControl(thread, { type: 'answer', id, response } satisfies ResponseMessage);
-      if (!sent) this.mesh.sendControl(thread, { type: 'answer', id, response: undefined } satisfies ResponseMessage);
+      const sent = this.mesh.sendControl(thread, { type: 'response', id, response } satisfies ResponseMessage);
+      if (!sent) this.mesh.sendControl(thread, { type: 'response', id, response: undefined } satisfies ResponseMessage);
     });
     if (cancel === undefined || hasResponse) return;
     const open = this.open.get(thread) ?? new Map<number, () => void>();

@@ -74,7 +74,7 @@ export class ReplicaFetchers implements Followers {
     if (isSame || this.isClosed) return;
     this.remove(row);
     const place = group === undefined ? -1 : this.places.take(group);
-    // A leader that has lost records soon removes its followers from the ISR, which must not end their refusal to
+    // A leader that has lost records soon removes its followers from the ISR, which must not allow them to
     // truncate.
     const hasRefused = known?.leader === leader && known.log.hasRefusedTruncation;
     const mustHaveCommitted = isInIsr || hasRefused;

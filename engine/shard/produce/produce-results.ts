@@ -15,7 +15,7 @@ export interface ResultSender {
    * without an error wait for replicas, and `endWait` tells their result.
    */
   respond(link: Link, token: number, details: Map<number, ProduceDetail> | undefined, wait: number): Int32Array;
-  /** Where the entry's words lie in the completion that `answer` has just made. */
+  /** Where the entry's words lie in the completion that `respond` has just made. */
   readonly responsePosition: number;
   endWait(link: Link, wait: number, tag: number, code: number): void;
 }

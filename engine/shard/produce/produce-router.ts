@@ -272,7 +272,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
     return words;
   }
 
-  /** Where the entry's words lie in the completion that `answer` has just made. */
+  /** Where the entry's words lie in the completion that `respond` has just made. */
   responsePosition = 0;
 
   endWait(link: Link, wait: number, tag: number, code: number): void {

@@ -203,7 +203,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   }
 
   private carryOut(effect: MachineEffect<Reply, Rec, Message>): void {
-    if (effect.kind === 'answer') {
+    if (effect.kind === 'response') {
       const respond = this.waiters.get(effect.waiter);
       this.waiters.delete(effect.waiter);
       respond?.({ errorCode: 0, reply: effect.reply });

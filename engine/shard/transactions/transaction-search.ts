@@ -44,7 +44,7 @@ interface Coordinator {
 
 type Listed = readonly { readonly transactionalId?: string; readonly producerId?: bigint }[];
 type Described = NonNullable<Init<DescribeTransactionsResponse>['transactionStates']>;
-/** `isWhole`: every request got a response. */
+/** `isWhole`: every request received a response. */
 type Done = (isWhole: boolean) => void;
 
 const listCodecs = { ...listRequests, decode: decodeList };

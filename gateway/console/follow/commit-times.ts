@@ -23,38 +23,39 @@ interface Commit extends TopicPartition {
   readonly atMs: number;
 }
 
-/** A group that has committed a place after a record. */
-export interface Passing extends TopicPartition {
+/** A record, and a group that has committed an offset beyond it. */
+export interface GroupRecord extends TopicPartition {
   readonly group: string;
   /** Of the record. */
   readonly offset: number;
 }
 
-export const passingName = (passing: Passing): string => `${partitionName(passing)} ${passing.offset} ${passing.group}`;
+export const groupRecordName = (groupRecord: GroupRecord): string =>
+  `${partitionName(groupRecord)} ${groupRecord.offset} ${groupRecord.group}`;
 
 /**
- * When groups first committed a place after records, by `passingName`, as far as the brokers still have the commits.
- * Null if the caller may not read them.
+ * When groups first committed an offset beyond records, by `groupRecordName`, as far as the brokers still have the
+ * commits. Null if the caller may not read them.
  */
 export async function commitTimes(
   client: Client,
-  passings: readonly Passing[],
+  groupRecords: readonly GroupRecord[],
   sinceMs: number,
 ): Promise<ReadonlyMap<string, number> | null> {
   const times = new Map<string, number>();
-  const wanted = Map.groupBy(passings, ({ group, topic, partition }) => JSON.stringify([group, topic, partition]));
+  const wanted = Map.groupBy(groupRecords, ({ group, topic, partition }) => JSON.stringify([group, topic, partition]));
   const take = async (record: ReadRecord): Promise<boolean> => {
     const commit = commitIn(record);
     const name = commit && JSON.stringify([commit.group, commit.topic, commit.partition]);
-    for (const passing of wanted.get(name ?? '') ?? []) {
-      const isFirst = commit!.offset > passing.offset && !times.has(passingName(passing));
-      if (isFirst) times.set(passingName(passing), commit!.atMs);
+    for (const groupRecord of wanted.get(name ?? '') ?? []) {
+      const isFirst = commit!.offset > groupRecord.offset && !times.has(groupRecordName(groupRecord));
+      if (isFirst) times.set(groupRecordName(groupRecord), commit!.atMs);
     }
-    return times.size < passings.length;
+    return times.size < groupRecords.length;
   };
   try {
     const { partitions } = await client.admin.topic(offsetsTopic);
-    const groups = new Set(passings.map(({ group }) => group));
+    const groups = new Set(groupRecords.map(({ group }) => group));
     const own = new Set([...groups].map((group) => partitionOfGroup(group, partitions.length)));
     const places = [...own].map((partition) => ({ topic: offsetsTopic, partition }));
     const [starts, ends] = await Promise.all([

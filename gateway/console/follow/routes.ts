@@ -13,7 +13,7 @@ import { rangesOf } from '../ranges.ts';
 import { type Stretch, scan } from '../scan.ts';
 import type { ConsoleServices } from '../services.ts';
 import { filledText } from '../shapes.ts';
-import { commitTimes, type Passing, passingName } from './commit-times.ts';
+import { commitTimes, type GroupRecord, groupRecordName } from './commit-times.ts';
 import { mentionIn } from './mentions.ts';
 
 const maxFound = 100;
@@ -132,16 +132,16 @@ async function withReaders(client: Client, found: readonly Found[]): Promise<obj
     }
   }
   const readersOf = (record: Found) => committed.get(partitionName(record)) ?? [];
-  const passings = found.flatMap((record): Passing[] =>
+  const groupRecords = found.flatMap((record): GroupRecord[] =>
     readersOf(record)
       .filter(({ offset }) => offset > record.offset)
       .map(({ group }) => ({ ...placeOf(record), group })),
   );
   const sinceMs = Math.max(0, Math.min(...found.map(({ timestamp }) => timestamp)) - clockErrorMs);
-  const times = passings.length === 0 ? new Map() : await commitTimes(client, passings, sinceMs);
+  const times = groupRecords.length === 0 ? new Map() : await commitTimes(client, groupRecords, sinceMs);
   return found.map((record) => {
     const readers = readersOf(record).map(({ group, offset }) => {
-      const atMs = times?.get(passingName({ ...placeOf(record), group })) ?? null;
+      const atMs = times?.get(groupRecordName({ ...placeOf(record), group })) ?? null;
       return { group, hasRead: offset > record.offset, atMs };
     });
     return { ...record, readers };

@@ -58,7 +58,7 @@ interface Decimal {
 
 /** Longer numbers have no multiples. Jackson, which most Java programs use, does not even read them. */
 const maxDigits = 1000;
-/** Exponents beyond this are cut, which changes no comparison with a number that has fewer digits. */
+/** Exponents beyond this are clamped, which changes no comparison with a number that has fewer digits. */
 const maxExponent = 1e15;
 
 function decimalOf(value: JsonNumber): Decimal {

@@ -1,6 +1,6 @@
 /**
  * Whether each of `few` can have one of `many` for itself. Pairs that `isLikely` are tried first, so that equal lists
- * need no more questions than items.
+ * need no more comparisons than items.
  */
 export function canPair<Few, Many>(
   few: readonly Few[],

@@ -136,7 +136,7 @@ function recordIn(json: string): ValueOf<typeof newRecord> {
   }
 }
 
-/** Sends a record. Resolves when that is done, so that records keep their order; `answer` when the broker has it. */
+/** Sends a record. Resolves when that is done, so that records keep their order; `response` when the broker has it. */
 async function write(
   { payloads }: RestServices,
   { call, cluster }: ClusterCall,

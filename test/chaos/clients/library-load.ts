@@ -8,7 +8,7 @@ export interface LibraryLoadOptions extends Pick<LibraryPlace, 'brokers' | 'topi
   readonly library: Library;
   /** Each partition has a producer in the history, numbered from here. */
   readonly firstProducer: number;
-  readonly paceMs: number;
+  readonly intervalMs: number;
 }
 
 export class LibraryLoad {
@@ -51,11 +51,11 @@ export class LibraryLoad {
 
   /** As applications do, at their own rate: what the cluster does not take waits in the library. */
   async #produceTo(partition: number): Promise<void> {
-    const { library, paceMs } = this.#options;
+    const { library, intervalMs } = this.#options;
     for (let next = 0; !this.#recorder.isStopping; next++) {
       const sent = this.#send(partition, `${partition}:${this.name}:${next}`);
       if (library.isOneAtATime) await sent;
-      await sleep(paceMs);
+      await sleep(intervalMs);
     }
   }
 

@@ -30,7 +30,7 @@ test('ApiVersions names every API that Apache Kafka names', async (t) => {
   }
 });
 
-test('a version of ApiVersions that is too new gets a response, other strange requests end the connection', async (t) => {
+test('a version of ApiVersions that is too new receives a response, other strange requests end the connection', async (t) => {
   const node = nodes?.ours ?? (await startMillrace({}, t));
   const connect = async (): Promise<TestConnection> => {
     const client = await TestConnection.connect(node.port);

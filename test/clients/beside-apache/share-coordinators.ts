@@ -232,7 +232,7 @@ async function groupScenario(witness: ShareWitness, random: SeededRandom, member
 test(`random scenarios of share groups, MILLRACE_SEED=${firstSeed}`, async (t) => {
   if (!requireApacheKafka(t)) return;
   for (let seed = firstSeed; seed < firstSeed + byLength(2, 40); seed++) {
-    await compare(t, `course-${seed}`, (witness) =>
+    await compare(t, `scenario-${seed}`, (witness) =>
       groupScenario(witness, new SeededRandom(seed), seed % 2 === 0 ? 4 : 1),
     );
   }

@@ -31,7 +31,7 @@ export interface ExploredLife {
   /** States of a process that was killed, started again, and lost power. */
   readonly killed: number;
   readonly steps: number;
-  /** The most changes that a crash could have lost at one step. */
+  /** The maximum number of changes that a crash could have lost at one step. */
   readonly maxPending: number;
 }
 

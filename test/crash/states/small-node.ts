@@ -183,7 +183,7 @@ export class SmallNode {
     this.#replicas.append(row, generation, new Append(bytes, 0, bytes.length, -1, sink, 0));
     for (const submittable of this.#unsubmitted) submittable.submit();
     this.#unsubmitted.clear();
-    assert.notEqual(response, null, 'a disk that answers at once is done at once');
+    assert.notEqual(response, null, 'a disk that responds at once is done at once');
     const { code, offset } = response!;
     assert.equal(code, 0, `append to ${topic}-${partition}: error ${code}`);
     return offset;

@@ -113,7 +113,7 @@ function buildRecords(random: SeededRandom, nowMs: number): Uint8Array {
   return builder.build(checksum).slice();
 }
 
-/** Varints that never end, counts and lengths that are more than there is, records cut short. */
+/** Varints that never end, counts and lengths that are more than there is, truncated records. */
 function brokenVarints(records: Uint8Array, random: SeededRandom): Uint8Array {
   if (random.oneIn(3)) return mutate(records, random);
   const changed = records.slice();

@@ -88,7 +88,7 @@ const jobsAtOnce = (logger: MemoryLogger, disk: SimulatedDisk): ShardEnvironment
 /** The quorum that the controller's listener is part of. It has a log of its own: the controller's is in memory. */
 async function startQuorum(): Promise<TestNode> {
   // Requests make it believe that there are others; none of them responds.
-  const send = (correlation: number): void => void setImmediate(() => node.driver.pending(correlation));
+  const send = (correlation: number): void => void setImmediate(() => node.driver.onNoResponse(correlation));
   const node: TestNode = await openNode(new SimulatedDisk(), { staticVoters: [testVoter()], send });
   await node.driver.start();
   await until(node, () => node.listener.leads !== null);
@@ -349,7 +349,7 @@ export class FuzzNode {
       response = body;
     });
     await this.settle(() => response !== undefined, 200);
-    assert.ok(response !== undefined && response !== null, `no answer to api ${apiKey}`);
+    assert.ok(response !== undefined && response !== null, `no response to api ${apiKey}`);
     return responses.decode(new Reader(response), version);
   }
 }

@@ -58,8 +58,8 @@ export function withSize(frame: Uint8Array, size: number = frame.length): Buffer
   return sized;
 }
 
-/** `made`: by an encoder of ours; `answer`: by a node, which may quote what it was sent; `foreign`: by anybody. */
-export type Origin = 'made' | 'answer' | 'foreign';
+/** `made`: by an encoder of ours; `response`: by a node, which may quote what it was sent; `foreign`: by anybody. */
+export type Origin = 'made' | 'response' | 'foreign';
 
 export interface Read {
   readonly message: object;

@@ -20,7 +20,7 @@ export async function checkSteady(node: FuzzNode): Promise<void> {
   const produced = (await call(node, client, 0, versions.produce, produceMessage(batches))) as ProduceResponse;
   const offsets = new Map<number, number>();
   for (const { index, errorCode, baseOffset } of produced.responses.flatMap((topic) => topic.partitionResponses)) {
-    if (errorCode !== 0) throw new FuzzFailure(`a normal produce is answered ${errorCode}`);
+    if (errorCode !== 0) throw new FuzzFailure(`a normal produce returns ${errorCode}`);
     offsets.set(index, Number(baseOffset));
   }
   const fetched = (await call(node, client, 1, versions.fetch, fetchMessage(steadyTopic, offsets))) as FetchResponse;
@@ -28,10 +28,10 @@ export async function checkSteady(node: FuzzNode): Promise<void> {
   for (const { partitionIndex, errorCode, records: found } of partitions) {
     const values = recordsIn(found ?? new Uint8Array(0)).map(({ value }) => String(value));
     if (errorCode !== 0 || values[0] !== `at ${nowMs}`) {
-      throw new FuzzFailure(`partition ${partitionIndex}: a normal fetch is answered ${errorCode} and ${values}`);
+      throw new FuzzFailure(`partition ${partitionIndex}: a normal fetch returns ${errorCode} and ${values}`);
     }
   }
-  if (offsets.size !== 2 || partitions.length !== 2) throw new FuzzFailure('not all partitions are answered');
+  if (offsets.size !== 2 || partitions.length !== 2) throw new FuzzFailure('the response lacks partitions');
   client.close();
 }
 
@@ -47,7 +47,7 @@ async function call(
   client.send(withSize(requestOf(row, version, 1, encodeBody(request, message, version))));
   const responses: Uint8Array[] = [];
   await node.settle(() => responses.push(...client.respondsTo()) > 0 || client.isDestroyed, 100);
-  if (responses.length !== 1) throw new FuzzFailure(`a normal request of ${row.name} is not answered`);
+  if (responses.length !== 1) throw new FuzzFailure(`a normal request of ${row.name} has no response`);
   const reader = new Reader(responses[0]!, 4);
   if (row.responseHeaderVersion(version) === 1) reader.skipTags();
   return response.decode(reader, version);

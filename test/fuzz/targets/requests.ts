@@ -208,7 +208,7 @@ class RequestRound implements FuzzRound {
     if (isGivenUp) client.close();
     if (!isDone()) {
       const wants = sent.map(({ frame }) => hex(frame.subarray(0, 4000))).join(' ');
-      throw new FuzzFailure(`no answer and no end of the connection: ${wants}`);
+      throw new FuzzFailure(`no response and no end of the connection: ${wants}`);
     }
     for (const [index, response] of responses.entries()) this.checkResponse(waiting[index]!, response);
     const refused = waiting[responses.length];
@@ -216,7 +216,7 @@ class RequestRound implements FuzzRound {
     const isSilentFailure = this.node.closedFor === 'a produce with acks=0 failed';
     if (refused?.read?.canBeWritten === true && !mayBeRefused(sent) && !isSilentFailure && !isGivenUp) {
       throw new FuzzFailure(
-        `closed (${this.node.closedFor}) in place of an answer to ${hex(refused.frame.subarray(0, 4000))}`,
+        `closed (${this.node.closedFor}) in place of a response to ${hex(refused.frame.subarray(0, 4000))}`,
       );
     }
   }
@@ -228,7 +228,7 @@ class RequestRound implements FuzzRound {
   }
 
   private checkResponse({ api, version, correlationId, frame, read }: Sent, response: Uint8Array): void {
-    const what = `the answer to ${hex(frame.subarray(0, 4000))}`;
+    const what = `the response to ${hex(frame.subarray(0, 4000))}`;
     if (api === undefined) throw new FuzzFailure(`${what}: there is no such api`);
     const reader = new Reader(response);
     if (reader.int32() !== correlationId) throw new FuzzFailure(`${what} has another correlation id`);
@@ -237,7 +237,7 @@ class RequestRound implements FuzzRound {
     if (api.row.responseHeaderVersion(readable) === 1) reader.skipTags();
     const body = response.subarray(reader.position);
     const cause = unknownErrorCause(api.row.key, read?.message);
-    const said = readAndCompare(api.response, body, readable, 'answer')?.message;
+    const said = readAndCompare(api.response, body, readable, 'response')?.message;
     checkErrorCodes(said, what, cause);
     if (api.row.key === apiKey.JoinGroup && read?.canBeWritten === true)
       this.meet(read.message as JoinGroupRequest, said as JoinGroupResponse);
@@ -320,7 +320,7 @@ class RequestRound implements FuzzRound {
     const responses: Uint8Array[] = [];
     await this.node.settle(() => responses.push(...client.respondsTo()) > 0, 100);
     client.close();
-    if (responses.length !== 1) throw new FuzzFailure('ApiVersions is not answered');
+    if (responses.length !== 1) throw new FuzzFailure('ApiVersions has no response');
     const { decodeApiVersionsResponse } = await import('#engine/protocol/generated/api-versions-response.js');
     return servedApis(decodeApiVersionsResponse(new Reader(responses[0]!, 4), 3) as ApiVersionsResponse);
   }
@@ -342,7 +342,7 @@ function bodyStartOf(frame: Uint8Array, api: ServedApi, version: number): number
   }
 }
 
-/** Nothing gets a response to a Produce with acks=0. */
+/** A Produce with acks=0 has no response. */
 function isSilent({ api, read }: Sent): boolean {
   return api?.row.key === apiKey.Produce && (read?.message as { acks?: number } | undefined)?.acks === 0;
 }
@@ -354,7 +354,7 @@ function mayBeRefused(sent: readonly Sent[]): boolean {
   return sent.some((one) => one.read?.canBeWritten !== true || isSilent(one));
 }
 
-/** As long as it says, or as the other members of its group may take: its client goes before it gets a response. */
+/** As long as it says, or as the other members of its group may take: its client disconnects before the response. */
 function mayWaitLong({ api, read }: Sent): boolean {
   const key = api?.row.key;
   if (key === apiKey.JoinGroup || key === apiKey.SyncGroup) return true;

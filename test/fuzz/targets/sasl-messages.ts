@@ -101,7 +101,7 @@ export const saslMessagesTarget: FuzzTarget = {
     async run(random) {
       if (random.oneIn(4)) return { decoded: readsJaas(random.oneIn(2) ? jaas : damageText(jaas, words, random)) };
       const { last, wasRead } = await login(random);
-      if (last.kind === 'refused' && last.reason.includes(password)) throw new FuzzFailure('a refusal names a secret');
+      if (last.kind === 'refused' && last.reason.includes(password)) throw new FuzzFailure('an error names a secret');
       return { decoded: wasRead };
     },
   }),

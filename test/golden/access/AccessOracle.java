@@ -24,13 +24,13 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 import org.apache.kafka.server.authorizer.AuthorizationResult;
 
 /**
- * Prints the decisions of Apache Kafka's StandardAuthorizer. Each line of standard input has rules and questions,
+ * Prints the decisions of Apache Kafka's StandardAuthorizer. Each line of standard input has rules and requests,
  * separated by `|`; fields are separated by spaces, and codes are those of the protocol:
  *
  *   everyone|resource name pattern principal host operation permission;...|principal host operation resource name;...
  *
- * `everyone`: 1 if resources without rules are open to all. A question without a name is about all resources of its
- * type. The answer has a 1 or 0 for each question.
+ * `everyone`: 1 if resources without rules are open to all. A request without a name is about all resources of its
+ * type. The output has a 1 or 0 for each request.
  */
 public class AccessOracle {
     public static void main(String[] args) throws Exception {
@@ -42,9 +42,9 @@ public class AccessOracle {
             StandardAuthorizer authorizer = authorizers[Integer.parseInt(parts[0])];
             authorizer.loadSnapshot(rules(parts[1]));
             authorizer.completeInitialLoad();
-            StringBuilder answers = new StringBuilder();
-            for (String question : parts[2].split(";")) answers.append(isAllowed(authorizer, question) ? '1' : '0');
-            out.println(answers);
+            StringBuilder decisions = new StringBuilder();
+            for (String query : parts[2].split(";")) decisions.append(isAllowed(authorizer, query) ? '1' : '0');
+            out.println(decisions);
         }
         out.flush();
     }
@@ -71,8 +71,8 @@ public class AccessOracle {
         return rules;
     }
 
-    static boolean isAllowed(StandardAuthorizer authorizer, String question) throws Exception {
-        String[] f = question.split(" ");
+    static boolean isAllowed(StandardAuthorizer authorizer, String query) throws Exception {
+        String[] f = query.split(" ");
         Asker asker = new Asker(new KafkaPrincipal("User", f[0]), InetAddress.getByName(f[1]));
         AclOperation operation = AclOperation.fromCode(Byte.parseByte(f[2]));
         ResourceType type = ResourceType.fromCode(Byte.parseByte(f[3]));

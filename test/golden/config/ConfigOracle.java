@@ -16,7 +16,7 @@ import org.apache.kafka.common.config.ConfigResource;
 
 /**
  * Says what Apache Kafka makes of configuration. Reads commands from standard input, a line each with fields parted by
- * `|`, and writes one line of JSON for each answer:
+ * `|`, and writes one line of JSON for each result:
  *
  *   definitions                         every key: type, default, importance, update mode
  *   parse|SET|key|value                 what the definition says of a value (SET: broker, topic or group)
@@ -42,11 +42,11 @@ public class ConfigOracle {
             String[] f = line.split("\\|", -1);
             switch (f[0]) {
                 case "definitions" -> definitions();
-                case "parse" -> answer(line, parse(defs().get(f[1]), f[2], f[3]));
+                case "parse" -> printResult(line, parse(defs().get(f[1]), f[2], f[3]));
                 case "properties" -> properties(line.substring("properties|".length()));
-                case "server" -> answer(line, server(line.substring("server|".length())));
-                case "create" -> answer(line, create(f));
-                case "alter", "try" -> answer(line, alter(f));
+                case "server" -> printResult(line, server(line.substring("server|".length())));
+                case "create" -> printResult(line, create(f));
+                case "alter", "try" -> printResult(line, alter(f));
                 case "describe" -> describe(f[1], resource(f[2]));
                 case "settle" -> settle();
                 default -> throw new IllegalArgumentException(line);
@@ -177,7 +177,7 @@ public class ConfigOracle {
         return new ConfigResource(ConfigResource.Type.valueOf(parts[0]), parts[1]);
     }
 
-    static void answer(String command, String outcome) {
+    static void printResult(String command, String outcome) {
         System.out.println("[" + json(command) + "," + json(outcome) + "]");
     }
 

@@ -1,4 +1,4 @@
-/** Asks Apache Kafka the questions in commands-offline.txt and commands-live.txt. Run it to renew the golden files. */
+/** Sends Apache Kafka the commands in commands-offline.txt and commands-live.txt. Run it to renew the golden files. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startApacheKafka } from '../../support/apache/apache-broker.ts';

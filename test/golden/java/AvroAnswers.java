@@ -14,24 +14,24 @@ public final class AvroAnswers {
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in, "UTF-8"));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       JsonNode pair = mapper.readTree(line);
-      ObjectNode answer = mapper.createObjectNode();
-      Schema reader = parse(pair.get("reader").asText(), answer, "reader");
-      Schema writer = parse(pair.get("writer").asText(), answer, "writer");
+      ObjectNode result = mapper.createObjectNode();
+      Schema reader = parse(pair.get("reader").asText(), result, "reader");
+      Schema writer = parse(pair.get("writer").asText(), result, "writer");
       if (reader != null && writer != null) {
-        answer.put("reads", SchemaCompatibility.checkReaderWriterCompatibility(reader, writer).getType()
+        result.put("reads", SchemaCompatibility.checkReaderWriterCompatibility(reader, writer).getType()
             == SchemaCompatibilityType.COMPATIBLE);
       }
-      System.out.println(mapper.writeValueAsString(answer));
+      System.out.println(mapper.writeValueAsString(result));
     }
   }
 
-  private static Schema parse(String text, ObjectNode answer, String name) {
+  private static Schema parse(String text, ObjectNode result, String name) {
     try {
       Schema schema = new Schema.Parser().parse(text);
-      answer.put(name, schema.toString());
+      result.put(name, schema.toString());
       return schema;
     } catch (RuntimeException invalid) {
-      answer.putNull(name);
+      result.putNull(name);
       return null;
     }
   }

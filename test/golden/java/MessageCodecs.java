@@ -24,8 +24,8 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
  * Serialises messages with Apache Kafka's own classes. Reads lines {"name", "version", "json"} where json is the
  * message as its JSON converter takes it, with "unknownTaggedFields" where there are any; for each writes a line with
  * the bytes in hexadecimal, or "error: " and why not. Lines {"name", "version", "hex"} are read from bytes and written
- * again; lines {"utf8"} are bytes in hexadecimal that are read as text, and answered in UTF-16; lines {"error"} are
- * error codes, answered with name, whether a client may try again, and text.
+ * again; lines {"utf8"} are bytes in hexadecimal that are read as text, and returned in UTF-16; lines {"error"} are
+ * error codes, returned with name, whether a client may try again, and text.
  */
 public class MessageCodecs {
     private static final String[] PACKAGES = {
@@ -46,13 +46,13 @@ public class MessageCodecs {
         BufferedWriter out = new BufferedWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             JsonNode request = mapper.readTree(line);
-            out.write(answer(request));
+            out.write(respond(request));
             out.write('\n');
         }
         out.flush();
     }
 
-    private static String answer(JsonNode request) {
+    private static String respond(JsonNode request) {
         try {
             if (request.has("utf8")) {
                 byte[] bytes = HexFormat.of().parseHex(request.get("utf8").textValue());

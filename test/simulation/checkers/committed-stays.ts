@@ -33,7 +33,7 @@ export class CommittedStays implements Checker {
       if (this.#history.get(endOffset) !== chain) continue;
       const committed = this.#committed.find((each) => each.endOffset === endOffset);
       if (committed !== undefined && committed.inEpoch > inEpoch) continue;
-      throw new InvariantViolated(invariant, `${nameOf(node)} cuts off ${endOffset}@${epoch}, which is committed`);
+      throw new InvariantViolated(invariant, `${nameOf(node)} truncates ${endOffset}@${epoch}, which is committed`);
     }
   }
 

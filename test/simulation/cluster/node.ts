@@ -174,7 +174,7 @@ export class SimulatedNode {
   }
 
   #monitorHosts(life: ProcessLife, clock: NodeClock): HostMonitor | undefined {
-    const hosts = this.#world.hosts?.watchOf(life, clock, this.#world.logger(this.id), (ids) => {
+    const hosts = this.#world.hosts?.monitorOf(life, clock, this.#world.logger(this.id), (ids) => {
       this.quorum?.driver.silentHosts(ids, hosts!.silenceMs);
       this.quorum?.controller.hostsChanged();
       this.broker?.registration.hostsChanged();
@@ -313,7 +313,7 @@ export class SimulatedNode {
     this.#network.powerOff(this.id);
     this.kill();
     const inDoubt = this.disk.losePower();
-    this.#world.coverage.count('write in doubt at a power cut', inDoubt);
+    this.#world.coverage.count('write in doubt at a power failure', inDoubt);
   }
 
   /** An orderly end. */
@@ -368,7 +368,7 @@ export class SimulatedNode {
         this.#nodeOf(target).#receive(request, (response) => {
           reply(() => driver.onResponse(correlation, response));
         }),
-      () => driver.pending(correlation),
+      () => driver.onNoResponse(correlation),
     );
   }
 

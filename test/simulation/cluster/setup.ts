@@ -25,7 +25,7 @@ export interface Setup {
   readonly retentionBytes: number;
   readonly faultsMs: number;
   /** 1, or less if faults and pauses of clients are shorter and come sooner. */
-  readonly pace: number;
+  readonly timeScale: number;
   readonly changeEveryMs: number;
   /** Partitions of a topic that is produced to and read; 0: the nodes have no shards. */
   readonly dataPartitions: number;
@@ -60,7 +60,7 @@ export interface Setup {
   readonly properties: ReadonlyMap<string, string>;
 }
 
-const shortPace = 0.25;
+const shortTimeScale = 0.25;
 export const clusterId = 'SimulatedClusterIdAAAA';
 const quorumSizes = [1, 2, 3, 3, 3, 3, 4, 5, 5];
 
@@ -90,7 +90,7 @@ export function drawSetup(random: SeededRandom, withData: boolean): Setup {
     snapshotEveryBytes,
     retentionBytes: snapshotEveryBytes,
     faultsMs: 4_000 + random.below(12_000),
-    pace: 1,
+    timeScale: 1,
     changeEveryMs: 20 + random.below(200),
     fetchMaxBytes: 300 + random.below(20_000),
     dataSegmentBytes: 500 + random.below(4_000),
@@ -168,7 +168,7 @@ export function drawTransactionSetup(random: SeededRandom): Setup {
     dynamicVoters: false,
     changeVotersEveryMs: 0,
     faultsMs: 600 + random.below(1_400),
-    pace: shortPace,
+    timeScale: shortTimeScale,
     network: { minDelayMs: 0.1, spreadDelayMs: 1 + random.below(10), joinsWrites: true },
     changeEveryMs: 1_000,
     properties: new Map([...properties, ['replica.fetch.wait.max.ms', '500']]),

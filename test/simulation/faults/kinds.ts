@@ -36,7 +36,7 @@ export function bothWays(links: readonly (readonly [number, number])[]): (readon
 
 /** What goes wrong, by name. Each begins at once and returns how it ends, or null where there is nothing to break. */
 const begins = {
-  'power cut': (cluster, random) => {
+  'power failure': (cluster, random) => {
     const node = anyUp(cluster, random);
     // Records are acknowledged from memory: what no other replica in sync has is lost with the power, as it may be.
     if (node === null || (cluster.hasData && !cluster.isSettled)) return null;
@@ -44,7 +44,7 @@ const begins = {
     node.powerOff();
     return () => node.start();
   },
-  'power cut of all': (cluster) => {
+  'power failure of all': (cluster) => {
     if (cluster.hasData) return null;
     for (const node of cluster.nodes) node.powerOff();
     return () => cluster.start();

@@ -19,13 +19,13 @@ export function drawPlan(random: SeededRandom, setup: Setup): Fault[] {
   if (kinds.length === 0) return [];
   const meanGapMs = 300 + random.below(2_000);
   const faults: Fault[] = [];
-  const { pace } = setup;
-  let atMs = 200 + pace * random.below(3_000);
+  const { timeScale } = setup;
+  let atMs = 200 + timeScale * random.below(3_000);
   while (atMs < setup.faultsMs) {
     const kind = kinds[random.below(kinds.length)]!;
-    const durationMs = pace * (random.oneIn(3) ? random.below(6_000) : random.below(1_500));
+    const durationMs = timeScale * (random.oneIn(3) ? random.below(6_000) : random.below(1_500));
     faults.push({ number: faults.length, kind, atMs, durationMs, pick: random.below(2 ** 30) });
-    atMs += pace * random.below(2 * meanGapMs);
+    atMs += timeScale * random.below(2 * meanGapMs);
   }
   return faults;
 }
@@ -38,6 +38,6 @@ const endings: readonly FaultKind[] = ['kill', 'stop', 'disk full', 'disk error'
  * no other goes meanwhile (KIP-966): more than that may lose records, and would prove nothing.
  */
 function boundedLoss(kinds: readonly FaultKind[], { hasDamage }: Setup): readonly FaultKind[] {
-  if (hasDamage === true) return kinds.filter((kind) => kind !== 'power cut' && !endings.includes(kind));
-  return kinds.includes('power cut') ? kinds.filter((kind) => !endings.includes(kind)) : kinds;
+  if (hasDamage === true) return kinds.filter((kind) => kind !== 'power failure' && !endings.includes(kind));
+  return kinds.includes('power failure') ? kinds.filter((kind) => !endings.includes(kind)) : kinds;
 }

@@ -54,7 +54,7 @@ export class Invisibility {
       return;
     // The tier's bucket fails in every run.
     if (code === errorCode.KAFKA_STORAGE_ERROR && world.tier !== undefined) return;
-    world.fail(new InvariantViolated(invariant, `node ${nodeId} answers ${errorName(code as number)} for ${index}`));
+    world.fail(new InvariantViolated(invariant, `node ${nodeId} returns ${errorName(code as number)} for ${index}`));
   }
 
   /** The same for each partition in a decoded response of any kind. */

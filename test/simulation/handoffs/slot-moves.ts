@@ -47,7 +47,7 @@ export function withHandoffs(drawn: Setup, random: SeededRandom): Setup {
   // Small segments are often sealed and not yet flushed when a shard dies.
   const setup = random.oneIn(2) ? drawn : { ...drawn, dataSegmentBytes: 400 + random.below(300) };
   const isFaultless = setup.hasDamage !== true && random.oneIn(3);
-  const everyMs = setup.pace * (20 + random.below(400));
+  const everyMs = setup.timeScale * (20 + random.below(400));
   if (!isFaultless) return { ...setup, handoffs: { isFaultless, everyMs, killsShards: !random.oneIn(3) } };
   return {
     ...setup,
@@ -77,7 +77,7 @@ export class SlotMoves {
   /** Only in runs without faults. */
   readonly invisibility: Invisibility | undefined;
   /** From now on, open replicas stay where they are, so that they can fall asleep. */
-  movesOnlySleepers = false;
+  movesOnlySleeping = false;
   private readonly cluster: Cluster;
   private readonly random: SeededRandom;
   private readonly plan: NonNullable<Setup['handoffs']>;
@@ -197,7 +197,7 @@ export class SlotMoves {
     return Array.from({ length: 1 + random.below(4) }).flatMap(() => {
       const topic = random.oneIn(3) ? pick(random, others) : dataTopic;
       const index = random.below(topic === dataTopic ? this.cluster.setup.dataPartitions : 2);
-      if (this.movesOnlySleepers && data!.isOpen(data!.rowOf(topic, index))) return [];
+      if (this.movesOnlySleeping && data!.isOpen(data!.rowOf(topic, index))) return [];
       return [placement.slotOf(topicNameHashOfString(topic), index)];
     });
   }

@@ -64,7 +64,7 @@ export class Hosts implements LineWorld {
   }
 
   /** The host monitor of one process. */
-  watchOf(life: ProcessLife, clock: Clock, logger: Logger, changed: (ids: readonly number[]) => void): HostMonitor {
+  monitorOf(life: ProcessLife, clock: Clock, logger: Logger, changed: (ids: readonly number[]) => void): HostMonitor {
     return new HostMonitor({
       nodeId: life.nodeId,
       clock,

@@ -6,7 +6,7 @@ export const hostMutations = [
   { name: 'the controller needs no witness', file: witnesses, from: majority, to: 'return true;' },
   { name: 'one witness is enough', file: witnesses, from: majority, to: 'return witnesses.length > 0;' },
   {
-    name: 'witnesses count although the host answers the controller',
+    name: 'witnesses count although the host responds to the controller',
     file: 'engine/controller/lost-brokers.ts',
     from: 'const silent = hosts.silent();',
     to: 'const silent = Array.from(image.written.brokers(), ([, broker]) => broker);',
@@ -24,7 +24,7 @@ export const hostMutations = [
     to: '',
   },
   {
-    name: 'an observer waits for the answer of a vanished leader',
+    name: 'an observer waits for the response of an unreachable leader',
     file: 'engine/raft/poll.ts',
     from: '!(isChoosy && silentHosts.has(id))',
     to: 'true',

@@ -38,7 +38,7 @@ export const mutations: readonly Mutation[] = [
     seeds: 200,
   },
   {
-    name: 'an answer does not wait until the vote is durable',
+    name: 'a response does not wait until the vote is durable',
     file: 'engine/quorum/election-store.ts',
     from: 'if (this.#persisting > 0) this.#held.push(act);\n    else act();',
     to: 'act();',
@@ -184,7 +184,7 @@ export const mutations: readonly Mutation[] = [
     withData: true,
   },
   {
-    name: 'a follower that is being cut copies from the next leader',
+    name: 'a follower that is being truncated replicates from the next leader',
     file: 'engine/replica/follower.ts',
     from: 'this.partition.whenReplicationIdle(() => {\n      if (!this.isCurrent) return;\n      this.partition.log.submit(() => {',
     to: 'this.partition.whenOpen(() => {\n      if (!this.isCurrent) return;\n      queueMicrotask(() => {',
@@ -304,7 +304,7 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
-    name: 'a commit is answered before it is recorded',
+    name: 'a commit is acknowledged before it is recorded',
     file: 'engine/transactions/machine.ts',
     from: 'this.record(entry, decision.next, (code) => this.conclude(call, waiter, code, decision.next));',
     to: 'this.record(entry, decision.next, () => {});\n      this.conclude(call, waiter, 0, decision.next);',
@@ -312,7 +312,7 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
-    name: 'a new coordinator answers from records that are not committed',
+    name: 'a new coordinator responds from records that are not committed',
     file: 'engine/transactions/machine.ts',
     from: 'this.tail?.add(id);',
     to: '',
@@ -446,7 +446,7 @@ export const mutations: readonly Mutation[] = [
     withDelays: true,
   },
   {
-    name: 'an acknowledgement is answered before it is stored',
+    name: 'an acknowledgement is confirmed before it is stored',
     file: 'engine/shard/share/share-partition-leader.ts',
     from: 'if (outcome === succeeded) loaded!.state.store(done);',
     to: 'if (outcome === succeeded) done(outcome);',

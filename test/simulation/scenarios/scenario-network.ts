@@ -25,7 +25,7 @@ export class ScenarioNetwork {
     this.#nodeOf = nodeOf;
   }
 
-  /** `answered` gets null if no response comes in time, and is not called if the sender is gone. */
+  /** `onResponse` gets null if no response comes in time, and is not called if the sender is gone. */
   send(
     from: ProcessLife,
     to: number,

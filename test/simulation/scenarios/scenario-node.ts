@@ -45,12 +45,12 @@ const properties = new Map([
   ['transaction.abort.timed.out.transaction.cleanup.interval.ms', '100'],
 ]);
 const features = [{ name: 'transaction.version', level: 2 }];
-const cluster: ClusterView = { clusterId: 'course', brokers: [], features, featuresEpoch: 0 };
+const cluster: ClusterView = { clusterId: 'scenario', brokers: [], features, featuresEpoch: 0 };
 const peer: Peer = {
   id: 0,
   identity: ownIdentity,
   isAuthenticated: true,
-  clientSoftwareName: 'course',
+  clientSoftwareName: 'scenario',
   clientSoftwareVersion: '1',
   onClose: undefined,
 };
@@ -238,7 +238,7 @@ export class ScenarioNode {
   /** Null if the request got no response. */
   handle(key: number, version: number, body: Uint8Array, onResponse: (response: Uint8Array | null) => void): void {
     const handler = this.#handlers.get(key)!;
-    const request = new Request(new ScenarioExchange(body, onResponse), peer, handler.api, version, 1, 'course', 0);
+    const request = new Request(new ScenarioExchange(body, onResponse), peer, handler.api, version, 1, 'scenario', 0);
     const start = (): void => void handler.start(request, start);
     start();
   }

@@ -51,7 +51,7 @@ export class Scenario implements TransactionWorld {
     const random = world.chance();
     this.#random = random;
     const dataPartitions = 1 + random.below(3);
-    this.setup = { transactions: 1 + random.below(3), dataPartitions, groupPartitions: 2, pace: 0.25 };
+    this.setup = { transactions: 1 + random.below(3), dataPartitions, groupPartitions: 2, timeScale: 0.25 };
     this.#network = new ScenarioNetwork(world.scheduler, world.chance(), (id) => this.#nodes.get(id)!);
     const { metadata } = columnsOf(nodeIds[0]!);
     this.#partitions = topics.flatMap(({ name, partitions }) =>

@@ -76,7 +76,8 @@ export class TierWorld {
       if (this.isFaulty && this.random.oneIn(4 * this.faultOneIn)) throw new Error('the topic has no leader');
       const result = await act();
       await (isStep ? this.step(nodeId, clock) : this.wait(clock, this.random.below(this.spreadMs)));
-      if (this.isFaulty && this.random.oneIn(4 * this.faultOneIn)) throw new Error('an answer of the topic was lost');
+      if (this.isFaulty && this.random.oneIn(4 * this.faultOneIn))
+        throw new Error('a response from the topic was lost');
       return result;
     };
     const { topic } = this;
@@ -126,6 +127,6 @@ export class TierWorld {
     if (nowMs < this.goneUntilMs) return 'unreachable';
     if (!random.oneIn(this.faultOneIn)) return null;
     if (call === 'put' && random.oneIn(3)) return 'forget';
-    return random.oneIn(2) ? 'lost-answer' : failures[random.below(failures.length)]!;
+    return random.oneIn(2) ? 'lost-response' : failures[random.below(failures.length)]!;
   }
 }

@@ -22,7 +22,7 @@ export const tierPaths = [
   'segments are deleted from the tier',
   'a node dies at a step of the tier',
   'the bucket fails: forget',
-  'the bucket fails: lost-answer',
+  'the bucket fails: lost-response',
 ] as const;
 
 /** Segments leave the disk as soon as they are in the tier. */

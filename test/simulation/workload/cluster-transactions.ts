@@ -29,7 +29,7 @@ export function transactionWorldOf(cluster: Cluster, client: AdminClient): Trans
     const isStored = await storeId({ connections }, random, transactionalId, setup.groupPartitions);
     if (!isStored) return false;
     moves?.act(transactionTopic, partitionOfGroup(transactionalId, setup.groupPartitions));
-    await connections.sleep(setup.pace * 500);
+    await connections.sleep(setup.timeScale * 500);
     world.coverage.count('a producer id has few epochs left');
     return true;
   };

@@ -7,7 +7,7 @@ import { commitOffsets } from './group-commits.ts';
 import { ClassicMember, type ProcessOptions } from './member-process.ts';
 
 const rebalanceTimeoutMs = 3_000;
-/** A join gets a response when all are there, or their time is over. */
+/** A join completes when all members have joined or timed out. */
 const joinResponseMs = 3 * rebalanceTimeoutMs;
 
 /** A process of a consumer group (the classic protocol): joins, commits offsets of what it is assigned, and joins again. */

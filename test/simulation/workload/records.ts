@@ -144,7 +144,7 @@ export class Records {
     const { coverage } = this.#cluster.world;
     this.#client.produce(to, dataTopic, index, records, (produced) => {
       const code = produced?.errorCode ?? errorCode.REQUEST_TIMED_OUT;
-      if (produced === null) coverage.count('produce without an answer');
+      if (produced === null) coverage.count('produce without a response');
       else if (code !== 0) coverage.count(`produce refused: ${errorName(code)}`);
       else {
         this.acknowledged++;

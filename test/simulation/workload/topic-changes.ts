@@ -94,7 +94,7 @@ export class TopicChanges {
         coverage.count('change acknowledged');
         return;
       }
-      if (code === null || code === errorCode.REQUEST_TIMED_OUT) coverage.count('change without an answer');
+      if (code === null || code === errorCode.REQUEST_TIMED_OUT) coverage.count('change without a response');
       else if (isNotController(code)) coverage.count('change refused by a node that does not lead');
       this.#leaderId = nodes[this.#random.below(nodes.length)]!.id;
     });

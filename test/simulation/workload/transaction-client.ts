@@ -153,7 +153,7 @@ export class TransactionClient {
       topicData: [{ name: dataTopic, partitionData: [{ index: partition, records }] }],
     };
     const version = isNew ? versions.produce.new : versions.produce.old;
-    for (let triesLeft = this.#patience(); ; triesLeft--) {
+    for (let triesLeft = this.#maxTries(); ; triesLeft--) {
       const to = this.#leaders.of(partition);
       const term = this.#leaders.termOf(partition, to);
       const response = await this.connections.send<ProduceResponse>(to, apiKey.Produce, version, message);
@@ -224,7 +224,7 @@ export class TransactionClient {
     }
   }
 
-  #patience(): number {
+  #maxTries(): number {
     return this.#options.random.below(16);
   }
 
@@ -248,7 +248,7 @@ export class TransactionClient {
     find = (): Promise<void> => this.#find(),
   ): Promise<Outcome & { readonly response: Response | null }> {
     let isInDoubt = false;
-    for (let triesLeft = this.#patience(); ; triesLeft--) {
+    for (let triesLeft = this.#maxTries(); ; triesLeft--) {
       const response = await ask();
       const code = response === null ? null : codeOf(response);
       const isElsewhere = elsewhere.has(code);

@@ -51,7 +51,7 @@ export class TransactionProcess {
     const { surroundings, life, random, transactionalId, clientId } = options;
     this.options = options;
     this.#isNew = random.oneIn(2);
-    const shortMs = Math.round(surroundings.setup.pace * (1_500 + random.below(3_000)));
+    const shortMs = Math.round(surroundings.setup.timeScale * (1_500 + random.below(3_000)));
     // At the end of a run every client must be able to commit, even with slow networks and disks.
     const timeoutMs = (): number => (surroundings.world.isCalm ? longTimeoutMs : shortMs);
     const isNew = this.#isNew;
@@ -141,7 +141,7 @@ export class TransactionProcess {
       return false;
     }
     // Some transactions take longer than their time limit.
-    await this.#client.connections.sleep(random.below(random.oneIn(12) ? surroundings.setup.pace * 8_000 : 60));
+    await this.#client.connections.sleep(random.below(random.oneIn(12) ? surroundings.setup.timeScale * 8_000 : 60));
     return random.oneIn(4) ? this.#abort() : this.#commit(attempt);
   }
 
@@ -207,7 +207,7 @@ export class TransactionProcess {
 
   #refused(code: number | null, what: string): void {
     const { surroundings, clientId, isReplaced } = this.options;
-    surroundings.world.trace.note(`${clientId} ${what}: ${code === null ? 'no answer' : errorName(code)}`);
+    surroundings.world.trace.note(`${clientId} ${what}: ${code === null ? 'no response' : errorName(code)}`);
     if (code === null) return;
     if (!fencing.has(code)) throw new Error(`${clientId} ${what} and is told ${errorName(code)}`);
     this.#count('a producer is fenced');

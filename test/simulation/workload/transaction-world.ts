@@ -18,7 +18,7 @@ export interface ClientWays {
  */
 export interface TransactionWorld {
   readonly world: World;
-  readonly setup: Pick<Setup, 'dataPartitions' | 'groupPartitions' | 'pace' | 'transactions'>;
+  readonly setup: Pick<Setup, 'dataPartitions' | 'groupPartitions' | 'timeScale' | 'transactions'>;
   ways(life: ProcessLife, random: SeededRandom, clientId: string, groupId: string): ClientWays;
   /** A client process has ended, and its connections with it. */
   processDied(life: ProcessLife): void;

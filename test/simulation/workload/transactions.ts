@@ -96,7 +96,7 @@ export class Transactions {
 
   #next(): void {
     const { world } = this.#surroundings;
-    world.scheduler.after(this.#surroundings.setup.pace * this.#random.below(2_500), () => {
+    world.scheduler.after(this.#surroundings.setup.timeScale * this.#random.below(2_500), () => {
       if (world.isCalm) return;
       if (this.#random.oneIn(3)) this.#moveCoordinator();
       else this.#disturb(this.#places[this.#random.below(this.#places.length)]!);
@@ -126,7 +126,7 @@ export class Transactions {
     if (what === 2) {
       const { life } = process.options;
       life.pause();
-      scheduler.after(this.#surroundings.setup.pace * this.#random.below(6_000), () => life.resume());
+      scheduler.after(this.#surroundings.setup.timeScale * this.#random.below(6_000), () => life.resume());
     }
     if (what % 2 === 1) this.#begin(place);
   }

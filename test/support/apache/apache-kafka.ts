@@ -167,8 +167,8 @@ appender.err.layout.type = PatternLayout
 appender.err.layout.pattern = [%d] %p %m (%c)%n
 rootLogger.level = warn
 rootLogger.appenderRef.err.ref = err
-logger.refusals.name = kafka.authorizer.logger
-logger.refusals.level = info
+logger.denials.name = kafka.authorizer.logger
+logger.denials.level = info
 `;
 
 /**

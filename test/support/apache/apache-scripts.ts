@@ -18,8 +18,8 @@ export function apacheScripts(t: { after(run: () => void): void }): string {
   const directory = tempDirFor(t);
   for (const [name, mainClass] of Object.entries(classes)) {
     const command = ['java', ...javaFlags(128), '-cp', apacheKafkaClasspath()!, mainClass];
-    const patience = mainClass === tool.consoleProducer ? retryingProducer : [];
-    const [begin, end] = [command, patience].map((words) => words.map((word) => `'${word}'`).join(' '));
+    const retryOptions = mainClass === tool.consoleProducer ? retryingProducer : [];
+    const [begin, end] = [command, retryOptions].map((words) => words.map((word) => `'${word}'`).join(' '));
     writeFileSync(join(directory, name), `#!/bin/sh\nexec ${begin} "$@" ${end}\n`);
     chmodSync(join(directory, name), 0o755);
   }

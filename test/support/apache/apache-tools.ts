@@ -80,8 +80,8 @@ export class ApacheTools {
         this.close();
       }, timeoutMs);
       this.#calls.push({ resolve, reject, what, timer });
-      const patience = mainClass === tool.consoleProducer ? retryingProducer : [];
-      child.stdin.write(`${[mainClass, options.input ?? '', ...args, ...patience].map(wordOf).join(' ')}\n`);
+      const retryOptions = mainClass === tool.consoleProducer ? retryingProducer : [];
+      child.stdin.write(`${[mainClass, options.input ?? '', ...args, ...retryOptions].map(wordOf).join(' ')}\n`);
     });
   }
 
@@ -124,7 +124,7 @@ export class ApacheTools {
 
   #respond(line: string): void {
     const call = this.#calls.shift();
-    if (call === undefined) throw new Error(`an answer to no call: ${line}`);
+    if (call === undefined) throw new Error(`a response to no call: ${line}`);
     clearTimeout(call.timer);
     const [code, stdout, stderr] = line.split(' ');
     call.resolve({ code: Number(code), stdout: textOf(stdout), stderr: textOf(stderr) });

@@ -253,7 +253,7 @@ export class ControllerScenario {
     const { port } = this.#node;
     const written = await lastOffset(this.#node);
     await until(async () => {
-      const software = { clientSoftwareName: 'story', clientSoftwareVersion: '1' };
+      const software = { clientSoftwareName: 'scenario', clientSoftwareVersion: '1' };
       const versions = await callOnce<{ finalizedFeaturesEpoch: bigint }>(port, 18, 3, software);
       return versions.finalizedFeaturesEpoch >= written;
     }, `the broker has read up to ${written}`);
@@ -269,7 +269,7 @@ export class ControllerScenario {
 
   /** The records of the scenario, without those that tell of the controller's own node or of nothing. */
   async records(): Promise<unknown[]> {
-    // What gets a response is committed, and so written; a moment for a broker that syncs after its response.
+    // Whatever was acknowledged is committed, and so written; a moment for a broker that syncs after its response.
     await delay(50);
     const all = await readMetadataRecords(this.#node.logDirectory);
     const ofScenario = all.filter((record) => record.offset > this.#start && isOfScenario(record));

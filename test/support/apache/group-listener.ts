@@ -5,7 +5,7 @@ import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { TestConnection } from '../clients/test-connection.ts';
 
 /** One told response. */
-export type Told = readonly [label: string, answer: unknown];
+export type Told = readonly [label: string, response: unknown];
 
 /** A node that a scenario is told to: what it returns is kept, with names in the place of what is of chance or time. */
 export class Listener {

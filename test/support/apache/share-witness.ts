@@ -65,7 +65,7 @@ export class ShareWitness {
   async ask<Response>(api: keyof typeof apiKey, request: object, version?: number): Promise<Response> {
     const label = `${api} ${JSON.stringify(this.plain(request))}`;
     const response = await this.call<Response>(api, request, version).catch((cause: unknown) => {
-      throw new Error(`no answer to ${label}`, { cause });
+      throw new Error(`no response to ${label}`, { cause });
     });
     this.notes.push([label, this.plain(response)]);
     await this.noteRecords(label);

@@ -34,7 +34,7 @@ export class TopicMaker {
   }
 
   async #remove(client: TestConnection, name: string): Promise<void> {
-    // Until it gets a response, nobody knows whether it is there.
+    // Until the response arrives, it is unknown whether the topic exists.
     this.made.delete(name);
     const request = { topics: [{ name, topicId: null }], timeoutMs: 30_000 };
     const response = (await client.call(apiKey.DeleteTopics, 6, request)) as DeleteTopicsResponse;

@@ -32,7 +32,7 @@ class FaultyDisk extends StallingDisk {
     else queueMicrotask(() => done(new DiskError(code, 'write', file.path), 0));
   }
 
-  lend(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): FileRegion | null {
+  pin(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): FileRegion | null {
     return this.inner.pin?.(file, positionBytes, lengthBytes, recent) ?? null;
   }
 

@@ -8,8 +8,8 @@ export type HttpFault =
   | { readonly status: number; readonly body?: string; readonly headers?: Record<string, string> }
   /** The request is passed on when the promise resolves. */
   | { readonly until: Promise<unknown> }
-  /** `request`: before the server sees it. `answer`: after the server has done its work. */
-  | { readonly cut: 'request' | 'answer' }
+  /** `request`: before the server sees it. `response`: after the server has done its work. */
+  | { readonly cut: 'request' | 'response' }
   /** So many bytes of the response's body pass. Then the connection is cut, or falls silent. */
   | { readonly afterBytes: number; readonly next: 'cut' | 'silence' }
   | null;

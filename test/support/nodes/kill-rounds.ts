@@ -105,7 +105,7 @@ class Run {
     const tornBytes = statSync(torn).size;
     await node.restart();
     await this.#checkNode(maxUnaccounted);
-    assert.ok(statSync(torn).size < tornBytes, `round ${round}: the torn tail of ${torn} is cut`);
+    assert.ok(statSync(torn).size < tornBytes, `round ${round}: the torn tail of ${torn} is truncated`);
     this.#tornTailsTruncated++;
     if (round % roundsBetweenStops < roundsBetweenStops - 1) this.#checkFiles(false);
     else {

@@ -30,7 +30,7 @@ export class OpenIdPages {
       this.sendBack(searchParams, response);
       return true;
     }
-    // Clients that log in themselves bring their credentials in a header.
+    // Clients that authenticate directly bring their credentials in a header.
     if (pathname !== '/token' || request.headers.authorization !== undefined) return false;
     this.tokensFor(request).then(
       (tokens) => response.end(JSON.stringify(tokens)),

@@ -86,6 +86,6 @@ export async function getPage(port: number, path: string, accept = 'text/plain')
 
 export async function scrape(port: number): Promise<Scrape> {
   const { status, text } = await getPage(port, '/metrics');
-  if (status !== 200) throw new Error(`/metrics answered ${status}: ${text}`);
+  if (status !== 200) throw new Error(`/metrics returned ${status}: ${text}`);
   return new Scrape(text);
 }

@@ -44,5 +44,5 @@ export async function untilResponds(url: string): Promise<void> {
       () => true,
       () => false,
     );
-  await eventually(respondsTo, `${url} answers`);
+  await eventually(respondsTo, `${url} responds`);
 }

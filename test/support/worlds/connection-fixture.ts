@@ -108,8 +108,8 @@ export class ConnectionFixture implements RequestHandler {
   readonly metrics = new Metrics(Metrics.allocate());
   readonly heapWord = HeapBudget.allocate(1);
   /** How often memory came back while somebody waited for it. */
-  turnsAsked = 0;
-  private readonly waiters = new Waiters(() => void (this.turnsAsked += 1));
+  turnsRequested = 0;
+  private readonly waiters = new Waiters(() => void (this.turnsRequested += 1));
   readonly memory: ShardIngress;
   readonly transport = new FakeTransport();
   readonly connection: Connection;

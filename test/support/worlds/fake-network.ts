@@ -28,13 +28,13 @@ export class FakeNetwork {
     for (const stream of [...this.#streams]) if (stream.touches(host)) stream.break();
   }
 
-  /** Nothing passes between the two until `mend`; what stands between them breaks. */
+  /** Nothing passes between the two until `heal`; what stands between them breaks. */
   cut(a: string, b: string): void {
     this.#cut.add(pair(a, b));
     for (const stream of [...this.#streams]) if (stream.touches(a) && stream.touches(b)) stream.break();
   }
 
-  mend(): void {
+  heal(): void {
     this.#cut.clear();
   }
 

@@ -19,10 +19,10 @@ import { checkSignal, untilStopped } from '../../../engine/buckets/stopping.ts';
 export type BucketCall = 'put' | 'get' | 'head' | 'list' | 'delete';
 
 /**
- * A reason fails the call before it has an effect. `lost-answer`: a put or delete takes effect, a get gives half of its
- * bytes, and then the call is `unreachable`. `forget`: a put is confirmed and not stored.
+ * A reason fails the call before it has an effect. `lost-response`: a put or delete takes effect, a get gives half of
+ * its bytes, and then the call is `unreachable`. `forget`: a put is confirmed and not stored.
  */
-export type BucketFault = StoreFailure | 'lost-answer' | 'forget' | null;
+export type BucketFault = StoreFailure | 'lost-response' | 'forget' | null;
 
 export class MemoryBucket implements ObjectStore {
   readonly address = 's3://memory/';
@@ -58,7 +58,7 @@ export class MemoryBucket implements ObjectStore {
     const fault = await this.begin('get', key, signal);
     const whole = this.contents.get(key)?.bytes.subarray(start, end);
     if (whole === undefined) throw new StoreError('missing', `${this.address}${key} is not there`);
-    const bytes = fault === 'lost-answer' ? whole.subarray(0, whole.length >> 1) : whole;
+    const bytes = fault === 'lost-response' ? whole.subarray(0, whole.length >> 1) : whole;
     for (let at = 0; at < bytes.length; at += this.pieceBytes) {
       checkSignal(signal, `get ${key}`);
       yield bytes.slice(at, at + this.pieceBytes);
@@ -103,11 +103,11 @@ export class MemoryBucket implements ObjectStore {
     (call === 'list' ? checkPrefix : checkKey)(key);
     this.counts[call]++;
     const fault = await untilStopped(Promise.resolve(this.fault(call, key)), signal, `${call} ${key}`);
-    if (fault === null || fault === 'lost-answer' || fault === 'forget') return fault;
+    if (fault === null || fault === 'lost-response' || fault === 'forget') return fault;
     throw new StoreError(fault, `${call} ${this.address}${key}: ${fault}`);
   }
 }
 
 function loseResponse(fault: BucketFault, key: string): void {
-  if (fault === 'lost-answer') throw new StoreError('unreachable', `The answer for ${key} was lost`);
+  if (fault === 'lost-response') throw new StoreError('unreachable', `The response for ${key} was lost`);
 }

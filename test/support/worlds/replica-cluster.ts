@@ -330,7 +330,7 @@ export class ReplicaCluster {
   ): Promise<Produced | null> {
     let outcome: Produced | null | undefined;
     this.produce(to, partition, records, (produced) => void (outcome = produced), choices);
-    await this.until(() => outcome !== undefined, 'a produce is answered');
+    await this.until(() => outcome !== undefined, 'a produce completes');
     return outcome as Produced | null;
   }
 
@@ -346,7 +346,7 @@ export class ReplicaCluster {
         },
         (error: unknown) => this.failures.push(error),
       );
-    await this.until(() => code !== undefined, 'a move is answered');
+    await this.until(() => code !== undefined, 'a move completes');
     return code!;
   }
 
@@ -361,11 +361,11 @@ export class ReplicaCluster {
     this.client(from).send(1, fetchVersion, writer.toBytes(), 5000, (response) => {
       if (response !== null) data = decodeFetchResponse(new Reader(response), fetchVersion).responses[0]!.partitions[0];
     });
-    await this.until(() => data !== undefined, 'a fetch is answered');
+    await this.until(() => data !== undefined, 'a fetch completes');
     return data!;
   }
 
-  /** Where a log ends for that reader; an error code gets a response as a negative number. */
+  /** Where a log ends for that reader; an error code is returned as a negative number. */
   async endOffsetAt(id: number, partition: number, replicaId: number): Promise<number> {
     const writer = new Writer();
     const topics = [{ name: clusterTopic, partitions: [{ partitionIndex: partition, timestamp: -1n }] }];
@@ -376,7 +376,7 @@ export class ReplicaCluster {
       const response = decodeListOffsetsResponse(new Reader(result), listOffsetsVersion);
       found = response.topics[0]!.partitions[0];
     });
-    await this.until(() => found !== undefined, 'an offset is answered');
+    await this.until(() => found !== undefined, 'an offset is returned');
     return found!.errorCode === 0 ? Number(found!.offset) : -found!.errorCode;
   }
 

@@ -42,7 +42,7 @@ export class ScopedDisk implements Disk {
     this.#failed();
   }
 
-  /** Whether the operation got a response with an error. */
+  /** Whether the operation failed. */
   #refuses(operation: string, path: string, done: Done<never>): boolean {
     if (!this.#isOffline && !this.isBroken) return false;
     done(new DiskError(this.#isOffline ? 'EOFFLINE' : 'EIO', operation, path), undefined as never);

@@ -34,7 +34,7 @@ export type PendingChange =
 export interface Crash {
   /** Whether a change had reached the disk; every second one by chance unless given. */
   readonly survives?: (change: PendingChange, index: number) => boolean;
-  /** How many of a surviving write's bytes had; cut at sectors by chance unless given. */
+  /** How many of a surviving write's bytes had; truncated at a random sector unless given. */
   readonly keptBytes?: (change: PendingChange, bytes: number) => number;
   readonly random?: Random;
 }
@@ -247,7 +247,7 @@ function movedWith(change: NameChange, { from, to }: { readonly from: string; re
   return { ...change, path: moved(change.path) };
 }
 
-/** Cuts a write at a sector of 512 bytes or a page of 4 KiB; half of the time it is whole. */
+/** Truncates a write at a sector of 512 bytes or a page of 4 KiB; half of the time it is whole. */
 function torn(bytes: number, random: Random): number {
   if (random.below(2) === 0) return bytes;
   const unit = random.below(2) === 0 ? 512 : 4096;

@@ -92,12 +92,12 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
           fc.array(change, { maxLength: 2 }),
           fc.nat(),
           behindIt,
-          async (bytes, kind, changes, cut, behind) => {
+          async (bytes, kind, changes, truncateAt, behind) => {
             const whole = await deflaters[kind]!.compress(codec, bytes, undefined);
             const deflated = Buffer.concat([whole, behind]);
             // The remaining bytes stay: if changed, they could look like such a beginning.
             for (const { at, byte } of changes) deflated[at % whole.length] = byte;
-            const damaged = deflated.subarray(0, cut % 4 === 0 ? cut % deflated.length : deflated.length);
+            const damaged = deflated.subarray(0, truncateAt % 4 === 0 ? truncateAt % deflated.length : deflated.length);
             const ours = outcome(() => inflateBriefly(codec, damaged));
             const theirs = outcome(() => plainCompression.decompress(codec, damaged, limitBytes));
             if (typeof ours !== 'string' || typeof theirs !== 'string') assert.deepEqual(ours, theirs);

@@ -54,9 +54,9 @@ for (const [name, checksum] of [
       const shared = new Uint8Array(new SharedArrayBuffer(5000));
       for (let at = 0; at < shared.length; at++) shared[at] = (at * 31) ^ (at >> 7);
       const whole = checksum.crc32c(shared);
-      for (const cut of [0, 1, 7, 8, 9, 63, 64, 100, 4999, 5000]) {
-        const first = checksum.crc32c(shared.subarray(0, cut));
-        assert.equal(checksum.crc32c(shared.subarray(cut), first), whole);
+      for (const splitAt of [0, 1, 7, 8, 9, 63, 64, 100, 4999, 5000]) {
+        const first = checksum.crc32c(shared.subarray(0, splitAt));
+        assert.equal(checksum.crc32c(shared.subarray(splitAt), first), whole);
       }
       assert.equal(whole, plainChecksum.crc32c(shared.slice()));
     });

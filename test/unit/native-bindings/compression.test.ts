@@ -113,8 +113,8 @@ function damaged(good: Uint8Array): fc.Arbitrary<Uint8Array> {
     for (const { at, byte } of changes) bytes[at] = byte;
     return bytes;
   });
-  const cut = fc.nat(good.length - 1).map((length) => good.subarray(0, length));
-  return fc.oneof(changed, cut, fc.uint8Array({ maxLength: 200 }));
+  const truncated = fc.nat(good.length - 1).map((length) => good.subarray(0, length));
+  return fc.oneof(changed, truncated, fc.uint8Array({ maxLength: 200 }));
 }
 
 test('no codec passes bytes on, up to the limit', async () => {

@@ -27,11 +27,11 @@ describe('records.c and its twin', { skip: skipWithoutPrebuilt }, () => {
         fc.array(change, { maxLength: 3 }),
         fc.integer({ min: -3, max: 3 }),
         fc.constantFrom(0, 0, 0, 1, 2 ** 31 - 1),
-        (records, changes, cut, extraCount) => {
+        (records, changes, missingBytes, extraCount) => {
           const batch = builderWith(records).build(checksum);
           for (const { at, byte } of changes) batch[21 + (at % (batch.length - 21))] = byte;
           const count = Math.min(batchRecordCount(batch, 0) + extraCount, 2 ** 31 - 1);
-          const end = batch.length - Math.max(cut, 0);
+          const end = batch.length - Math.max(missingBytes, 0);
           if (count < 0 || end < batchHeaderBytes) return;
           const expected = plainRecordWalk.walk(batch, batchHeaderBytes, end, count);
           for (const filler of [0x00, 0x01, 0x80, 0xff]) {

@@ -88,7 +88,7 @@ export class TopicSubscribers {
   }
 
   /** Sorts by load, then by number. The loads of one topic's subscribers are usually close together. */
-  private sort(members: readonly number[]): [least: number, most: number] {
+  private sort(members: readonly number[]): [min: number, max: number] {
     const { loads, order, counts } = this;
     let min = Number.POSITIVE_INFINITY;
     let max = 0;

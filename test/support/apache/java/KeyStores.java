@@ -16,9 +16,9 @@ import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 
 /**
  * Shows how Java treats keys, certificates and names. Writes key stores and trust stores as keytool does, into the
- * given directory, from key.pem, node.pem and authority.pem in it. Then it answers lines of words in Base64: a name
- * alone is answered with its DER and its text, rules and a name with the user. The DER of a name, after #, is answered
- * with its text.
+ * given directory, from key.pem, node.pem and authority.pem in it. Then it responds to lines of words in Base64: a name
+ * alone yields its DER and its text, rules and a name yield the user. The DER of a name, after #, yields
+ * its text.
  */
 public class KeyStores {
     private static final char[] PASSWORD = "changeit".toCharArray();

@@ -29,8 +29,8 @@ public final class QuickTransactions {
     }
 
     /**
-     * Waits until the record is on its way, but not for the answer. An abort may overtake a record that the client still
-     * holds, and the client then puts that record into the next transaction.
+     * Waits until the record is on its way, but not for the response. An abort may overtake a record that the client
+     * still holds, and the client then puts that record into the next transaction.
      */
     private static void sendOff(KafkaProducer<String, String> producer, ProducerRecord<String, String> record) {
         Metric sent = producer.metrics().values().stream()
@@ -38,7 +38,7 @@ public final class QuickTransactions {
             .filter(each -> each.metricName().group().equals("producer-metrics"))
             .findAny().orElseThrow();
         Object before = sent.metricValue();
-        Future<?> answer = producer.send(record);
-        while (sent.metricValue().equals(before) && !answer.isDone()) Thread.yield();
+        Future<?> ack = producer.send(record);
+        while (sent.metricValue().equals(before) && !ack.isDone()) Thread.yield();
     }
 }

@@ -23,7 +23,7 @@ import org.apache.kafka.common.record.internal.Record;
 
 /**
  * Builds and reads record batches with Apache Kafka's own code. One JSON request a line on standard input, one JSON
- * answer a line on standard output; bytes are Base64.
+ * result a line on standard output; bytes are Base64.
  */
 public class RecordBatches {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -32,19 +32,19 @@ public class RecordBatches {
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             JsonNode request = JSON.readTree(line);
-            ObjectNode answer = JSON.createObjectNode();
+            ObjectNode result = JSON.createObjectNode();
             try {
                 switch (request.get("op").asText()) {
-                    case "build" -> answer.put("batch", build(request));
-                    case "marker" -> answer.put("batch", marker(request));
-                    case "leaderChange" -> answer.put("batch", leaderChange(request));
-                    case "read" -> read(bytes(request.get("batch")), answer);
+                    case "build" -> result.put("batch", build(request));
+                    case "marker" -> result.put("batch", marker(request));
+                    case "leaderChange" -> result.put("batch", leaderChange(request));
+                    case "read" -> read(bytes(request.get("batch")), result);
                     default -> throw new IllegalArgumentException("unknown op");
                 }
             } catch (RuntimeException error) {
-                answer.put("error", error.toString());
+                result.put("error", error.toString());
             }
-            System.out.println(JSON.writeValueAsString(answer));
+            System.out.println(JSON.writeValueAsString(result));
         }
     }
 
@@ -99,8 +99,8 @@ public class RecordBatches {
         };
     }
 
-    private static void read(byte[] batches, ObjectNode answer) {
-        ArrayNode list = answer.putArray("batches");
+    private static void read(byte[] batches, ObjectNode result) {
+        ArrayNode list = result.putArray("batches");
         for (MutableRecordBatch batch : MemoryRecords.readableRecords(ByteBuffer.wrap(batches)).batches()) {
             batch.ensureValid();
             ObjectNode one = list.addObject();

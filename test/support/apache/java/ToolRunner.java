@@ -16,8 +16,8 @@ import org.apache.kafka.common.utils.internals.Exit;
 
 /**
  * Runs the command-line tools of Apache Kafka one after another in one virtual machine. Each line of standard input is
- * a call: main class, standard input and arguments as words of `.` and base64. Each line of standard output answers
- * one: exit status, standard output and standard error.
+ * a call: main class, standard input and arguments as words of `.` and base64. Each line of standard output is the
+ * result of one: exit status, standard output and standard error.
  */
 public final class ToolRunner {
     private static CompletableFuture<Integer> status;
@@ -25,12 +25,12 @@ public final class ToolRunner {
     public static void main(String[] unused) throws Exception {
         Exit.setExitProcedure((code, message) -> end(code));
         Exit.setHaltProcedure((code, message) -> end(code));
-        PrintStream answers = System.out;
+        PrintStream results = System.out;
         System.setOut(System.err);
         BufferedReader calls = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = calls.readLine(); line != null; line = calls.readLine()) {
-            answers.println(run(line.split(" ")));
-            answers.flush();
+            results.println(run(line.split(" ")));
+            results.flush();
         }
     }
 

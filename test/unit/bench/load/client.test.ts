@@ -63,7 +63,7 @@ test('at full speed a request counts from when it had its place in flight, thoug
   assert.ok(latencyUs.p50 >= 0.9 * stallMs * 1000, `${latencyUs.p50} us for half of them`);
 });
 
-test('a run in which nothing got a response goes on until something does', async (t) => {
+test('a run without any response continues until the first one arrives', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const round = await againstStall(t, 400, { warmUpMs: 20, durationMs: 20 });
   assert.equal(round.requests, 1);

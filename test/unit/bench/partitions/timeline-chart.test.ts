@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { timelineChart } from '../../../../bench/partitions/timeline-chart.ts';
 
 test('the timeline of a run is drawn to scale, with a mark for each step', () => {
-  const moments = [0, 500, 1000].map((atMs) => ({ atMs, residentMb: atMs, files: 10, processors: 1 }));
+  const moments = [0, 500, 1000].map((atMs) => ({ atMs, residentMb: atMs, files: 10, cores: 1 }));
   const svg = timelineChart('a < b', {
     moments,
     holds: [{ atMs: 500, thread: 'node thread 0', ms: 100 }],

@@ -15,7 +15,7 @@ test('lines end at \\n, \\r\\n and \\r, wherever the input is split into chunks'
   const bytes = Buffer.from(text);
   assert.deepEqual(split([bytes]), lines);
   for (let at = 0; at <= bytes.length; at++) {
-    assert.deepEqual(split([bytes.subarray(0, at), bytes.subarray(at)]), lines, `cut at ${at}`);
+    assert.deepEqual(split([bytes.subarray(0, at), bytes.subarray(at)]), lines, `split at ${at}`);
   }
   assert.deepEqual(split(Array.from(bytes, (byte) => Buffer.from([byte]))), lines);
 });

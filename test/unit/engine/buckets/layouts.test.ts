@@ -68,21 +68,24 @@ for (const [name, open] of Object.entries(layouts)) {
   });
 
   test(`${name}: a borrowed segment is read in place, and never deleted`, async () => {
-    for (const lend of [layouts.local, (bucket: MemoryBucket) => new AivenLayout(bucket, { prefix: 'backup/' })]) {
+    for (const openSource of [
+      layouts.local,
+      (bucket: MemoryBucket) => new AivenLayout(bucket, { prefix: 'backup/' }),
+    ]) {
       const bucket = new MemoryBucket();
-      const [lender, store] = [lend(bucket), open(bucket)];
+      const [source, store] = [openSource(bucket), open(bucket)];
       const { segment, content } = sampleSegment('a', 3000);
-      await lender.copy(segment, content);
+      await source.copy(segment, content);
       const before = await keysIn(bucket);
       const names = { topic: 'restored', topicId: idOf('new'), partition: 0, segmentId: idOf('other') };
-      const first = { ...segment, ...names, customMetadata: borrowedMetadata(segment, lender.prefix, lender.layout) };
+      const first = { ...segment, ...names, customMetadata: borrowedMetadata(segment, source.prefix, source.layout) };
       const second = { ...first, customMetadata: borrowedMetadata(first, store.prefix, store.layout) };
       for (const borrowed of [first, second]) {
         await store.delete(borrowed);
         assert.deepEqual(await keysIn(bucket), before);
         assert.ok(store.isBorrowed(borrowed));
         assert.deepEqual(await bytesOf(store.fetch(borrowed, all)), content.log);
-        assert.deepEqual(store.keysOf(borrowed), lender.keysOf(segment));
+        assert.deepEqual(store.keysOf(borrowed), source.keysOf(segment));
       }
     }
   });

@@ -404,8 +404,8 @@ class Run extends MachineRun {
 
 function described(machine: GroupMachine, now: Moment): unknown {
   machine.call({ api: 'consumerDescribe', groupIds: ['g'] }, 0, now);
-  const [response] = machine.takeEffects().filter(({ kind }) => kind === 'answer');
-  assert.ok(response?.kind === 'answer');
+  const [response] = machine.takeEffects().filter(({ kind }) => kind === 'response');
+  assert.ok(response?.kind === 'response');
   const [group] = response.reply as GroupReplies['consumerDescribe'];
   return {
     ...group,

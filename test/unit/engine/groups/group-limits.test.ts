@@ -135,7 +135,9 @@ test('many groups are listed by many states in time by the number of both', asyn
       2,
       scenario.now,
     );
-    const [none, all] = scenario.machine.takeEffects().map((effect) => (effect.kind === 'answer' ? effect.reply : []));
+    const [none, all] = scenario.machine
+      .takeEffects()
+      .map((effect) => (effect.kind === 'response' ? effect.reply : []));
     assert.deepEqual([(none as object[]).length, (all as object[]).length], [0, count]);
   });
 });

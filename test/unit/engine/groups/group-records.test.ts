@@ -122,9 +122,9 @@ test('broken records are refused and nothing else', () => {
       if (bytes !== null)
         for (let n = random.below(4); n > 0; n--) bytes[random.below(bytes.length)] = random.below(256);
     }
-    const cut = broken[0].subarray(0, random.oneIn(3) ? random.below(broken[0].length) : broken[0].length);
+    const truncated = broken[0].subarray(0, random.oneIn(3) ? random.below(broken[0].length) : broken[0].length);
     try {
-      decodeGroupRecord(cut, broken[1]);
+      decodeGroupRecord(truncated, broken[1]);
     } catch (error) {
       assert.ok(error instanceof ProtocolError, String(error));
     }

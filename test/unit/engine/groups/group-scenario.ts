@@ -121,7 +121,7 @@ export class GroupScenario extends MachineRun {
   settle(): void {
     for (let effects = this.machine.takeEffects(); effects.length > 0; effects = this.machine.takeEffects()) {
       for (const effect of effects) {
-        if (effect.kind === 'answer') this.onResponse(effect.waiter, effect.reply);
+        if (effect.kind === 'response') this.onResponse(effect.waiter, effect.reply);
         else if (effect.kind === 'send') this.sent(effect.message);
         else if (this.holds) {
           this.say(`log holds back ${effect.records.map(recordText).join(', ')}`);

@@ -29,10 +29,12 @@ export class LogModel {
 
   truncateTo(offset: number): void {
     if (offset >= this.endOffset) return;
-    const cut = this.batches.find((batch) => batchLastOffset(batch, 0) >= offset);
+    const firstRemoved = this.batches.find((batch) => batchLastOffset(batch, 0) >= offset);
     this.batches = this.batches.filter((batch) => batchLastOffset(batch, 0) < offset);
     this.endOffset =
-      cut === undefined ? offset : Math.max(this.logStartOffset, Math.min(offset, batchBaseOffset(cut, 0)));
+      firstRemoved === undefined
+        ? offset
+        : Math.max(this.logStartOffset, Math.min(offset, batchBaseOffset(firstRemoved, 0)));
     if (offset <= this.logStartOffset) {
       this.batches = [];
       this.endOffset = offset;

@@ -124,10 +124,10 @@ test('a power failure that loses the end of a segment, and the contents of the n
   const [next, last] = logNames(files).reverse();
   const [lost] = splitBatches(files[last]).slice(-1);
   const left = files[last].subarray(0, files[last].length - lost.length);
-  const cut = { ...files, [last]: left, [next]: new Uint8Array(0) };
+  const truncated = { ...files, [last]: left, [next]: new Uint8Array(0) };
   for (const cleanupCompact of [false, true]) {
     const choices = { config: { ...config, cleanupCompact }, cleanShutdown: false };
-    const log = await openTestLog(new SimulatedDisk({ files: cut }), fixture, choices);
+    const log = await openTestLog(new SimulatedDisk({ files: truncated }), fixture, choices);
     assert.equal(log.logEndOffset, batchBaseOffset(lost, 0));
   }
 });

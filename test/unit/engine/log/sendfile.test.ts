@@ -41,11 +41,11 @@ async function regionFrom(
 }
 
 /** Pins the first records of a log and keeps them while something happens to it. */
-async function lentWhile(
+async function pinnedWhile(
   t: TestContext,
   config: Partial<LogConfig>,
   happens: (log: PartitionLog) => Promise<unknown>,
-): Promise<{ same: boolean; wasCut: boolean }> {
+): Promise<{ same: boolean; wasTruncated: boolean }> {
   const log = await filled(t, { segmentBytes: 300 * kib, ...config }, new Array(12).fill(32 * kib));
   log.setHighWatermark(log.logEndOffset);
   const expected = await readFrom(log, 0, 200 * kib);
@@ -53,15 +53,15 @@ async function lentWhile(
   const location = await promised<ReadLocation>((done) => log.locate(0, 200 * kib, log.logEndOffset, true, done));
   const range = await new Promise<FileRegion | null>((resolve) => log.pin(location, true, resolve));
   assert.ok(range !== null);
-  let wasCut = false;
+  let wasTruncated = false;
   range.whenTruncated(() => {
-    wasCut = true;
+    wasTruncated = true;
   });
   await happens(log);
   const bytes = Buffer.alloc(range.lengthBytes);
   const length = readSync(range.fd, bytes, 0, range.lengthBytes, range.positionBytes);
   range.release();
-  return { same: length === range.lengthBytes && bytes.equals(expected.bytes.subarray(0, length)), wasCut };
+  return { same: length === range.lengthBytes && bytes.equals(expected.bytes.subarray(0, length)), wasTruncated };
 }
 
 /** The offset after the last batch; every batch is whole. */
@@ -128,22 +128,22 @@ describe('records that are sent from their file', () => {
   });
 
   it('stay intact, and delay nothing, while their segment is deleted or their log is closed, retired or emptied', async (t) => {
-    const stays = { same: true, wasCut: false };
+    const stays = { same: true, wasTruncated: false };
     const retention = (log: PartitionLog) => promised<number>((done) => log.applyRetention(10_000_000, done));
-    assert.deepEqual(await lentWhile(t, { retentionMs: 1000 }, retention), stays);
-    assert.deepEqual(await lentWhile(t, {}, (log) => completed((done) => log.close(done))), stays);
+    assert.deepEqual(await pinnedWhile(t, { retentionMs: 1000 }, retention), stays);
+    assert.deepEqual(await pinnedWhile(t, {}, (log) => completed((done) => log.close(done))), stays);
     const retired = (log: PartitionLog) => promised<string | null>((done) => log.retire('0'.repeat(32), done));
-    assert.deepEqual(await lentWhile(t, {}, retired), stays);
-    assert.deepEqual(await lentWhile(t, {}, (log) => completed((done) => log.truncateFully(500, done))), stays);
-    assert.deepEqual(await lentWhile(t, {}, (log) => completed((done) => log.truncateTo(8, done))), stays);
+    assert.deepEqual(await pinnedWhile(t, {}, retired), stays);
+    assert.deepEqual(await pinnedWhile(t, {}, (log) => completed((done) => log.truncateFully(500, done))), stays);
+    assert.deepEqual(await pinnedWhile(t, {}, (log) => completed((done) => log.truncateTo(8, done))), stays);
   });
 
   it('are notified when the log is truncated within them', async (t) => {
-    const { wasCut } = await lentWhile(t, {}, async (log) => {
+    const { wasTruncated } = await pinnedWhile(t, {}, async (log) => {
       await completed((done) => log.truncateTo(3, done));
       for (let n = 0; n < 8; n++) await appendTo(log, { valueBytes: 20 * kib });
     });
-    assert.ok(wasCut);
+    assert.ok(wasTruncated);
   });
 
   it('are read instead if they are few, if the index is too coarse, or if they are no longer recent', async (t) => {

@@ -24,9 +24,9 @@ test('loading the indexes of a segment while it is truncated does not bring back
   const { disk, kinds, held } = holdingDisk([], { files: before.contents() });
   const log = await openTestLog(disk, logFixture(), { config });
   kinds.add('readFile').add('read');
-  const cut = Math.floor(log.logEndOffset / 2) + 2;
-  const cutting = completed((done) => log.truncateTo(cut, done));
-  const reading = readFrom(log, cut - 1);
+  const truncationOffset = Math.floor(log.logEndOffset / 2) + 2;
+  const truncating = completed((done) => log.truncateTo(truncationOffset, done));
+  const reading = readFrom(log, truncationOffset - 1);
   assert.equal(held.length, 2, 'both load the indexes, a file at a time');
   // The reader gets the indexes while the truncation looks for its position.
   const lookForPlace = () => {
@@ -38,7 +38,7 @@ test('loading the indexes of a segment while it is truncated does not bring back
   last();
   kinds.clear();
   while (held.length > 0) held.shift()!();
-  await cutting;
+  await truncating;
   const read = await reading;
   assert.ok(read !== 'out-of-range');
 
@@ -104,7 +104,7 @@ test('while a log is being truncated, its open transactions stay hidden from rea
   assert.equal(log.lastStableOffset, stable);
   kinds.add('read').add('readFile').add('truncate').add('sync').add('list');
   let isCut = false;
-  const cutting = completed((done) => log.truncateTo(log.logEndOffset - 1, done)).then(() => {
+  const truncating = completed((done) => log.truncateTo(log.logEndOffset - 1, done)).then(() => {
     isCut = true;
   });
   let steps = 0;
@@ -114,7 +114,7 @@ test('while a log is being truncated, its open transactions stay hidden from rea
     steps++;
     await new Promise((resolve) => setImmediate(resolve));
   }
-  await cutting;
+  await truncating;
   assert.ok(steps > 3);
   assert.equal(log.lastStableOffset, stable);
 });

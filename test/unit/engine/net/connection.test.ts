@@ -11,17 +11,17 @@ function bodies(fixture: ConnectionFixture): [number, number][] {
 
 test('frames split at every byte boundary are the same frames', async () => {
   const stream = Buffer.concat([requestFrame(1, 10), requestFrame(2, 1), requestFrame(3, 25)]);
-  for (let cut = 0; cut <= stream.length; cut++) {
+  for (let splitAt = 0; splitAt <= stream.length; splitAt++) {
     const fixture = new ConnectionFixture({ echoes: true });
-    fixture.transport.deliver(stream.subarray(0, cut));
-    fixture.transport.deliver(stream.subarray(cut));
+    fixture.transport.deliver(stream.subarray(0, splitAt));
+    fixture.transport.deliver(stream.subarray(splitAt));
     await fixture.turn();
     assert.deepEqual(bodies(fixture), [
       [1, 10],
       [2, 1],
       [3, 25],
     ]);
-    assert.equal(fixture.heldCounts, 0, `split at ${cut}`);
+    assert.equal(fixture.heldCounts, 0, `split at ${splitAt}`);
   }
 });
 
@@ -204,9 +204,9 @@ test('a retried request that still may not start does not schedule another turn'
   fixture.transport.deliver(requestFrame(1, 10));
   fixture.memory.whenFreed(() => fixture.connection.proceed());
   fixture.connection.proceed();
-  assert.equal(fixture.turnsAsked, 0);
+  assert.equal(fixture.turnsRequested, 0);
   fixture.transport.destroy();
-  assert.equal(fixture.turnsAsked, 1, 'its memory is free now');
+  assert.equal(fixture.turnsRequested, 1, 'its memory is free now');
 });
 
 test('complete frames that wait are started after their sender has disconnected, and then the connection closes', async () => {

@@ -37,11 +37,11 @@ test('a stream is split into frames, wherever its bytes land', () => {
       sent.push(frame);
       stream.push(size, frame);
     }
-    const cut: Buffer[] = [];
+    const assembled: Buffer[] = [];
     const keptBytes = random.oneIn(2) ? 0 : 2000;
-    const frames = new FrameAssembler(5004, (bytes) => void cut.push(Buffer.from(bytes)), { keptBytes });
+    const frames = new FrameAssembler(5004, (bytes) => void assembled.push(Buffer.from(bytes)), { keptBytes });
     feed(frames, Buffer.concat(stream), random);
-    assert.deepEqual(cut, sent, `seed ${seed}`);
+    assert.deepEqual(assembled, sent, `seed ${seed}`);
   }
 });
 

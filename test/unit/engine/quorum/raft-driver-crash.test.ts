@@ -110,15 +110,15 @@ async function survive(disk: SimulatedDisk, promised: Promised): Promise<void> {
 test('a power failure at any operation, twice in a row, loses nothing that was committed', async () => {
   let committed = 0;
   let snapshots = 0;
-  for (let cut = 1; cut <= 150; cut++) {
-    const random = new SeededRandom(cut);
+  for (let failAt = 1; failAt <= 150; failAt++) {
+    const random = new SeededRandom(failAt);
     const promised: Promised = { committed: new Map(), ledEpochs: new Set() };
-    const power = new Power(cut);
+    const power = new Power(failAt);
     const disk = new SimulatedDisk({ defer: power.defer });
-    await live(disk, power, `first, cut at ${cut}`, promised);
+    await live(disk, power, `first, power failure at ${failAt}`, promised);
     const again = new Power(1 + random.below(60));
     const second = disk.crash({ random }, { defer: again.defer });
-    await live(second, again, `second, cut at ${cut}`, promised);
+    await live(second, again, `second, power failure at ${failAt}`, promised);
     const last = second.crash({ random });
     await survive(last, promised);
     committed += promised.committed.size;

@@ -38,7 +38,7 @@ class Quorum {
         setImmediate(() => {
           const target = this.nodes.get(to);
           if (this.isolated.has(id) || this.isolated.has(to)) return;
-          if (target === undefined) from?.driver.pending(correlation);
+          if (target === undefined) from?.driver.onNoResponse(correlation);
           else {
             target.driver.receive(request, (response) => {
               setImmediate(() => {

@@ -19,7 +19,7 @@ test('a follower whose connection drops learns at once that its leader is alive,
   cluster.advance(1000);
   notes.length = 0;
   for (let drops = 0; drops < 10; drops++) {
-    follower.step({ type: 'unanswered', correlation: underWay });
+    follower.step({ type: 'no-response', correlation: underWay });
     cluster.advance(1000);
   }
   assert.deepEqual(notes, []);

@@ -378,7 +378,7 @@ export class Cluster {
       const node = this.nodes.get(to < -1 ? this.options.voters[-2 - to]! : to);
       if (node !== undefined && this.isCut(from.id, node.id)) return;
       if (node === undefined || node.raft === null) {
-        this.#fly(() => from.incarnation === incarnation && from.step({ type: 'unanswered', correlation }));
+        this.#fly(() => from.incarnation === incarnation && from.step({ type: 'no-response', correlation }));
         return;
       }
       const id = this.#requestId++;
@@ -492,6 +492,6 @@ function describeResponse(response: RaftResponse): string {
     case 'fetch-snapshot':
       return `snapshot${error} ${response.bytes.length} bytes of ${response.sizeBytes}`;
     default:
-      return `${response.kind} answered${error} ${known}`;
+      return `${response.kind} response${error} ${known}`;
   }
 }

@@ -199,7 +199,7 @@ test('a leader that is deposed during an upload rolls it back', async () => {
   world.assertTidy();
 });
 
-for (const fault of ['full', 'forbidden', 'unreachable', 'lost-answer', 'forget'] satisfies BucketFault[]) {
+for (const fault of ['full', 'forbidden', 'unreachable', 'lost-response', 'forget'] satisfies BucketFault[]) {
   test(`a bucket with the fault ${fault} for five minutes costs five lines of log and one record`, async () => {
     const world = await worldWith(1);
     const recordCount = world.topic.partitions[0].values.length;
@@ -210,7 +210,7 @@ for (const fault of ['full', 'forbidden', 'unreachable', 'lost-answer', 'forget'
     assert.equal(world.topic.partitions[0].values.length, recordCount + 1);
     assert.equal(world.logger.lines.filter(({ level }) => level === 'warn').length, 5);
     const { problems, total } = world.tier.report();
-    const reason = { forget: 'damaged', 'lost-answer': 'unreachable' }[fault as string] ?? fault;
+    const reason = { forget: 'damaged', 'lost-response': 'unreachable' }[fault as string] ?? fault;
     assert.deepEqual(
       problems.map((each) => [each.work, each.reason]),
       [['copy', reason]],

@@ -67,7 +67,7 @@ class ScriptedLog implements FollowedLog {
   }
 
   truncateToOffset(offset: number, done: (outcome: ReplicationOutcome) => void): void {
-    this.done.push(`cut ${offset}`);
+    this.done.push(`truncate-to ${offset}`);
     this.endOffset = offset;
     done('ok');
   }
@@ -255,7 +255,7 @@ test("a log that diverges from its leader is truncated, and a longer one request
   script.respondToPartitions({ partitionIndex: 0, errorCode: errorCode.OFFSET_OUT_OF_RANGE });
   script.respondToOffset(-1n, 15n);
   assert.equal(script.asked(), '5/3 0@15');
-  assert.deepEqual(log.done, ['truncate 2 7', 'begin 20', 'cut 15']);
+  assert.deepEqual(log.done, ['truncate 2 7', 'begin 20', 'truncate-to 15']);
 });
 
 test('the epoch of the last record is sent even after a response without records (KAFKA-15510)', () => {

@@ -34,24 +34,24 @@ async function durableFollower() {
 test('a log that is truncated below its recovery point grows again when the checkpoint file says so', async () => {
   const { cluster, partition, checkpointed } = await durableFollower();
   const followed = new FollowedPartition(partition, partition.leaderEpoch, checksum);
-  let saidWhenCut: number | undefined;
+  let checkpointAtTruncation: number | undefined;
   followed.truncateToOffset(2, (outcome) => {
     assert.equal(outcome, 'ok');
-    saidWhenCut = checkpointed();
+    checkpointAtTruncation = checkpointed();
   });
-  await cluster.until(() => saidWhenCut !== undefined, 'the log is truncated');
-  assert.ok(saidWhenCut! <= 2, `${saidWhenCut}`);
+  await cluster.until(() => checkpointAtTruncation !== undefined, 'the log is truncated');
+  assert.ok(checkpointAtTruncation! <= 2, `${checkpointAtTruncation}`);
 });
 
 test('the follower of the next epoch begins when the log is no longer being truncated for the last one', async () => {
   const { cluster, partition, checkpointed } = await durableFollower();
   const { leaderEpoch } = partition;
   const events: string[] = [];
-  new FollowedPartition(partition, leaderEpoch, checksum).truncateToOffset(2, () => events.push('cut'));
+  new FollowedPartition(partition, leaderEpoch, checksum).truncateToOffset(2, () => events.push('truncated'));
   partition.follow(leaderEpoch + 1);
   new FollowedPartition(partition, leaderEpoch + 1, checksum).begin(() => events.push(`begins at ${checkpointed()}`));
   await cluster.until(() => events.length === 2, 'the log is followed again');
-  assert.deepEqual(events, ['begins at 1', 'cut']);
+  assert.deepEqual(events, ['begins at 1', 'truncated']);
 });
 
 test('a change that waits for the log is dropped when another fetcher takes over', async () => {

@@ -48,7 +48,7 @@ test('a log that is truncated below its high watermark logs that first, and lowe
     return log.logEndOffset === 2;
   }, 'the follower has truncated');
   // Not earlier, or the new leader could replicate the missing records before it learns of its election.
-  cluster.network.mend();
+  cluster.network.heal();
   assert.deepEqual(
     ends.filter(([highWatermark, end]) => highWatermark > end),
     [],
@@ -56,11 +56,11 @@ test('a log that is truncated below its high watermark logs that first, and lowe
   assert.equal((await cluster.produceAndWait(3, 0, testBatch({ count: 3 })))?.baseOffset, 2);
   await cluster.until(() => log.highWatermark === 5, 'it is committed on the follower');
   const said = cluster.logger.lines.map(({ message }) => message);
-  const [parts, cut] = [
+  const [parts, truncated] = [
     'a log diverges from its leader and is truncated',
     'a log was truncated to the point where it agrees with its leader',
   ];
-  assert.ok(said.includes(parts) && said.indexOf(parts) < said.indexOf(cut), said.join('\n'));
+  assert.ok(said.includes(parts) && said.indexOf(parts) < said.indexOf(truncated), said.join('\n'));
 });
 
 test('a log is truncated by epochs: a restarted follower keeps records beyond its high watermark (KAFKA-7897)', async () => {

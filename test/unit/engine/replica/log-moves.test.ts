@@ -176,7 +176,7 @@ for (const shared of [0, 2]) {
     await cluster.run(20);
     await send(30, { valueBytes: 20 });
     assert.ok(cluster.nodes.get(1)!.isMoving);
-    cluster.network.mend();
+    cluster.network.heal();
     await moved();
     await cluster.until(() => partition().log.logEndOffset === shared + 30, 'the follower has all');
     assert.deepEqual(await batches(), await batches(2));

@@ -79,7 +79,7 @@ class Life {
     else if (what === 11) await this.kill();
     else if (what === 12 || what === 13) await this.restart();
     else if (what === 14) cluster.network.cut(String(1 + random.below(3)), String(1 + random.below(3)));
-    else if (what === 15 || what === 16) cluster.network.mend();
+    else if (what === 15 || what === 16) cluster.network.heal();
     else if (what === 17) for (const node of cluster.nodes.values()) void node.writeCheckpoints();
     else if (what > 18) await this.moveLeaders();
     if (this.hasFailures && random.oneIn(8)) this.breakDirectory();
@@ -151,7 +151,7 @@ class Life {
 
   async heal(): Promise<void> {
     const { cluster } = this;
-    cluster.network.mend();
+    cluster.network.heal();
     for (const id of this.broken) {
       cluster.kill(id);
       cluster.fence(id);

@@ -134,7 +134,7 @@ test('acks=all does not wait while another partition of the follower catches up'
   // A held log simulates one that takes long to write.
   const slow = cluster.nodes.get(2)!.partition(clusterTopic, behind);
   slow.hold();
-  cluster.network.mend();
+  cluster.network.heal();
   await cluster.run(3000);
   assert.deepEqual([await produce(busy), await produce(busy)], [0, 0]);
   assert.deepEqual([slow.log.logEndOffset, cluster.state(behind).isr], [1, [1]]);
@@ -214,7 +214,7 @@ test('what only a lost leader had is truncated when it comes back as a follower'
   assert.equal(stuck, errorCode.NOT_LEADER_OR_FOLLOWER);
   await cluster.until(() => cluster.nodes.get(2)!.partition(clusterTopic, 0).role === 'leader', 'the next one leads');
   assert.equal((await cluster.produceAndWait(2, 0, testBatch({ count: 3 })))?.baseOffset, 2);
-  cluster.network.mend();
+  cluster.network.heal();
   cluster.controller.unfence(1);
   cluster.publish();
   await cluster.until(() => cluster.state(0).isr.length === 3, 'all are in sync again');

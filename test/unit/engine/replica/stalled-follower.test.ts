@@ -66,7 +66,7 @@ async function asksForVersions(cluster: ReplicaCluster, client: RpcClient): Prom
 
 async function assertAllCommitted(cluster: ReplicaCluster, responses: (Produced | null)[], load: Load): Promise<void> {
   assert.equal(responses.length, 0, 'the follower is waited for');
-  cluster.network.mend();
+  cluster.network.heal();
   const count = load.producers * load.requestsEach;
   await cluster.until(() => responses.length === count, 'all requests complete when the follower is back');
   assert.ok(responses.every((response) => response?.errorCode === 0));
@@ -99,7 +99,7 @@ test('after the wait each partition of a request has its own outcome', async () 
   cluster.publish();
   await cluster.run(50);
   assert.equal(results.length, 0, 'the others are waited for');
-  cluster.network.mend();
+  cluster.network.heal();
   await cluster.until(() => results.length === 10, 'the follower is back');
   for (const { responses } of results) {
     const results = responses[0]!.partitionResponses;

@@ -117,9 +117,9 @@ test('credits: the explorer finds slots that a consumer keeps longer than the li
 });
 
 // The chunk's bytes are steps of their own, so the arena does not poison here: a fill would be a step unseen.
-// --- a chunk lent to a peer and given back: not a byte changes while it is lent
+// --- a chunk shared with a peer and returned: not a byte changes while it is shared
 
-function lending(module: PeerModule): Execution {
+function sharingChunks(module: PeerModule): Execution {
   const rings = [module.createRing(8), module.createRing(8)];
   const arena = new module.Arena({
     slabs: 2,
@@ -130,16 +130,16 @@ function lending(module: PeerModule): Execution {
     self: 0,
   });
   const words = wordsOfArena(arena.description.buffer);
-  let lent = 0;
+  let sharedCount = 0;
   let read = 0;
 
   function* owner(): ThreadBody {
     const sender = new module.PeerSender(rings[0], 1, 2);
     const inbound = new module.RingConsumer(rings[1]);
     for (let turn = 1; turn <= 6; turn++) {
-      const ref = lent < 3 ? yield* arena.alloc(8, 0) : -1;
+      const ref = sharedCount < 3 ? yield* arena.alloc(8, 0) : -1;
       if (ref >= 0) {
-        lent++;
+        sharedCount++;
         yield* plainWrite(words, arena.offsetOf(ref) / 4, turn);
         yield* plainWrite(words, arena.offsetOf(ref) / 4 + 1, -turn);
         arena.hold(ref, 1);
@@ -169,8 +169,8 @@ function lending(module: PeerModule): Execution {
       const turnOfOwner = inbound.words[position + 3];
       yield* inbound.advance();
       const at = arena.offsetOf(ref) / 4;
-      assert.equal(yield* plainRead(words, at), turnOfOwner, 'a lent chunk changed');
-      assert.equal(yield* plainRead(words, at + 1), -turnOfOwner, 'a lent chunk changed');
+      assert.equal(yield* plainRead(words, at), turnOfOwner, 'a shared chunk changed');
+      assert.equal(yield* plainRead(words, at + 1), -turnOfOwner, 'a shared chunk changed');
       read++;
       returns.add(ref);
       yield* returns.flush(sender as never);
@@ -180,14 +180,14 @@ function lending(module: PeerModule): Execution {
 
   const settled = () => {
     const { liveChunks, heldCounts } = arena.stats();
-    assert.ok(read <= lent && liveChunks <= lent && heldCounts === liveChunks);
+    assert.ok(read <= sharedCount && liveChunks <= sharedCount && heldCounts === liveChunks);
   };
   return { threads: [owner(), borrower()], settled };
 }
 
-test('arena: a lent chunk keeps its bytes until its last count is back', (context) => {
+test('arena: a shared chunk keeps its bytes until its last count is back', (context) => {
   const module = load();
-  const result = explore(() => lending(module), { maxSteps: 80 });
+  const result = explore(() => sharingChunks(module), { maxSteps: 80 });
   assertAllHold(context, result, 300);
 });
 
@@ -198,6 +198,6 @@ test('arena: the explorer finds a chunk that is freed by its first release', () 
       to: 'this.held -= this.totals[index];\n    this.totals[index] = 0;',
     },
   ]);
-  const result = explore(() => lending(module), { maxSteps: 80 });
-  assert.match(String(result.failure?.error.message), /a lent chunk changed/);
+  const result = explore(() => sharingChunks(module), { maxSteps: 80 });
+  assert.match(String(result.failure?.error.message), /a shared chunk changed/);
 });

@@ -56,7 +56,7 @@ class RingPeer {
   private readonly sleeper: Sleeper;
   private readonly bells: Int32Array;
   private readonly returns = new ChunkReturns(4096);
-  private readonly lent: Int32Array;
+  private readonly sharedRefs: Int32Array;
   private readonly random: SeededRandom;
   private readonly before: ArenaStats;
   private sent = 0;
@@ -74,7 +74,7 @@ class RingPeer {
     this.sender = new PeerSender(setup.out, setup.credits, setup.controlSlots);
     this.inbound = new RingConsumer(setup.into);
     this.bells = new Int32Array(setup.doorbells);
-    this.lent = new Int32Array(setup.credits).fill(-1);
+    this.sharedRefs = new Int32Array(setup.credits).fill(-1);
     this.random = new SeededRandom(setup.self + 1);
     this.sleeper = new Sleeper(setup.doorbells, setup.self, () => {
       this.counts.wakeups++;
@@ -133,7 +133,7 @@ class RingPeer {
       }
       case kind.completion: {
         // Most counts ride on the completion, the others in a chunk return.
-        if (words[at + word.apart] === 0) this.arena.release(this.lent[slotOf(token)], this.peer);
+        if (words[at + word.apart] === 0) this.arena.release(this.sharedRefs[slotOf(token)], this.peer);
         this.sender.release(token);
         this.counts.completed++;
         return;
@@ -165,7 +165,7 @@ class RingPeer {
       words[at + word.checksum] = checksum(bytes);
       words[at + word.number] = this.sent++;
       words[at + word.apart] = this.random.below(4) === 0 ? 1 : 0;
-      this.lent[slotOf(words[at + descriptorWord.token])] = ref;
+      this.sharedRefs[slotOf(words[at + descriptorWord.token])] = ref;
       this.arena.hold(ref, this.peer);
       this.arena.release(ref, this.setup.self);
       some = true;

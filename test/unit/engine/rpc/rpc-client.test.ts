@@ -89,13 +89,13 @@ describe('RpcClient', () => {
   });
 
   it('takes frames however the stream is split', () => {
-    for (const cut of [1, 3, 4, 5, 9]) {
+    for (const chunkBytes of [1, 3, 4, 5, 9]) {
       const { transports, responses, send } = fixture();
       send('a');
       send('b');
       transports[0]!.connected();
       const bytes = Buffer.concat([frame(0, 'A'.repeat(100)), frame(1, 'B')]);
-      for (let at = 0; at < bytes.length; at += cut) transports[0]!.receive(bytes.subarray(at, at + cut));
+      for (let at = 0; at < bytes.length; at += chunkBytes) transports[0]!.receive(bytes.subarray(at, at + chunkBytes));
       assert.deepEqual(responses, [
         ['a', 'A'.repeat(100)],
         ['b', 'B'],

@@ -111,16 +111,16 @@ test('a reader that takes its time holds no memory, and gets what was there when
 
 test('another shard keeps its files pinned until they are sent, or the reader is gone', async (t) => {
   const group = await filledGroup(t, 2);
-  const loans = (): number[] => group.shards.map((shard) => shard.stats().fetchGuests);
+  const pinnedCounts = (): number[] => group.shards.map((shard) => shard.stats().fetchGuests);
   for (const end of ['release', 'close'] as const) {
     const client = group.connect(0, new FileClient());
     client.holdsWrites = true;
     client.send(fetch(0));
     while (client.heldWrites === 0) await group.settle();
-    assert.deepEqual(loans(), [3, 3]);
+    assert.deepEqual(pinnedCounts(), [3, 3]);
     client[end]();
     await group.settle();
-    assert.deepEqual(loans(), [0, 0]);
+    assert.deepEqual(pinnedCounts(), [0, 0]);
   }
 });
 

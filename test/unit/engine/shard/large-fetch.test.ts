@@ -43,7 +43,7 @@ test('more partitions of another shard than a list has room for are fetched, and
   for (const partition of last) producer.send(produceTo(partition, group.clock.wallMs()));
   await group.settle();
   const [response] = consumer.respondsTo();
-  assert.ok(response !== undefined, 'no answer');
+  assert.ok(response !== undefined, 'no response');
   const responded = decodeFetchResponse(new Reader(response, 5), fetchVersion).responses[0]!.partitions;
   assert.equal(responded.length, partitions);
   assert.ok(responded.every(({ errorCode }) => errorCode === 0));

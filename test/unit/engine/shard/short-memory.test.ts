@@ -61,7 +61,7 @@ class RetryingClient extends FakeClient {
   }
 }
 
-test('clients that send more than fits into memory all get responses, and none is disconnected', async (t) => {
+test('clients that send more than fits into memory are all served, and none is disconnected', async (t) => {
   t.diagnostic(`MILLRACE_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const group = new ShardGroup(2, [topic]);

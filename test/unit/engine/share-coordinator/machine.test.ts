@@ -54,7 +54,7 @@ class Host {
     return machine;
   }
 
-  /** Returns what tells the error codes of the answer, once there is one. */
+  /** Returns what tells the error codes of the response, once there is one. */
   call(...steps: StateStep[]): () => number[] | undefined {
     const waiter = ++this.calls;
     this.machine.call(steps, waiter, this.now);
@@ -83,7 +83,7 @@ class Host {
 
   settle(): void {
     for (const effect of this.machine.takeEffects()) {
-      if (effect.kind === 'answer') this.responses.set(effect.waiter, effect.reply);
+      if (effect.kind === 'response') this.responses.set(effect.waiter, effect.reply);
       else if (effect.kind === 'send') this.logStart = effect.message.before;
       else {
         assert.equal(this.appending, null, 'one batch at a time');
@@ -93,7 +93,7 @@ class Host {
   }
 }
 
-test('steps that arrive during an append are written together, and nothing is answered before it is committed', () => {
+test('steps that arrive during an append are written together, and no response is sent before the commit', () => {
   const host = new Host();
   const first = host.call(initialize(0));
   const later = [host.call(read(0)), host.call(accept(0, 1)), host.call(accept(0, 2), read(0))];

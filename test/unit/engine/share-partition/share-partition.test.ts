@@ -67,7 +67,7 @@ class Queue {
   }
 }
 
-test('batches stay whole unless the limit is strict, and form lots of the batch size', () => {
+test('batches stay whole unless the limit is strict, and form in-flight batches of the batch size', () => {
   const queue = new Queue('0-4 5-9 10-14 15-19 20-24 25-29');
   assert.equal(queue.take({ maxRecords: 17, batchSize: 7 }), '0-9x1 10-19x1');
   assert.equal(queue.take({ maxRecords: 2, isStrict: true }), '20-21x1');
@@ -125,7 +125,7 @@ test('a poisoned record is isolated by halving its batch, and takes no other rec
   assert.deepEqual([accepted.length, accepted.includes(2), queue.records.startOffset], [15, false, 16]);
 });
 
-test('suspects behind half a lot of other records come with those, as in Apache Kafka', () => {
+test('suspects behind half an in-flight batch of other records come with those, as in Apache Kafka', () => {
   const queue = new Queue('0-5');
   queue.take();
   for (const count of [2, 3]) {
@@ -317,7 +317,7 @@ class Scenario {
   }
 }
 
-test('in random courses no record is locked twice, lost, early or delivered too often', () => {
+test('in random scenarios no record is locked twice, lost, early or delivered too often', () => {
   for (let seed = 1; seed <= byLength(60, 5_000); seed++) {
     assert.doesNotThrow(() => new Scenario(seed).run(), `seed ${seed}`);
   }

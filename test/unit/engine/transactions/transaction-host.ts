@@ -97,7 +97,7 @@ export class TransactionHost {
 
   private settle(): void {
     for (const effect of this.machine.takeEffects()) {
-      if (effect.kind === 'answer') this.replies.set(effect.waiter, effect.reply);
+      if (effect.kind === 'response') this.replies.set(effect.waiter, effect.reply);
       else if (effect.kind === 'append') {
         this.appends.push(effect);
         if (this.commitsAtOnce) this.commit(this.failsWith);

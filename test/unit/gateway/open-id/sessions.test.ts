@@ -30,7 +30,7 @@ const provider = {
   tokensFor: async () => issue(),
   revoke: async (token: string) => void revoked.push(token),
   renewed: async () => {
-    if (!isReachable) throw new HttpError(50201, 'no answer');
+    if (!isReachable) throw new HttpError(50201, 'no response');
     return issue();
   },
 };

@@ -32,7 +32,7 @@ const good: History = {
   sends: [
     send(1, 0, ['a', 'b'], 0),
     send(2, 0, ['x'], 2),
-    { ...send(1, 0, ['c'], 3), outcome: { kind: 'unknown', error: 'no answer' } },
+    { ...send(1, 0, ['c'], 3), outcome: { kind: 'unknown', error: 'no response' } },
     { ...send(2, 0, ['y'], 0), outcome: { kind: 'refused', error: 'NOT_ENOUGH_REPLICAS' } },
     send(2, 1, ['z'], 0),
   ],

@@ -31,13 +31,13 @@ func main() {
 	defer client.Close()
 	context, cancel := context.WithTimeout(context.Background(), 100*time.Second)
 	defer cancel()
-	answers := map[string]kgo.AckStatus{"accept": kgo.AckAccept, "release": kgo.AckRelease, "reject": kgo.AckReject}
+	ackStatuses := map[string]kgo.AckStatus{"accept": kgo.AckAccept, "release": kgo.AckRelease, "reject": kgo.AckReject}
 	for count > 0 {
 		fetches := client.PollFetches(context)
 		must(fetches.Err())
 		fetches.EachRecord(func(record *kgo.Record) {
 			record.Ack(kgo.AckRenew)
-			record.Ack(answers[strings.Fields(string(record.Value))[record.DeliveryCount()]])
+			record.Ack(ackStatuses[strings.Fields(string(record.Value))[record.DeliveryCount()]])
 			fmt.Println(string(record.Value), record.DeliveryCount())
 			count--
 		})

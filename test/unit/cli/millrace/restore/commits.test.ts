@@ -67,11 +67,11 @@ for (const step of [0, 1]) {
       const transaction = { producerId: '7', producerEpoch: 0, timeMs: 90, markerEpoch: step };
       const part = partOf([commits[0]!, { timeMs: offsetsMs, offset: 8, transaction }]);
       const at = (atMs: number) => {
-        const cutter = new RestorePointFinder(atMs, 0, new Map(), true);
-        cutter.take({ kind: 'data', nextOffset: 1, timeMs: 80, producerId: 7n, producerEpoch: 0 });
-        cutter.take({ kind: 'commit', nextOffset: 2, timeMs: outputMs, producerId: 7n, producerEpoch: step });
-        const outcomes = new Outcomes([...cutter.evidence(), ...evidenceIn(part, atMs)]);
-        const isCommitted = cutter.finish(outcomes).closings.every(({ isCommit }) => isCommit);
+        const finder = new RestorePointFinder(atMs, 0, new Map(), true);
+        finder.take({ kind: 'data', nextOffset: 1, timeMs: 80, producerId: 7n, producerEpoch: 0 });
+        finder.take({ kind: 'commit', nextOffset: 2, timeMs: outputMs, producerId: 7n, producerEpoch: step });
+        const outcomes = new Outcomes([...finder.evidence(), ...evidenceIn(part, atMs)]);
+        const isCommitted = finder.finish(outcomes).closings.every(({ isCommit }) => isCommit);
         return [isCommitted, positionsAt(part, null, atMs, outcomes)[0]!.commit?.offset];
       };
       assert.deepEqual([99, 100, 101].flatMap(at), [false, 3, true, 8, true, 8]);

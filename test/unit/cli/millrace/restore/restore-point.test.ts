@@ -17,35 +17,35 @@ const batch = (kind: BatchFacts['kind'], timeMs: number, producerEpoch = 0, prod
 
 /** Each batch has one offset. */
 function decide(logs: readonly (readonly Written[])[], atMs: number) {
-  const cutters = logs.map((log) => {
+  const finders = logs.map((log) => {
     const hasTransactions = log.some(({ kind }) => kind !== 'plain');
-    const cutter = new RestorePointFinder(atMs, 0, new Map(), hasTransactions);
-    for (const [offset, each] of log.entries()) if (!cutter.take({ ...each, nextOffset: offset + 1 })) break;
-    return cutter;
+    const finder = new RestorePointFinder(atMs, 0, new Map(), hasTransactions);
+    for (const [offset, each] of log.entries()) if (!finder.take({ ...each, nextOffset: offset + 1 })) break;
+    return finder;
   });
-  const outcomes = new Outcomes(cutters.flatMap((cutter) => cutter.evidence()));
-  return { cuts: cutters.map((cutter) => cutter.finish(outcomes)), isCertain: outcomes.isCertain(7n) };
+  const outcomes = new Outcomes(finders.flatMap((finder) => finder.evidence()));
+  return { points: finders.map((finder) => finder.finish(outcomes)), isCertain: outcomes.isCertain(7n) };
 }
 
-const cut = (logs: readonly (readonly Written[])[], atMs: number): RestorePoint[] => decide(logs, atMs).cuts;
+const pointsAt = (logs: readonly (readonly Written[])[], atMs: number): RestorePoint[] => decide(logs, atMs).points;
 
-const brief = (cuts: readonly RestorePoint[]): string[] =>
-  cuts.map(({ endOffset, closings }) =>
+const brief = (points: readonly RestorePoint[]): string[] =>
+  points.map(({ endOffset, closings }) =>
     [endOffset, ...closings.map((each) => (each.isCommit ? 'commit' : 'abort'))].join(' '),
   );
 
 test('a partition ends before its first batch with a later timestamp', () => {
   const log = [10, 20, 30, 15].map((timeMs) => batch('plain', timeMs));
   assert.deepEqual(
-    [5, 10, 29, 30].flatMap((atMs) => brief(cut([log], atMs))),
+    [5, 10, 29, 30].flatMap((atMs) => brief(pointsAt([log], atMs))),
     ['0', '1', '2', '4'],
   );
 });
 
 test('a marker in time keeps a record before it whose timestamp is from the future', () => {
   const log = [batch('plain', 9999), batch('data', 10), batch('commit', 20, 1), batch('plain', 40)];
-  assert.deepEqual(brief(cut([log], 30)), ['3']);
-  assert.deepEqual(brief(cut([log], 15)), ['0']);
+  assert.deepEqual(brief(pointsAt([log], 30)), ['3']);
+  assert.deepEqual(brief(pointsAt([log], 15)), ['0']);
 });
 
 for (const [protocol, step] of [
@@ -65,9 +65,9 @@ for (const [protocol, step] of [
       batch('data', 31, step),
       batch('commit', 42, 2 * step),
     ];
-    assert.deepEqual(brief(cut([first, second], 19)), ['1 abort', '1 abort']);
-    assert.deepEqual(brief(cut([first, second], 21)), ['2', '1 commit']);
-    assert.deepEqual(brief(cut([first, second], 35)), ['3 abort', '3 abort']);
+    assert.deepEqual(brief(pointsAt([first, second], 19)), ['1 abort', '1 abort']);
+    assert.deepEqual(brief(pointsAt([first, second], 21)), ['2', '1 commit']);
+    assert.deepEqual(brief(pointsAt([first, second], 35)), ['3 abort', '3 abort']);
   });
 }
 
@@ -76,15 +76,15 @@ test('with one epoch and old timestamps, a marker belongs to the nearer one of a
     [20, 40].flatMap((timeMs) => [batch('data', 1), batch('commit', timeMs + lateMs)]),
   );
   logs[0]![3] = batch('commit', 44);
-  assert.deepEqual(brief(cut(logs, 21)), ['3 abort', '1 commit']);
-  assert.deepEqual(brief(cut(logs, 30)), ['3 abort', '3 abort']);
+  assert.deepEqual(brief(pointsAt(logs, 21)), ['3 abort', '1 commit']);
+  assert.deepEqual(brief(pointsAt(logs, 30)), ['3 abort', '3 abort']);
 });
 
 test('with one epoch, a record that is stamped before the previous marker does not commit half of its transaction', () => {
   const earlier = [batch('data', 5), batch('commit', 10)];
   const outcome = (...others: Written[][]) => {
-    const { cuts, isCertain } = decide([earlier, ...others], 400);
-    return [...brief(cuts).slice(1), isCertain];
+    const { points, isCertain } = decide([earlier, ...others], 400);
+    return [...brief(points).slice(1), isCertain];
   };
   for (const [debitMs, creditMs] of [
     [700, 700],
@@ -102,12 +102,12 @@ test('with one epoch, a record that is stamped before the previous marker does n
 
 test('with one epoch, a producer whose clock is ahead gets its transaction committed everywhere', () => {
   const logs = [20, 21].map((timeMs, index) => [batch('data', index === 0 ? 10 : 500), batch('commit', timeMs)]);
-  assert.deepEqual(brief(cut(logs, 20)), ['2', '1 commit']);
+  assert.deepEqual(brief(pointsAt(logs, 20)), ['2', '1 commit']);
 });
 
 test('a transaction that is aborted in one partition is not committed in another', () => {
   const logs = [20, 22].map((timeMs) => [batch('data', 10), batch('abort', timeMs, 1)]);
-  assert.deepEqual(brief(cut(logs, 21)), ['2', '1 abort']);
+  assert.deepEqual(brief(pointsAt(logs, 21)), ['2', '1 abort']);
 });
 
 /** Producers write and end transactions in turns; each step takes a millisecond, also each marker. */
@@ -172,7 +172,7 @@ for (const hasOwnEpochs of [true, false]) {
       const { logs, commitsMs, endMs } = randomHistory(new SeededRandom(seed), hasOwnEpochs);
       for (let atMs = 0; atMs < endMs; atMs++) {
         const isInTime = ({ transaction }: Written) => (commitsMs.get(transaction ?? -1) ?? endMs) <= atMs;
-        for (const [index, each] of cut(logs, atMs).entries()) {
+        for (const [index, each] of pointsAt(logs, atMs).entries()) {
           const log = logs[index]!;
           assert.deepEqual(
             committedIn(log, each),

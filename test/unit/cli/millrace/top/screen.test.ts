@@ -35,7 +35,7 @@ test('rates are by shard, so one that restarted or died spoils none', () => {
 
 test('the tables share the height, brokers are added up, and a silent broker has its reason', () => {
   const rates = loadRates({ shards: [] }, { shards: [shard(0, 1000, 1e6)] });
-  const readings = [rates, rates, 'no answer'].map((each, at) => ({ node: at + 1, address: `h:${at}`, rates: each }));
+  const readings = [rates, rates, 'no response'].map((each, at) => ({ node: at + 1, address: `h:${at}`, rates: each }));
   const overview = { time: '2026-01-02T03:04:05.000Z', clusterId: 'c', ...overviewOf(readings) };
   const lines = (height: number) => screenOf(overview, 1, height).map(({ text }) => text);
   assert.deepEqual(lines(100), [
@@ -44,7 +44,7 @@ test('the tables share the height, brokers are added up, and a silent broker has
     '      IN/S      OUT/S REQUESTS/S       BUSY      CONNS  BROKER',
     '    3.0 MB        0 B          0        50%          2  1 h:0',
     '    3.0 MB        0 B          0        50%          2  2 h:1',
-    '         -          -          -          -          -  3 no answer',
+    '         -          -          -          -          -  3 no response',
     '',
     '      IN/S      OUT/S     BROKER  PARTITION (1 of 2)',
     '    4.0 MB        0 B          1  t-2',

@@ -232,15 +232,15 @@ test('the connection is closed if the log is truncated while its records are bei
     topics: [{ topic: 'a', partitions }],
   });
   const [call] = broker.fetchCalls;
-  let cut: (() => void) | undefined;
+  let truncate: (() => void) | undefined;
   const whenTruncated = (run: () => void) => {
-    cut = run;
+    truncate = run;
   };
   const region = { fd: 7, positionBytes: 0, lengthBytes: 5000, whenTruncated, release: () => {} };
   call!.targets[0]!.records = { lengthBytes: 5000, where: region, fileRegion: region, release: () => {} };
   call!.done();
   assert.ok(exchange.reply!.length > 5000);
   assert.equal(exchange.abortReason, undefined);
-  cut!();
+  truncate!();
   assert.match(exchange.abortReason!, /was truncated/);
 });

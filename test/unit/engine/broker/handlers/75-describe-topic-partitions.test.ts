@@ -44,8 +44,8 @@ test('all topics in the order of their names, in pages that fit the limit', asyn
     ['b', [0, 1]],
   ]);
   assert.equal(all.next, null);
-  const cut = await describe(broker, [], 2);
-  assert.deepEqual([cut.topics, cut.next], [[['a', [0, 1]]], ['a', 2]]);
+  const firstPage = await describe(broker, [], 2);
+  assert.deepEqual([firstPage.topics, firstPage.next], [[['a', [0, 1]]], ['a', 2]]);
   const full = await describe(broker, [], 3);
   assert.deepEqual([full.topics, full.next], [[['a', [0, 1, 2]]], ['b', 0]]);
   const exact = await describe(broker, [], 5);
@@ -57,8 +57,8 @@ test('all topics in the order of their names, in pages that fit the limit', asyn
 });
 
 test('the broker has a limit of its own', async () => {
-  const cut = await describe(withTopics({ 'max.request.partition.size.limit': '4' }), [], 2000);
-  assert.deepEqual(cut.next, ['b', 1]);
+  const firstPage = await describe(withTopics({ 'max.request.partition.size.limit': '4' }), [], 2000);
+  assert.deepEqual(firstPage.next, ['b', 1]);
 });
 
 test('a cursor continues where it points, even after a topic that is deleted or has no more partitions', async () => {

@@ -93,7 +93,7 @@ class Fixture {
 }
 
 function textOf(outcome: ChannelOutcome): string {
-  return outcome.kind === 'answered' ? `answered ${outcome.version} ${outcome.body[0]}` : outcome.kind;
+  return outcome.kind === 'response' ? `response ${outcome.version} ${outcome.body[0]}` : outcome.kind;
 }
 
 function versions(apiKeys: { apiKey: number; minVersion: number; maxVersion: number }[], errorCode = 0): Uint8Array {
@@ -114,7 +114,7 @@ describe('the channel to the active controller', () => {
     second!.respond(Uint8Array.of(0));
     fixture.request(9);
     fixture.next(2, heartbeat).respond(Uint8Array.of(3));
-    assert.deepEqual(fixture.outcomes, ['7 answered 1 0', '8 answered 1 0', '9 answered 1 3']);
+    assert.deepEqual(fixture.outcomes, ['7 response 1 0', '8 response 1 0', '9 response 1 3']);
     assert.deepEqual([fixture.channel.size, fixture.closed], [0, []]);
   });
 
@@ -147,7 +147,7 @@ describe('the channel to the active controller', () => {
       ],
     );
     for (const each of again) each.respond(Uint8Array.of(0));
-    assert.deepEqual(fixture.outcomes, ['1 answered 2 0', '2 answered 2 0']);
+    assert.deepEqual(fixture.outcomes, ['1 response 2 0', '2 response 2 0']);
   });
 
   it('a connection that drops loses no request, and a late response on it is ignored', () => {
@@ -162,7 +162,7 @@ describe('the channel to the active controller', () => {
     fixture.clock.advance(limits.retryBackoffMs * 1.2);
     fixture.negotiated(2);
     for (const each of fixture.sent.splice(0)) each.respond(Uint8Array.of(0));
-    assert.deepEqual(fixture.outcomes, ['1 answered 2 0', '2 answered 2 0']);
+    assert.deepEqual(fixture.outcomes, ['1 response 2 0', '2 response 2 0']);
   });
 
   it('hears of a new leader without waiting for the old one to time out', () => {
@@ -178,7 +178,7 @@ describe('the channel to the active controller', () => {
     fixture.negotiated(3);
     fixture.next(3, heartbeat).respond(Uint8Array.of(0));
     late.respond(Uint8Array.of(9));
-    assert.deepEqual(fixture.outcomes, ['1 answered 2 0']);
+    assert.deepEqual(fixture.outcomes, ['1 response 2 0']);
   });
 
   it('backs off while there is no controller, until the request times out', () => {
@@ -216,7 +216,7 @@ describe('the channel to the active controller', () => {
     fixture.clock.advance(400);
     fixture.negotiated(2);
     fixture.next(2, heartbeat).respond(Uint8Array.of(0));
-    assert.deepEqual(fixture.outcomes, ['1 answered 2 0']);
+    assert.deepEqual(fixture.outcomes, ['1 response 2 0']);
   });
 
   it('asks its own controller where that leads, and another when it does no longer', () => {
@@ -238,7 +238,7 @@ describe('the channel to the active controller', () => {
     fixture.isOwnActive = true;
     fixture.request(3);
     fixture.next(1, heartbeat).respond(null);
-    assert.deepEqual(fixture.outcomes, ['1 answered 2 5', '2 answered 2 6', '3 malformed']);
+    assert.deepEqual(fixture.outcomes, ['1 response 2 5', '2 response 2 6', '3 malformed']);
   });
 
   it('a slow controller: a request that times out completes once, and no attempt exceeds the remaining time', () => {
@@ -253,7 +253,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.outcomes, ['1 timed-out']);
     fixture.request(2);
     fixture.next(2, heartbeat).respond(Uint8Array.of(0));
-    assert.deepEqual(fixture.outcomes, ['1 timed-out', '2 answered 2 0']);
+    assert.deepEqual(fixture.outcomes, ['1 timed-out', '2 response 2 0']);
   });
 
   it('holds so many requests and bytes, sends some of them at a time, and refuses the rest', () => {

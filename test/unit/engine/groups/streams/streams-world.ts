@@ -61,7 +61,7 @@ export class StreamsWorld {
   /** Subtopology 0 has a store, and 1 has none. */
   topology = { subtopologies: [reading('0', ['in'], 'changes'), reading('1', ['other'])] };
   /** Appends and work for other threads, while `isHolding`. */
-  readonly held: Exclude<GroupEffect, { kind: 'answer' }>[] = [];
+  readonly held: Exclude<GroupEffect, { kind: 'response' }>[] = [];
   isHolding = false;
   machine: GroupMachine;
   nowMs = 0;
@@ -136,7 +136,7 @@ export class StreamsWorld {
   private settle(): void {
     for (let effects = this.machine.takeEffects(); effects.length > 0; effects = this.machine.takeEffects()) {
       for (const effect of effects) {
-        if (effect.kind === 'answer') this.waiters[effect.waiter]!(effect.reply as never);
+        if (effect.kind === 'response') this.waiters[effect.waiter]!(effect.reply as never);
         else if (this.isHolding || effect.kind === 'send') this.held.push(effect);
         else this.carryOut(effect, 0);
       }

@@ -37,24 +37,24 @@ async function written(calls: DiskCalls, path: string): Promise<DiskFile> {
   return file;
 }
 
-const lend = ({ disk }: DiskCalls, file: DiskFile, positionBytes = 0, lengthBytes = text.length): FileRegion | null =>
+const pin = ({ disk }: DiskCalls, file: DiskFile, positionBytes = 0, lengthBytes = text.length): FileRegion | null =>
   disk.pin!(file, positionBytes, lengthBytes, true);
 
 it('pins nothing while the directory is slow, the file not open or the directory offline', async (t) => {
   const slow = new DiskCalls(realDisk(tempDirFor(t)));
-  assert.equal(lend(slow, await written(slow, 'f')), null);
+  assert.equal(pin(slow, await written(slow, 'f')), null);
   const calls = await quickDisk(tempDirFor(t));
   const file = await written(calls, 'f');
-  assert.equal(lend(calls, calls.disk.file('f')), null, 'not open');
-  lend(calls, file)!.release();
+  assert.equal(pin(calls, calls.disk.file('f')), null, 'not open');
+  pin(calls, file)!.release();
   calls.disk.fail('a test');
-  assert.equal(lend(calls, file), null, 'offline');
+  assert.equal(pin(calls, file), null, 'offline');
 });
 
 it('keeps the descriptor open until all regions are released, without delaying a close or removal', async (t) => {
   const calls = await quickDisk(tempDirFor(t));
   const file = await written(calls, 'f');
-  const ranges = [lend(calls, file)!, lend(calls, file, 8, 4)!];
+  const ranges = [pin(calls, file)!, pin(calls, file, 8, 4)!];
   await calls.close(file);
   await calls.remove('f');
   assert.deepEqual(ranges.map(sent), [text, 'that']);
@@ -70,7 +70,7 @@ it('keeps the descriptor open until all regions are released, without delaying a
 it('does not evict a pinned descriptor for another file', async (t) => {
   const calls = await quickDisk(tempDirFor(t), 4);
   const file = await written(calls, 'f');
-  const range = lend(calls, file)!;
+  const range = pin(calls, file)!;
   for (let index = 0; index < 8; index++) await written(calls, `other${index}`);
   assert.equal(sent(range), text);
   range.release();
@@ -81,24 +81,24 @@ it('pins only a fraction of its files, and more once they are released', async (
   const files: DiskFile[] = [];
   for (let index = 0; index < 4; index++) files.push(await written(calls, `f${index}`));
   const max = 8 * diskLimits.pinnedDescriptors;
-  const lent = files.map((file) => lend(calls, file));
-  assert.equal(lent.filter((range) => range !== null).length, max);
-  const second = lend(calls, files[0]!);
+  const pinned = files.map((file) => pin(calls, file));
+  assert.equal(pinned.filter((range) => range !== null).length, max);
+  const second = pin(calls, files[0]!);
   assert.ok(second !== null, 'a file that is already pinned has no limit');
-  lent[0]!.release();
-  assert.equal(lend(calls, files[max]!), null);
+  pinned[0]!.release();
+  assert.equal(pin(calls, files[max]!), null);
   second.release();
-  assert.ok(lend(calls, files[max]!) !== null);
+  assert.ok(pin(calls, files[max]!) !== null);
 });
 
 it('notifies exactly the regions that a truncation reaches, before it happens', async (t) => {
   const calls = await quickDisk(tempDirFor(t));
   const file = await written(calls, 'f');
   const seen: string[] = [];
-  const reached = lend(calls, file, 8, 20)!;
-  const spared = lend(calls, file, 0, 12)!;
-  const shortened = lend(calls, file)!;
-  const returned = lend(calls, file)!;
+  const reached = pin(calls, file, 8, 20)!;
+  const spared = pin(calls, file, 0, 12)!;
+  const shortened = pin(calls, file)!;
+  const returned = pin(calls, file)!;
   shortened.lengthBytes = 12;
   reached.whenTruncated(() => seen.push(`reached ${sent(reached).length}`));
   for (const range of [spared, shortened, returned]) range.whenTruncated(() => seen.push('not concerned'));

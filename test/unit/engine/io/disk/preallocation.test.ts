@@ -111,10 +111,10 @@ describe('pages taken ahead', { skip }, () => {
       const file = growing.calls.disk.file(name);
       const keptBytes = (round % 5) * piece.length + round;
       await growing.grow(file, 0, 2 * fastBytes);
-      const cut = growing.calls.truncate(file, keptBytes);
+      const truncated = growing.calls.truncate(file, keptBytes);
       const written = growing.calls.write(file, keptBytes, piece);
       const closed = growing.calls.close(file);
-      await Promise.all([cut, written, closed]);
+      await Promise.all([truncated, written, closed]);
       assert.ok(growing.read(name).equals(Buffer.alloc(keptBytes + piece.length, 7)), name);
       assert.ok(growing.spareBytes(name) < 4096, name);
     }

@@ -40,9 +40,9 @@ test('a connection goes on where it was given to, with all that was sent', { ski
   assert.equal(server?.remoteAddress, '127.0.0.1');
   await events.until(() => events.bytes().length >= 24);
   assert.equal(Buffer.from(events.bytes()).toString(), 'sent before it was given');
-  server.write(new TextEncoder().encode('answered from there'));
+  server.write(new TextEncoder().encode('response from there'));
   const response = await new Promise<Buffer>((resolve) => client.once('data', resolve));
-  assert.equal(response.toString(), 'answered from there');
+  assert.equal(response.toString(), 'response from there');
   client.end();
   await events.until(() => events.hasEnded);
   server.end();
@@ -78,7 +78,7 @@ test('a connection that was served for a while goes on elsewhere, with what is o
   await events.until(() => events.bytes().length >= 6);
   assert.equal(Buffer.from(events.bytes()).toString(), 'second');
   assert.equal(Buffer.from(served.bytes()).toString(), 'first');
-  next!.write(new TextEncoder().encode('answered'));
+  next!.write(new TextEncoder().encode('response'));
   const response = await new Promise<Buffer>((resolve) => client.once('data', resolve));
-  assert.equal(response.toString(), 'answered');
+  assert.equal(response.toString(), 'response');
 });

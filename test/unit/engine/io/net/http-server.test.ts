@@ -92,7 +92,7 @@ test('a body is not read, and ends the connection; rubbish and large headers are
     `GET /page HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${smuggled.length}\r\n\r\n${smuggled}`,
   );
   assert.equal(statusLine(withBody), 'HTTP/1.1 200 OK');
-  assert.equal(withBody.split('HTTP/1.1 ').length, 2, 'one answer');
+  assert.equal(withBody.split('HTTP/1.1 ').length, 2, 'one response');
   assert.deepEqual(failures, []);
   assert.match(statusLine(await exchange(server, '\x00\x01 what is this\r\n\r\n')), /^HTTP\/1\.1 400 /);
   const header = `X: ${'y'.repeat(httpLimits.headerBytes)}\r\n`;

@@ -90,11 +90,11 @@ test('a buffer is split at its batches', () => {
     splitBatches(all).map((batch) => Buffer.from(batch)),
     batches.map((batch) => Buffer.from(batch)),
   );
-  for (let cut = 0; cut < all.length; cut++) {
-    const walk = new BatchWalk(all, 0, cut);
+  for (let limit = 0; limit < all.length; limit++) {
+    const walk = new BatchWalk(all, 0, limit);
     let end = 0;
     while (walk.next()) end = walk.at + walk.sizeBytes;
-    assert.equal(walk.stopped, end === cut ? 'end' : 'partial');
+    assert.equal(walk.stopped, end === limit ? 'end' : 'partial');
     assert(!walk.next());
   }
 });

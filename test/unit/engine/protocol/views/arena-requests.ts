@@ -45,9 +45,9 @@ export function assertDamageIsHarmless(
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 4 });
   let refused = 0;
   fc.assert(
-    fc.property(requests, edits, fc.nat(), ({ bytes, end, version }, changes, cut) => {
+    fc.property(requests, edits, fc.nat(), ({ bytes, end, version }, changes, truncateAt) => {
       for (const [at, value] of changes) bytes[start + (at % (end - start))] = value;
-      const limit = changes.length === 0 ? start + (cut % (end - start)) : end;
+      const limit = changes.length === 0 ? start + (truncateAt % (end - start)) : end;
       try {
         open(bytes, limit, version);
       } catch (error) {

@@ -115,7 +115,7 @@ test('a voter without pre-vote support grants none if it has since become unreac
   const network = networkTo(others, new SteppedClock(), {
     onResponse: (correlation, response) =>
       outcomes.push(`${correlation} ${response.kind === 'vote' && response.granted}`),
-    pending: (correlation) => outcomes.push(`${correlation} unanswered`),
+    onNoResponse: (correlation) => outcomes.push(`${correlation} no-response`),
   });
   const [candidate, voter] = staticVoters as [Voter, Voter];
   const request = { kind: 'vote', candidate, voter, epoch: 1, lastOffset: 0, lastEpoch: 0, preVote: true } as const;
@@ -131,5 +131,5 @@ test('a voter without pre-vote support grants none if it has since become unreac
   await ask(2);
   others.isThere = false;
   await ask(3);
-  assert.deepEqual(outcomes, ['1 true', '2 unanswered', '3 unanswered']);
+  assert.deepEqual(outcomes, ['1 true', '2 no-response', '3 no-response']);
 });

@@ -111,7 +111,7 @@ test('after an unclean election a replica forgets the waiting records that it tr
   cluster.publish();
   await cluster.run(20);
   await send([{ value: 'new', afterMs: 5000 }]);
-  cluster.network.mend();
+  cluster.network.heal();
   await cluster.until(() => cluster.state(0).isr.length === 2, 'in sync');
   cluster.controller.moveLeader(topic, 0);
   cluster.publish();

@@ -80,7 +80,7 @@ test('very many partitions are not fetched between their records, but stay open'
   // These have the same leader and shard.
   const indexes = Array.from({ length: count }, (_, place) => 6 * place);
   const cluster = await start({}, 6 * count);
-  const restingOn = (id: number): number[] =>
+  const asleepOn = (id: number): number[] =>
     indexes.filter((index) => cluster.nodes.get(id)!.partition(clusterTopic, index).sleepState.isAsleep);
   let acknowledged = 0;
   for (const index of indexes) {
@@ -90,7 +90,7 @@ test('very many partitions are not fetched between their records, but stay open'
   // Idle partitions are looked for in this time.
   await pass(cluster, 11_000);
   for (const index of indexes) assert.deepEqual(openOn(cluster, index), [1, 2, 3]);
-  for (const id of [1, 2, 3]) assert.deepEqual(restingOn(id), indexes);
+  for (const id of [1, 2, 3]) assert.deepEqual(asleepOn(id), indexes);
   assert.equal(await produce(cluster, 1), 1);
   assert.equal(logOf(cluster, 3).logEndOffset, 2);
 });
@@ -114,7 +114,7 @@ test('a follower that could not be woken catches up when it can', async () => {
   cluster.produce(1, 0, testBatch(), (produced) => void (code = produced?.errorCode));
   await pass(cluster, 1500);
   assert.equal(code, undefined);
-  cluster.network.mend();
+  cluster.network.heal();
   await until(cluster, () => code !== undefined, 'the record is acknowledged');
   assert.deepEqual([code, logOf(cluster, 3).logEndOffset], [0, 1]);
 });
@@ -153,7 +153,7 @@ test('records that only a lost leader had are truncated although the next leader
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 5 }), { acks: 1 }))?.errorCode, 0);
   cluster.kill(1);
   cluster.fence(1);
-  cluster.network.mend();
+  cluster.network.heal();
   await cluster.restart(1);
   await cluster.until(() => cluster.state(0).isr.length === 3, 'it is in sync');
   assert.equal(logOf(cluster, 1).logEndOffset, 0);
@@ -184,7 +184,7 @@ test('a leader stays open while it knows more about its ISR than the image does'
   cluster.publish();
   await cluster.run(20);
   cluster.publish = () => {};
-  cluster.network.mend();
+  cluster.network.heal();
   await until(cluster, () => cluster.state(0).isr.length === 3, 'the controller has it in sync');
   cluster.network.cut('1', '3');
   await until(cluster, () => !openOn(cluster).includes(2), 'the other follower sleeps');

@@ -187,7 +187,7 @@ test('CVE-2021-38153: secrets compared with early exit', async () => {
   assert.deepEqual(await scram('nobody'), known);
 });
 
-test('an authentication costs the server far less than a guess costs an attacker', async () => {
+test('authenticating costs the server far less than a guess costs an attacker', async () => {
   const users = await usersWith('alice', 'a');
   const guess = { ...digests, stretch: async () => saltedPassword };
   const { salt } = users.find(sha256, 'alice')!.credential;

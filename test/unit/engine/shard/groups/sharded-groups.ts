@@ -38,7 +38,7 @@ export async function call<T>(
   client.send(change(await frame(key, version, message)));
   await group.settle();
   const response = await responseOf<T>(client, key, version);
-  assert.ok(response !== undefined, 'no answer');
+  assert.ok(response !== undefined, 'no response');
   return response;
 }
 

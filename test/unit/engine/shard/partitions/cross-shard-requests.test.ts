@@ -36,7 +36,7 @@ test('a canceled request is canceled at the responder, and its response is dropp
       ['cancel', 1],
     ],
   );
-  requests.onResponse({ type: 'answer', id: 1, response: 'late' });
+  requests.onResponse({ type: 'response', id: 1, response: 'late' });
   assert.deepEqual(responses, []);
 });
 
@@ -52,7 +52,7 @@ test('the responder drops canceled requests, and all requests of a thread that d
   requests.asked(2, { type: 'ask', id: 0, request: { name: 'd' } });
   open.get('a')!('done');
   requests.cancelled(1, { type: 'cancel', id: 0 });
-  assert.deepEqual(cancelled, [], 'answered before');
+  assert.deepEqual(cancelled, [], 'already completed');
   requests.cancelled(1, { type: 'cancel', id: 1 });
   assert.deepEqual(cancelled, ['b']);
   requests.failPeer(1);

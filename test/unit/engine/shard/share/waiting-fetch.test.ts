@@ -17,15 +17,15 @@ const terms = {
 test('records cannot be delivered to a share fetch that has responded', () => {
   const responses: number[] = [];
   const fetch = new WaitingFetch('a', terms, new SteppedClock(), ({ length }) => void responses.push(length));
-  const seat = new FetchQueueEntry(
+  const entry = new FetchQueueEntry(
     fetch,
     { offer: (each) => each.settle(true), withdraw: () => {}, readableBytes: () => 0 },
     0,
   );
-  fetch.entries.push(seat);
+  fetch.entries.push(entry);
   fetch.begin();
   fetch.finish();
   const acquired = [{ firstOffset: 0, lastOffset: 0, deliveryCount: 1 }];
-  assert.throws(() => seat.deliver(new Uint8Array(1), acquired), InvariantError);
+  assert.throws(() => entry.deliver(new Uint8Array(1), acquired), InvariantError);
   assert.deepEqual(responses, [0]);
 });

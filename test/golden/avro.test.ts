@@ -13,7 +13,7 @@ import { InvalidSchema, type ParsedSchema } from '../../gateway/registry/schema-
 interface Pair {
   readonly reader: string;
   readonly writer: string;
-  readonly response: { readonly reader: string | null; readonly writer: string | null; readonly reads?: boolean };
+  readonly answer: { readonly reader: string | null; readonly writer: string | null; readonly reads?: boolean };
 }
 
 test('Avro schemas are read, written and compared as in Avro’s own library', () => {
@@ -21,15 +21,15 @@ test('Avro schemas are read, written and compared as in Avro’s own library', (
     .trim()
     .split('\n');
   for (const [index, line] of lines.entries()) {
-    const { reader, writer, response } = JSON.parse(line) as Pair;
+    const { reader, writer, answer: expected } = JSON.parse(line) as Pair;
     const ours = [reader, writer].map(parsed);
     assert.deepEqual(
       ours.map((each) => each?.canonical ?? null),
-      [response.reader, response.writer],
+      [expected.reader, expected.writer],
       `pair ${index}`,
     );
-    if (response.reads !== undefined)
-      assert.equal(ours[0]!.unreadable(ours[1]!).length === 0, response.reads, `pair ${index}: ${line}`);
+    if (expected.reads !== undefined)
+      assert.equal(ours[0]!.unreadable(ours[1]!).length === 0, expected.reads, `pair ${index}: ${line}`);
   }
 });
 

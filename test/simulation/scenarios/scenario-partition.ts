@@ -71,7 +71,7 @@ export class LedPartition {
   readonly hasLog = true;
   readonly markersKnownSinceMs: number;
   readonly validation = validation;
-  readonly watches = new FetchWaiters();
+  readonly waiters = new FetchWaiters();
   readonly name: string;
   readonly identity: { readonly row: number };
   readonly #waiting: WaitingAppends;
@@ -135,7 +135,7 @@ export class LedPartition {
     shared.committed = Math.max(shared.committed, count);
     log.moveTo(end);
     this.#waiting.reached(end, 0);
-    this.watches.notify();
+    this.waiters.notify();
   }
 
   /** This node has learned that another one leads. */
@@ -143,7 +143,7 @@ export class LedPartition {
     this.isOver = true;
     this.#queue.submit();
     this.#waiting.failAll(errorCode.NOT_LEADER_OR_FOLLOWER);
-    this.watches.notify();
+    this.waiters.notify();
   }
 
   // The interface that the reader of an internal topic uses

@@ -113,7 +113,7 @@ export class TierStage {
     const log = await openTestLog(new SimulatedDisk(), logFixture(), { config: { isTiered: true } });
     const beginning = { logStartOffset: 0, localLogStartOffset: this.endOffset, epochs: known, producerSnapshot: null };
     await completed((done) => log.beginWith(beginning, done));
-    return { identity, log, watches: new FetchWaiters(), isOnline: true, readError: () => 0 } as unknown as Partition;
+    return { identity, log, waiters: new FetchWaiters(), isOnline: true, readError: () => 0 } as unknown as Partition;
   }
 
   /** Lets time pass in steps, with all promises run in between. */

@@ -101,7 +101,7 @@ function fetchAll(call: FetchCall, { clock, led }: ScenarioServicesOptions): { r
   const finish = (): void => {
     if (isOver) return;
     isOver = true;
-    for (const watch of watches) watch?.end();
+    for (const waiter of waiters) waiter?.end();
     for (const target of call.targets) fill(target, led(target.row), call);
     call.done();
   };
@@ -112,7 +112,7 @@ function fetchAll(call: FetchCall, { clock, led }: ScenarioServicesOptions): { r
   const look = (): void => {
     if (call.targets.some(hasNews)) finish();
   };
-  const watches = call.targets.map(({ row }) => led(row)?.watches.begin(look));
+  const waiters = call.targets.map(({ row }) => led(row)?.waiters.begin(look));
   look();
   if (!isOver) clock.schedule(call.maxWaitMs, finish);
   return { cancel: finish };

@@ -61,9 +61,9 @@ export class CallerClients implements AsyncDisposable {
   async lastingClient(): Promise<LastingClient> {
     const { settings, mechanism } = await this.session().connection;
     let { authorization } = currentCaller();
-    const login = mechanism === null ? undefined : () => authenticateWith(mechanism, authorization)();
+    const authenticate = mechanism === null ? undefined : () => authenticateWith(mechanism, authorization)();
     return {
-      client: await connect({ ...settings, authenticate: login }),
+      client: await connect({ ...settings, authenticate }),
       address: this.forwardedAddress,
       renew: () => {
         authorization = currentCaller().authorization;

@@ -47,8 +47,8 @@ export async function connectCaller(
   const forwarded = forward === undefined ? {} : { forwardedAddress: forward(caller.address!) };
   const ways = [first, ...otherListeners].flatMap(({ mechanisms, ...listener }) =>
     usableMechanisms(mechanisms, caller.authorization).map((mechanism) => {
-      const login = mechanism === null ? undefined : authenticateWith(mechanism, caller.authorization);
-      return { mechanism, settings: { ...listener, ...forwarded, login } };
+      const authenticate = mechanism === null ? undefined : authenticateWith(mechanism, caller.authorization);
+      return { mechanism, settings: { ...listener, ...forwarded, authenticate } };
     }),
   );
   for (const [index, way] of ways.entries()) {

@@ -168,7 +168,10 @@ test('another broker also applies ACLs to the address of the caller', { skip }, 
 });
 
 test('a broker disconnects a client that names an address without a valid signature', async () => {
-  const settings = { bootstrap: `127.0.0.1:${peoplePort}`, login: authenticateWith('SCRAM-SHA-512', basic('team')) };
+  const settings = {
+    bootstrap: `127.0.0.1:${peoplePort}`,
+    authenticate: authenticateWith('SCRAM-SHA-512', basic('team')),
+  };
   await (await connect(settings)).close();
   const forwardedAddress = signForwardedAddress(digests, { id: 1, incarnationId: 'a'.repeat(22) }, elsewhere);
   await assert.rejects(connect({ ...settings, forwardedAddress, callTimeoutMs: 500 }), { name: 'NoAnswer' });
@@ -194,7 +197,7 @@ test('a REST consumer belongs to its user, also after its first token has expire
   const second = await bearer('team');
   const partitions = [{ topic: 'open', partition: 0 }];
   assert.equal((await ask(second, `${consumer}/assignments`, { body: { partitions } })).status, 204);
-  const settings = { bootstrap: `127.0.0.1:${peoplePort}`, login: authenticateWith('OAUTHBEARER', first) };
+  const settings = { bootstrap: `127.0.0.1:${peoplePort}`, authenticate: authenticateWith('OAUTHBEARER', first) };
   const isExpired = () =>
     connect(settings).then(
       (client) => client.close().then(() => false),

@@ -233,7 +233,7 @@ test('a record that fails comes back after each pause, waits for its dead-letter
     value: 'broken',
     headers: ['trace=7'],
     target: 'billing.retry',
-    error: null,
+    refusal: null,
   });
 
   assert.equal((await rowsOf('replay', 'dlq.billing', '--all'))[0].replayed, 1);

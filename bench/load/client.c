@@ -345,7 +345,7 @@ static double quantile(const uint64_t *histogram, uint64_t total, double q) {
 
 int main(int argc, char **argv) {
   if (argc != 14) {
-    fprintf(stderr, "usage: client FRAMES host ports connections threads in-flight warm-up-ms duration-ms max-bytes error-at answers gather rate\n");
+    fprintf(stderr, "usage: client FRAMES host ports connections threads in-flight warm-up-ms duration-ms max-bytes error-at responses gather rate\n");
     return 2;
   }
   connection_count = atoi(argv[4]);

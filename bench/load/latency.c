@@ -115,7 +115,7 @@ static void readable(Side *side) {
     uint32_t at = 0;
     while (side->in_length - at >= 4) {
       uint32_t size = be32(side->in + at) + 4;
-      if (size > BUFFER_BYTES) die("answer too large");
+      if (size > BUFFER_BYTES) die("response too large");
       if (side->in_length - at < size) break;
       on_response(side, side->in + at, size, now);
       at += size;

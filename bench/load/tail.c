@@ -82,11 +82,11 @@ static void take_batches(char *offset, const char *at, const char *end, int is_c
 
 static void on_response(Reader *r, uint32_t size, int is_counted) {
   const char *at = r->in + partitions_at, *end = r->in + size;
-  if (end - at < 4) die("answer too short");
+  if (end - at < 4) die("response too short");
   uint32_t count = be32(at);
   at += 4;
   for (uint32_t i = 0; i < count; i++) {
-    if (end - at < ABORTED_AT + 12) die("answer too short");
+    if (end - at < ABORTED_AT + 12) die("response too short");
     if (at[ERROR_AT] || at[ERROR_AT + 1]) {
       fprintf(stderr, "partition %u: error %d\n", be32(at), at[ERROR_AT] << 8 | (uint8_t)at[ERROR_AT + 1]);
       exit(3);
@@ -94,11 +94,11 @@ static void on_response(Reader *r, uint32_t size, int is_counted) {
     char *offset = offset_of(r, be32(at));
     int32_t aborted = (int32_t)be32(at + ABORTED_AT);
     at += ABORTED_AT + 8 + (aborted > 0 ? (int64_t)aborted * ABORTED_BYTES : 0);
-    if (end - at < 4) die("answer too short");
+    if (end - at < 4) die("response too short");
     int32_t length = (int32_t)be32(at);
     at += 4;
     if (length <= 0) continue;
-    if (end - at < length) die("answer too short");
+    if (end - at < length) die("response too short");
     take_batches(offset, at, at + length, is_counted);
     at += length;
   }
@@ -111,7 +111,7 @@ static void readable(Reader *r) {
   r->in_length += (uint32_t)length;
   if (r->in_length < 4) return;
   uint32_t size = be32(r->in) + 4;
-  if (size > IN_BYTES) die("answer too large");
+  if (size > IN_BYTES) die("response too large");
   if (r->in_length < size) return;
   int64_t now = now_ns();
   on_response(r, size, now >= warm_until_ns && now <= end_ns);

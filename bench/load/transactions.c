@@ -118,7 +118,7 @@ static void refused(Producer *p, uint32_t code, int64_t now) {
 static void produced(Producer *p, uint32_t length, int64_t now) {
   for (uint32_t i = 0; i < head.partitions; i++) {
     uint32_t at = head.error_at + i * head.error_step;
-    if (at + 2 > length) die("answer too short");
+    if (at + 2 > length) die("response too short");
     uint32_t code = get16(p->in + at);
     /* Behind an error there may be a text: what follows is elsewhere, and is sent again in any case. */
     if (code != 0) return refused(p, code, now);
@@ -128,7 +128,7 @@ static void produced(Producer *p, uint32_t length, int64_t now) {
 }
 
 static void ended(Producer *p, uint32_t length, int64_t now) {
-  if (length < head.end_error_at + 12) die("answer too short");
+  if (length < head.end_error_at + 12) die("response too short");
   uint32_t code = get16(p->in + head.end_error_at);
   if (code != 0) return refused(p, code, now);
   uint32_t epoch = get16(p->in + head.end_error_at + 10);
@@ -152,7 +152,7 @@ static void readable(Producer *p) {
   p->in_length += (uint32_t)length;
   if (p->in_length < 4) return;
   uint32_t size = be32(p->in) + 4;
-  if (size > IN_BYTES) die("answer too large");
+  if (size > IN_BYTES) die("response too large");
   if (p->in_length < size) return;
   p->in_length = 0;
   if (p->is_ending) ended(p, size, now_ns());
@@ -195,7 +195,7 @@ int main(int argc, char **argv) {
       Producer *p = &producers[i];
       if (p->again_ns != 0 && p->again_ns <= now) send_request(p, now);
       if (p->again_ns == 0 && now - p->sent_ns > TIMEOUT_NS) {
-        fprintf(stderr, "no answer in ten seconds\n");
+        fprintf(stderr, "no response in ten seconds\n");
         return 3;
       }
     }

@@ -87,7 +87,7 @@ static void write_all(int to, const char *bytes, size_t length) {
 
 static void copy_to_file(Response *response, uint32_t number) {
   char path[4096];
-  snprintf(path, sizeof(path), "%s/answer-%u", stored_in, number);
+  snprintf(path, sizeof(path), "%s/response-%u", stored_in, number);
   response->copied_in = open(path, O_CREAT | O_EXCL | O_RDWR, 0644);
   if (response->copied_in < 0) die(path);
   for (int64_t copied = 0; copied < COPIED_BYTES; copied += response->length, response->copies++)
@@ -99,11 +99,11 @@ static void read_responses(const char *path) {
   if (!file) die(path);
   uint32_t head[2];
   while (fread(head, 4, 2, file) == 2) {
-    if (head[0] >= MAX_RESPONSES) die("answer number");
+    if (head[0] >= MAX_RESPONSES) die("response number");
     Response *response = &table[head[0]];
     response->length = head[1];
     response->bytes = malloc(head[1]);
-    if (!response->bytes || fread(response->bytes, 1, head[1], file) != head[1]) die("answers");
+    if (!response->bytes || fread(response->bytes, 1, head[1], file) != head[1]) die("responses");
     if (stored_in && response->length >= LARGE_RESPONSE_BYTES) copy_to_file(response, head[0]);
   }
   fclose(file);

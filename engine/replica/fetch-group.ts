@@ -217,7 +217,7 @@ export class FetchGroup {
   }
 
   private removeWaiters(): void {
-    for (const watch of this.fetchWaiters) watch.end();
+    for (const waiter of this.fetchWaiters) waiter.end();
     this.fetchWaiters = noWaiters;
   }
 

@@ -105,30 +105,30 @@ export class PulseMonitor {
     // Time that this thread itself slept does not count against the shards.
     const missedMs = Math.max(0, now - this.checkedAtMs - 2 * limits.pulseIntervalMs);
     this.checkedAtMs = now;
-    this.shards.forEach((watched, shard) => {
-      if (watched.movedAtMs === undefined) return;
+    this.shards.forEach((monitored, shard) => {
+      if (monitored.movedAtMs === undefined) return;
       const beats = this.beatsOf(shard);
-      if (beats === watched.beats) {
-        watched.movedAtMs += missedMs;
-        this.late(watched, shard, now);
+      if (beats === monitored.beats) {
+        monitored.movedAtMs += missedMs;
+        this.late(monitored, shard, now);
         return;
       }
-      if (watched.isLate) {
-        this.logger.warn({ shard, lateMs: Math.round(now - watched.movedAtMs) }, 'a shard that was late continues');
+      if (monitored.isLate) {
+        this.logger.warn({ shard, lateMs: Math.round(now - monitored.movedAtMs) }, 'a shard that was late continues');
       }
-      watched.beats = beats;
-      watched.movedAtMs = now;
-      watched.isLate = false;
+      monitored.beats = beats;
+      monitored.movedAtMs = now;
+      monitored.isLate = false;
     });
     const wasStuck = this.isStuck;
     this.isStuck = this.shards.some(({ movedAtMs }) => movedAtMs !== undefined && now - movedAtMs > this.stuckAfterMs);
     if (this.isStuck && !wasStuck) this.logger.error({}, 'a shard is stuck: no heartbeats until it continues');
   }
 
-  private late(watched: MonitoredShard, shard: ThreadIndex, now: number): void {
-    const lateMs = Math.round(now - watched.movedAtMs!);
-    if (watched.isLate || lateMs <= limits.lateShardMs) return;
-    watched.isLate = true;
+  private late(monitored: MonitoredShard, shard: ThreadIndex, now: number): void {
+    const lateMs = Math.round(now - monitored.movedAtMs!);
+    if (monitored.isLate || lateMs <= limits.lateShardMs) return;
+    monitored.isLate = true;
     const what = Atomics.load(this.words, shard * strideWords + pulseWord.doing);
     this.logger.warn({ shard, lateMs, doing: nameOf(what) }, 'a shard is late');
   }

@@ -69,15 +69,15 @@ export async function apply(
   // Nothing is changed before the cluster has looked at all that it can check.
   for (const step of steps) await step.check?.();
   if (options.dryRun) return tell(`${counted(changes.length, 'change')} to make; nothing was changed.`);
-  const requests = steps.flatMap(({ question }) => question ?? []);
+  const questions = steps.flatMap(({ question }) => question ?? []);
   if (options.prune && removalCount > 0) {
     if (options.yes && declared.doubts.length > 0) {
       throw new CommandError(`Nothing was changed, because the files may be incomplete: ${declared.doubts[0]}`);
     }
-    requests.push(`Remove ${counted(removalCount, 'thing')} marked with "-"?`);
+    questions.push(`Remove ${counted(removalCount, 'thing')} marked with "-"?`);
   }
-  if (requests.length > 0 && !options.yes) {
-    tell(`${requests.join('\n')} (y/n)`);
+  if (questions.length > 0 && !options.yes) {
+    tell(`${questions.join('\n')} (y/n)`);
     if (!(await isConfirmed(context.streams.stdin)))
       throw new CommandError('Nothing was changed. In scripts, add --yes.');
   }

@@ -15,7 +15,7 @@ export function* monitoredGroups(
 /** The groups that a shard coordinates, with their committed offsets. Share groups have none. */
 function* coordinatedGroups(machines: GroupMachines): Iterable<MonitoredGroup> {
   for (const { groups, batched, offsets } of machines.loaded()) {
-    const watched = (group: string, members: number): MonitoredGroup => {
+    const monitored = (group: string, members: number): MonitoredGroup => {
       const topics = [...offsets.ofGroup(group)];
       const count = topics.reduce((sum, [, partitions]) => sum + partitions.size, 0);
       const positions = () =>
@@ -26,9 +26,9 @@ function* coordinatedGroups(machines: GroupMachines): Iterable<MonitoredGroup> {
         );
       return { group, isShare: false, members, count, positions };
     };
-    for (const [id, { members }] of groups) if (!batched.has(id)) yield watched(id, members.size);
+    for (const [id, { members }] of groups) if (!batched.has(id)) yield monitored(id, members.size);
     for (const [id, { type, group }] of batched)
-      yield { ...watched(id, group.members.size), isShare: type === 'share' };
+      yield { ...monitored(id, group.members.size), isShare: type === 'share' };
   }
 }
 

@@ -147,7 +147,7 @@ test('calls wait for records beyond the high watermark, and are refused when the
   );
 });
 
-test('a resting share partition is repeated once, so that the log can be pruned; a deleted topic leaves no state', () => {
+test('an idle share partition is repeated once, so that the log can be pruned; a deleted topic leaves no state', () => {
   const host = new Host();
   host.run(initialize(0), initialize(1));
   for (let offset = 0; offset < 8; offset++) host.run(accept(1, offset));

@@ -12,7 +12,7 @@ import type { Figures } from '../report.ts';
 import type { BenchCluster } from './cluster.ts';
 import { createClusterTopic, deleteClusterTopic, ignoreNoResponse, untilInSync } from './topics.ts';
 
-/** Of a single try: whoever does not respond in this time is left for another node. */
+/** The timeout of one attempt, after which the request is retried at another node. */
 const tryMs = 500;
 const giveUpMs = 120_000;
 /** 5 GB with the options as they are. */

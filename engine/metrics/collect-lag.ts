@@ -26,8 +26,8 @@ export function collectLag(out: Exposition, source: MetricsSource, { groups, lef
   );
   const all: Lines = {
     groups: groups.map((group) => lineOf(group, group.partitions)),
-    topics: mostLagging(topics, maxPartitions),
-    partitions: mostLagging(partitions, maxPartitions),
+    topics: withLargestLag(topics, maxPartitions),
+    partitions: withLargestLag(partitions, maxPartitions),
   };
   const [consumers, shares] = [only(all, false), only(all, true)];
   if (lagNames.includes('kafka_exporter')) collectAsExporter(out, consumers, groups);
@@ -74,7 +74,7 @@ function lineOf({ group, isShare }: GroupLag, partitions: readonly PartitionLag[
   return { labels: [group, ...place], isShare, offset, ...lagOfAll(partitions) };
 }
 
-function mostLagging(lines: readonly Line[], max: number): readonly Line[] {
+function withLargestLag(lines: readonly Line[], max: number): readonly Line[] {
   return lines.length <= max ? lines : lines.toSorted((a, b) => (b.records ?? 0) - (a.records ?? 0)).slice(0, max);
 }
 

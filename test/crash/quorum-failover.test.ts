@@ -69,7 +69,7 @@ test('a node that was away while the log was deleted up to a snapshot loads the 
 });
 
 test('a graceful stop hands leadership over', async (t) => {
-  // Nobody stands for election but whoever is told to, and nobody gives up before all have responded.
+  // Only the node that the test chooses starts an election, and no election times out before all have responded.
   const longTimeouts = await startQuorum(t, 3, {
     'controller.quorum.fetch.timeout.ms': '60000',
     'controller.quorum.election.timeout.ms': '5000',

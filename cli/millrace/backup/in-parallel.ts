@@ -1,4 +1,4 @@
-/** Works on at most `most` items at a time. After a failure none is begun, and it is thrown when the others have ended. */
+/** Processes at most `max` items at a time. After a failure no more start, and it is thrown when the rest have ended. */
 export async function inParallel<T>(items: Iterable<T>, max: number, work: (item: T) => Promise<void>): Promise<void> {
   const left = items[Symbol.iterator]();
   const failures: unknown[] = [];
@@ -11,5 +11,5 @@ export async function inParallel<T>(items: Iterable<T>, max: number, work: (item
   if (failures.length > 0) throw failures[0];
 }
 
-/** Small requests that are under way together. */
+/** Small requests that are in flight together. */
 export const requestsAtOnce = 16;

@@ -62,7 +62,7 @@ class PairedTransport implements Transport {
   }
 }
 
-/** Connects to whoever accepts; `accept` returns null to refuse. */
+/** Connects to an in-memory listener. `accept` returns null to refuse the connection. */
 export function connectPair(
   accept: (transport: Transport) => TransportEvents | null,
   events: TransportEvents,

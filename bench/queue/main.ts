@@ -6,12 +6,14 @@ import { runParts } from '../run-parts.ts';
 import { type OpenQueue, startBullMq, startMillraceQueue } from './contenders.ts';
 
 const concurrency = 100;
+/** The backlog is also processed at these. The default is 1. */
+const lowerConcurrencies = [1, 10];
 const [jobCount, jobsPerCall] = [30_000, 1000];
 const [timedCount, intervalMs] = [1000, 2];
 const text = 'x'.repeat(100);
 
 /** A backlog is added and then processed. The time for it starts at the first job, when the worker has connected. */
-async function throughput(queue: OpenQueue): Promise<Figures> {
+async function throughput(queue: OpenQueue, slots: number): Promise<Figures> {
   const payloads = Array.from({ length: jobsPerCall }, () => ({ addedMs: 0, text }));
   const addingMs = performance.now();
   for (let added = 0; added < jobCount; added += jobsPerCall) await queue.addAll(payloads);
@@ -21,7 +23,7 @@ async function throughput(queue: OpenQueue): Promise<Figures> {
   await using _ = queue.work(() => {
     if (++count === 1) firstMs = performance.now();
     if (count === jobCount) done.resolve(performance.now() - firstMs);
-  }, concurrency);
+  }, slots);
   return { 'processed jobs/s': (1000 * jobCount) / (await done.promise), 'added jobs/s': (1000 * jobCount) / addMs };
 }
 
@@ -54,7 +56,12 @@ await runParts(
       const rounds = await measuredRounds([ours, peer], options, progress, async (contender, round) => {
         await using backlog = await contender.open(`backlog${round}`);
         await using idle = await contender.open(`idle${round}`);
-        return { ...(await throughput(backlog)), ...(await latency(idle)) };
+        const figures = { ...(await throughput(backlog, concurrency)), ...(await latency(idle)) };
+        for (const slots of lowerConcurrencies) {
+          await using queue = await contender.open(`backlog${round}-${slots}`);
+          figures[`concurrency ${slots} jobs/s`] = (await throughput(queue, slots))['processed jobs/s']!;
+        }
+        return figures;
       });
       return { ...rounds, peerName: 'BullMQ', details: { shape: { concurrency, jobCount, intervalMs } } };
     },

@@ -3,7 +3,9 @@ import { spreadCell } from './render.ts';
 import { machineOf, newestRuns, type Run } from './runs.ts';
 
 const labels = {
-  'processed jobs/s': 'jobs processed per second',
+  'concurrency 1 jobs/s': 'jobs processed per second, concurrency 1',
+  'concurrency 10 jobs/s': 'jobs processed per second, concurrency 10',
+  'processed jobs/s': 'jobs processed per second, concurrency 100',
   'added jobs/s': 'jobs added per second',
   'p50 us': 'from `add` to the handler, median, µs',
   'p99 us': 'the same, p99, µs',
@@ -13,7 +15,8 @@ const labels = {
 export function renderJobQueue(runs: readonly Run[]): string {
   const run = newestRuns(runs).get('job-queue');
   if (run === undefined) return 'There are no results yet.';
-  const rows = Object.entries(labels).map(([figure, label]) => {
+  const measured = Object.entries(labels).filter(([figure]) => figure in run.summary.ours!);
+  const rows = measured.map(([figure, label]) => {
     const [ours, peer] = [run.summary.ours![figure]!, run.summary.peer![figure]!];
     return `| ${label} | ${spreadCell(ours)} | ${spreadCell(peer)} | ${show(ratio(ours, peer).median)}× |`;
   });

@@ -1,5 +1,5 @@
 /** Rounds of a measurement, what is measured in turn. */
-import { inTurn } from '../cli/millrace/bench/scenarios/runner.ts';
+import { inTurn } from '../cli/millrace/bench/scenarios/rounds.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
 import type { Figures, Round, Rounds, Warmth } from './report.ts';

@@ -1,7 +1,7 @@
 /** `npm run bench:openmessaging`: the OpenMessaging benchmark with its own driver for Kafka, at both programs in turn. */
 import { hostname, tmpdir } from 'node:os';
 import { parseArgs } from 'node:util';
-import { inTurn } from '../../cli/millrace/bench/scenarios/runner.ts';
+import { inTurn } from '../../cli/millrace/bench/scenarios/rounds.ts';
 import { holdMemory } from '../ballast.ts';
 import { exitOnSignals } from '../children.ts';
 import { Logbook } from '../logbook.ts';

@@ -1,6 +1,6 @@
 /** Apache Kafka as the peer: its jars from Maven Central, with the flags that its own start script gives the JVM. */
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { apacheKafkaClasspath } from '../../test/support/apache/apache-kafka.ts';
 import { launch, type Target } from '../target.ts';
@@ -63,6 +63,17 @@ export function startApache(
     directory: files.directory,
     spawned,
   });
+}
+
+/** Writes an installation for `millrace bench --against-home` into the directory. */
+export function writeApacheHome(directory: string, memory: readonly string[] = heap): void {
+  const config = join(directory, 'log4j2.properties');
+  mkdirSync(join(directory, 'bin'), { recursive: true });
+  // This logger says when the node has started.
+  writeFileSync(config, `${quietLog}logger.server.name = kafka.server.KafkaRaftServer\nlogger.server.level = info\n`);
+  const args = [...memory, ...flags, `-Dlog4j2.configurationFile=${config}`, '-cp', classpath(), 'kafka.Kafka'];
+  const quoted = args.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+  writeFileSync(join(directory, 'bin/kafka-server-start.sh'), `#!/bin/sh\nexec java ${quoted} "$@"\n`, { mode: 0o755 });
 }
 
 function logFlag(files: NodeFiles): string[] {

@@ -1,6 +1,6 @@
 /** What producers get from a node whose gateway has nothing to do, and from one without a gateway. */
 
-import { inTurn } from '../../cli/millrace/bench/scenarios/runner.ts';
+import { inTurn } from '../../cli/millrace/bench/scenarios/rounds.ts';
 import { freePort } from '../../test/support/nodes/free-port.ts';
 import { type Broker, startBroker, stopBrokers } from '../brokers.ts';
 import type { Load } from '../load/load.ts';

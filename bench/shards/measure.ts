@@ -1,6 +1,6 @@
 /** The order of a run: rest, the warm-up of all loads, and then the rounds of each row with the sides in turn. */
 
-import { inTurn } from '../../cli/millrace/bench/scenarios/runner.ts';
+import { inTurn } from '../../cli/millrace/bench/scenarios/rounds.ts';
 import { monitorMachine } from '../doubts.ts';
 import { pause } from '../load/waiting.ts';
 import type { Progress } from '../progress.ts';

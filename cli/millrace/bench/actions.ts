@@ -1,24 +1,23 @@
 /** What the subcommands of `millrace bench` do. Each throws CommandError. */
+
 import type { Command } from 'commander';
-import { sizeText } from '../../../operations/size-text.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { CommandSignals, HangUpSignal } from '../../kit/stop-signals.ts';
 import type { CommonOptions, Context } from '../context.ts';
-import { replicasOn } from './cluster/target.ts';
-import { limits } from './limits.ts';
-import type { Workload } from './load/workload.ts';
-import { defaultTiming, type TargetFlags, type TimingFlags, type WorkloadFlags } from './options.ts';
+import { defaultTiming, fleetTiming, type TargetFlags, type TimingFlags, type WorkloadFlags } from './options.ts';
 import { baseFor, present } from './output.ts';
 import { stressTest } from './partitions/stress-test.ts';
 import { compared, concatenated, merged } from './results/combine.ts';
 import { readReport } from './results/report.ts';
 import { tablesOf } from './results/tables.ts';
+import { defaultBacklog, measureBacklog } from './scenarios/backlog.ts';
 import { claimsMatching, measureClaims } from './scenarios/claims.ts';
+import { type FleetFlags, fleetWorkload, measureFleet } from './scenarios/fleet.ts';
 import { measureLatency } from './scenarios/latency.ts';
-import { readWorkloadFile, type WorkloadFile } from './scenarios/openmessaging.ts';
+import { readWorkloadFile } from './scenarios/openmessaging.ts';
 import { Runner, type Timing } from './scenarios/runner.ts';
 import { Session } from './session.ts';
-import { sessionOptionsOf, workloadOf } from './settings.ts';
+import { type NodeDefaults, sessionOptionsOf, workloadOf } from './settings.ts';
 
 type LoadFlags = TargetFlags & TimingFlags & WorkloadFlags;
 
@@ -34,7 +33,7 @@ export async function run(context: Context, command: Command): Promise<void> {
   if (flags.startAt !== undefined) {
     throw new CommandError('--start-at needs `produce`, `consume`, `latency --rate` or --workload');
   }
-  await inSession(context, command, 1, async (session) => {
+  await inSession(context, command, { nodes: 1 }, async (session) => {
     const runner = new Runner(session, timingOf(flags));
     await runner.add({ name: 'Highest throughput', kind: 'throughput', workload: { ...workload, rate: null } });
     await measureLatency(runner, workload, flags.slo);
@@ -47,7 +46,7 @@ export async function throughput(context: Context, command: Command, kind: 'prod
   if (kind === 'consume' && workload.rate !== null) {
     throw new CommandError('`consume` reads as fast as it can; `latency --rate` consumes at a fixed rate');
   }
-  await inSession(context, command, 1, async (session) => {
+  await inSession(context, command, { nodes: 1 }, async (session) => {
     await new Runner(session, timingOf(flags)).add({
       name: kind === 'produce' ? 'Produce' : 'Consume',
       kind,
@@ -60,8 +59,29 @@ export async function latency(context: Context, command: Command): Promise<void>
   const flags = command.optsWithGlobals<LoadFlags>();
   const workload = workloadOf(flags);
   if (flags.startAt !== undefined && workload.rate === null) throw new CommandError('--start-at needs --rate');
-  await inSession(context, command, 1, (session) => {
+  await inSession(context, command, { nodes: 1 }, (session) => {
     return measureLatency(new Runner(session, timingOf(flags)), workload, flags.slo);
+  });
+}
+
+export async function fleet(context: Context, command: Command): Promise<void> {
+  const flags = command.optsWithGlobals<FleetFlags>();
+  const workload = fleetWorkload(flags);
+  await inSession(context, command, { nodes: 3, isSecured: true }, (session) => {
+    return measureFleet(new Runner(session, timingOf(flags, fleetTiming)), workload, flags);
+  });
+}
+
+export async function backlog(context: Context, command: Command): Promise<void> {
+  const flags = command.optsWithGlobals<LoadFlags & { backlog?: number }>();
+  const workload = workloadOf(flags, { rate: defaultBacklog.rate });
+  await inSession(context, command, { nodes: 1 }, (session) => {
+    return measureBacklog(
+      new Runner(session, timingOf(flags)),
+      'Backlog',
+      workload,
+      flags.backlog ?? defaultBacklog.bytes,
+    );
   });
 }
 
@@ -72,14 +92,18 @@ export async function claims(context: Context, command: Command): Promise<void> 
     const rows = chosen.map(({ id, name, published }) => ({ name: id, workload: name, published: published ?? null }));
     return context.print(rows, flags.format);
   }
-  await inSession(context, command, 3, (session) => measureClaims(new Runner(session, timingOf(flags)), chosen));
+  await inSession(context, command, { nodes: 3 }, (session) =>
+    measureClaims(new Runner(session, timingOf(flags)), chosen),
+  );
 }
 
 export async function partitions(context: Context, command: Command, given: readonly number[]): Promise<void> {
   type Flags = { steps: number; replicas?: number; inUse?: number; reassign?: number; maxLatency?: number };
   const { steps, replicas = null, inUse, reassign = 0, maxLatency } = command.opts<Flags>();
   if (reassign > 0 && hasServer(command)) throw new CommandError('--reassign cannot be used with --server');
-  await inSession(context, command, 1, (session) => {
+  // Otherwise a node that has rejoined would wait up to five minutes for its leadership.
+  const properties = { 'leader.imbalance.check.interval.seconds': '2' };
+  await inSession(context, command, { nodes: 1, properties }, (session) => {
     const place = session.targets.every(({ local }) => local !== null) ? 'local' : 'remote';
     const counts = given.length > 0 ? given : [defaultPartitionCounts[place]];
     return stressTest(session, { counts, steps, replicas, inUse, reassigned: reassign, maxLatencyMs: maxLatency });
@@ -110,36 +134,27 @@ export function report(context: Context, command: Command, paths: readonly strin
 
 async function runFile(context: Context, command: Command, path: string): Promise<void> {
   const flags = command.optsWithGlobals<LoadFlags>();
-  const file = readWorkloadFile(path, flags.payload !== undefined);
+  const file = readWorkloadFile(path, (flags.payload ?? flags.payloadLines) !== undefined);
   const workload = workloadOf(flags, file.workload);
   const rounds = Math.max(1, Math.round(file.seconds / workloadFileRoundSeconds));
   const defaults = { rounds, seconds: Math.max(1, file.seconds / rounds), warmUpSeconds: file.warmUpSeconds };
-  await inSession(context, command, 1, async (session) => {
-    if (file.backlogBytes > 0) return drainBacklog(session, flags, file, workload);
+  await inSession(context, command, { nodes: 1 }, async (session) => {
+    if (file.backlogBytes > 0) {
+      const once = timingOf(flags, { ...defaultTiming, rounds: 1, warmUpSeconds: 0 });
+      return measureBacklog(new Runner(session, once), file.name, workload, file.backlogBytes);
+    }
     const runner = new Runner(session, timingOf(flags, defaults));
     if (flags.slo !== undefined) await measureLatency(runner, workload, flags.slo);
     else await runner.add({ name: file.name, kind: 'end-to-end', workload });
   });
 }
 
-async function drainBacklog(session: Session, flags: LoadFlags, file: WorkloadFile, workload: Workload): Promise<void> {
-  const { name, backlogBytes: maxBytes } = file;
-  const neededBytes = maxBytes * replicasOn(session.targets, workload.replicas);
-  if (session.targets.some(({ disk }) => disk.maxBytes < neededBytes)) {
-    throw new CommandError(
-      `the backlog of ${name} takes ${sizeText(neededBytes)}, which is more than --max-disk allows`,
-    );
-  }
-  session.warnings.push('The producers stopped while the consumers drained the backlog.');
-  const timing = { ...timingOf(flags, { ...defaultTiming, rounds: 1 }), seconds: limits.seconds, warmUpSeconds: 0 };
-  await new Runner(session, timing).add({ name, kind: 'throughput', workload, maxBytes });
-}
-
-function timingOf({ seconds, rounds, warmUp, startAt }: TimingFlags, defaults = defaultTiming): Timing {
+function timingOf({ seconds, rounds, warmUp, againstWarmUp, startAt }: TimingFlags, defaults = defaultTiming): Timing {
   return {
     seconds: seconds ?? defaults.seconds,
     rounds: rounds ?? defaults.rounds,
     warmUpSeconds: warmUp ?? defaults.warmUpSeconds,
+    secondWarmUpSeconds: againstWarmUp,
     startAtMs: startAt,
   };
 }
@@ -151,11 +166,11 @@ function hasServer(command: Command): boolean {
 async function inSession(
   context: Context,
   command: Command,
-  defaultNodes: number,
+  defaults: NodeDefaults,
   work: (session: Session) => Promise<void>,
 ): Promise<void> {
   const flags = command.optsWithGlobals<TargetFlags & TimingFlags>();
-  const options = sessionOptionsOf({ flags, hasServer: hasServer(command), defaultNodes }, context.streams.stderr);
+  const options = sessionOptionsOf({ flags, hasServer: hasServer(command), defaults }, context.streams.stderr);
   const base = baseFor(flags.out);
   using signals = new CommandSignals();
   using hangUp = new HangUpSignal();

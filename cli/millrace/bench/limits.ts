@@ -1,6 +1,8 @@
 /** Bounds on options and workload files, which keep the generator's memory and connections in check. */
 export const limits = {
   recordBytes: 16 * 1024 * 1024,
+  /** Further lines of a payload file are not used. */
+  payloadLines: 10_000,
   batchBytes: 4 * 1024 * 1024,
   /** Of a workload, over all its topics. */
   partitions: 100_000,

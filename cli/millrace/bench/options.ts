@@ -7,10 +7,15 @@ import { defaultWorkload, type Workload } from './load/workload.ts';
 import type { Slo } from './scenarios/latency.ts';
 
 export const defaultTiming = { seconds: 3, rounds: 5, warmUpSeconds: 15 };
+/** A round covers two offset commits of each group. */
+export const fleetTiming = { seconds: 10, rounds: 5, warmUpSeconds: 30 };
 
 export interface TargetFlags extends CommonOptions {
   readonly against?: string;
   readonly againstConfig?: string;
+  readonly home?: string;
+  readonly againstHome?: string;
+  readonly security?: 'tls' | 'none';
   readonly names?: readonly string[];
   readonly nodes?: number;
   readonly dir?: string;
@@ -25,6 +30,7 @@ export interface TimingFlags {
   readonly seconds?: number;
   readonly rounds?: number;
   readonly warmUp?: number;
+  readonly againstWarmUp?: number;
   readonly threads?: number;
   readonly startAt?: number;
 }
@@ -35,6 +41,7 @@ export interface WorkloadFlags {
   readonly linger?: number;
   readonly compression?: Workload['compression'];
   readonly payload?: string;
+  readonly payloadLines?: string;
   readonly keys?: boolean;
   readonly acks?: 'all' | '-1' | '1' | '0';
   readonly idempotence?: boolean;
@@ -52,11 +59,14 @@ export interface WorkloadFlags {
 
 export function withClusterOptions(command: Command, defaultNodes: number): Command {
   const nodes = `without --server: how many nodes to start (default: ${defaultNodes})`;
+  const againstHome = 'also start and measure the same nodes from this installation of Apache Kafka or Millrace';
   const maxDisk = 'the most that all replicas may take on disk (default: a quarter of the free space)';
   return command
     .optionsGroup('Cluster options:')
     .option('--against <host:port>', 'also measure this cluster, in alternating rounds')
     .option('--against-config <file>', 'client properties for that cluster (default: those of --command-config)')
+    .addOption(new Option('--against-home <directory>', againstHome).conflicts('against'))
+    .option('--home <directory>', 'without --server: start the nodes from this installation instead')
     .option('--names <first,second>', 'the names of the clusters in the results', (text) => text.split(','))
     .option('--nodes <count>', nodes, wholeNumber(1, clusterLimits.nodes - 1))
     .option('--dir <directory>', 'without --server: where the nodes keep their data (default: the temporary directory)')
@@ -69,14 +79,26 @@ export function withClusterOptions(command: Command, defaultNodes: number): Comm
     .option('--no-out', 'write no files');
 }
 
-export function withTimingOptions(command: Command): Command {
-  const { seconds, rounds, warmUpSeconds } = defaultTiming;
+export function withSecurityOption(command: Command, byDefault: 'tls' | 'none'): Command {
+  const description = `without --server: tls is mutual TLS on all listeners, with ACLs (default: ${byDefault})`;
+  return command
+    .optionsGroup('Cluster options:')
+    .addOption(new Option('--security <kind>', description).choices(['tls', 'none']));
+}
+
+export function withTimingOptions(command: Command, defaults = defaultTiming): Command {
+  const { seconds, rounds, warmUpSeconds } = defaults;
   const warmUp = `the minimum warm-up, which continues until its rounds agree (default: ${warmUpSeconds})`;
   return command
     .optionsGroup('Timing options:')
     .option('--seconds <seconds>', `the length of a round (default: ${seconds})`, decimal(0.05, limits.seconds))
     .option('--rounds <count>', `the number of measured rounds (default: ${rounds})`, wholeNumber(1, limits.rounds))
     .option('--warm-up <seconds>', warmUp, decimal(0, limits.seconds))
+    .option(
+      '--against-warm-up <seconds>',
+      'the minimum warm-up of the second cluster, if it differs',
+      decimal(0, limits.seconds),
+    )
     .option('--threads <count>', 'generator threads (default: half of the cores)', wholeNumber(1, limits.threads))
     .option('--start-at <time>', 'start the measured rounds at this ISO 8601 time, to merge several hosts', time);
 }
@@ -92,7 +114,10 @@ export function withWorkloadOptions(command: Command): Command {
     .option('--batch-size <bytes>', batchSize, size(0, limits.batchBytes))
     .option('--linger <time>', 'how long a record waits for its batch to fill (default: 0ms)', durationMs)
     .addOption(new Option('--compression <codec>', 'the compression codec (default: none)').choices(codecs))
-    .option('--payload <kind>', 'text (compresses by half), random, or a file with the value (default: text)')
+    .option('--payload <kind>', 'text (compresses by half), json, random, or a file with the value (default: text)')
+    .addOption(
+      new Option('--payload-lines <file>', 'a file with one value on each line').conflicts(['payload', 'recordSize']),
+    )
     .option('--keys', 'give the records keys, which spreads them over all partitions')
     .addOption(new Option('--acks <acks>', 'the acknowledgements (default: all)').choices(['all', '-1', '1', '0']))
     .option('--idempotence', 'use idempotent producers (default: with --acks all)')
@@ -109,6 +134,23 @@ export function withWorkloadOptions(command: Command): Command {
       'records per second over all producers (default: the highest)',
       wholeNumber(1, limits.rate),
     );
+}
+
+export function withFleetOptions(command: Command): Command {
+  const count = wholeNumber(1, limits.partitions);
+  const rates = (text: string): number[] => [
+    ...new Set(text.split(',').map((each) => wholeNumber(1, limits.rate)(each))),
+  ];
+  return command
+    .optionsGroup('Workload options:')
+    .option('--rate <records,...>', 'measure at these rates (default: 3000, and then --slo p99=50ms)', rates)
+    .option('--slo <percentile=time>', 'search for the highest rate that meets this latency', slo)
+    .option('--topics <count>', 'the number of topics (default: 10)', count)
+    .option('--partitions <count>', 'partitions per topic (default: 30)', count)
+    .addOption(replicasOption())
+    .option('--topic-config <key=value>', 'a config of the topics; may be repeated', collect)
+    .option('--producers <count>', 'the number of producers (default: five per topic)', wholeNumber(1, limits.clients))
+    .option('--groups <count>', 'consumer groups per topic (default: 2)', wholeNumber(1, limits.subscriptions));
 }
 
 export function replicasOption(): Option {

@@ -8,8 +8,15 @@ import type { Streams } from '../../kit/command.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { isConfirmed } from '../../kit/confirm.ts';
 import { LocalNodes } from './cluster/local-nodes.ts';
-import { describeMachine } from './cluster/process-stats.ts';
-import { type BenchTarget, connectTarget, isOnThisHost, otherTopicsOn } from './cluster/target.ts';
+import { currentCommit, describeMachine, fileSystemOf } from './cluster/process-stats.ts';
+import {
+  type BenchTarget,
+  connectTarget,
+  isOnThisHost,
+  mayHideTopics,
+  replicasOn,
+  visibleTopicsOn,
+} from './cluster/target.ts';
 import { Generator } from './load/generator.ts';
 import { Monitor } from './monitor.ts';
 import type { BenchReport, MeasuredCluster, Measurement } from './results/report.ts';
@@ -18,16 +25,22 @@ import { totalOf } from './results/summary.ts';
 export interface RemoteCluster {
   readonly bootstrap: string;
   readonly configFile?: string | undefined;
-  /** Its name in the results. The default is `bootstrap`. */
-  readonly name?: string | undefined;
+  /** Its name in the results. */
+  readonly name: string;
+}
+
+/** Nodes that the benchmark starts. */
+export interface OwnCluster {
+  readonly name: string;
+  /** The installation that they run from, if it is not this one. */
+  readonly home?: string | undefined;
 }
 
 export interface SessionOptions {
-  /** The name of the benchmark's own nodes in the results. */
-  readonly name?: string | undefined;
-  /** Null: the benchmark starts nodes of its own. */
-  readonly server: RemoteCluster | null;
-  readonly against: RemoteCluster | null;
+  /** One cluster, or two that take turns. */
+  readonly clusters: readonly (RemoteCluster | OwnCluster)[];
+  /** Whether the benchmark's own nodes use TLS and ACLs. */
+  readonly isSecured: boolean;
   readonly nodes: number;
   readonly directory?: string | undefined;
   readonly nodeProperties: Readonly<Record<string, string>>;
@@ -50,7 +63,7 @@ export class Session {
   targets: BenchTarget[] = [];
   private readonly streams: Streams;
   private readonly clusters = new Map<string, MeasuredCluster>();
-  private local: LocalNodes | null = null;
+  private readonly locals: LocalNodes[] = [];
 
   constructor(options: SessionOptions, streams: Streams, signal: AbortSignal) {
     this.options = options;
@@ -62,7 +75,7 @@ export class Session {
 
   /** A failure after the first measurement is part of the report. Before it, it is thrown as a CommandError. */
   async run(work: () => Promise<void>): Promise<BenchReport> {
-    const startedAt = new Date().toISOString();
+    const header = reportHeader();
     const interrupt = (): void => void this.interrupt();
     this.signal.addEventListener('abort', interrupt);
     try {
@@ -78,27 +91,33 @@ export class Session {
     if (this.measurements.length === 0 && !this.signal.aborted) {
       throw new CommandError([...this.warnings, ...this.failures].join('\n'));
     }
-    return this.report(startedAt);
+    return this.report(header);
   }
 
   /** Replaces the benchmark's own nodes with empty ones. */
   async renewLocal(): Promise<void> {
-    await this.targets.shift()?.client.close();
-    await this.local?.[Symbol.asyncDispose]();
-    this.targets.unshift(await this.startLocal());
+    for (const [index, { client, local }] of this.targets.entries()) {
+      if (local === null) continue;
+      await client.close();
+      await local[Symbol.asyncDispose]();
+      this.targets[index] = await this.startLocal(this.options.clusters[index]);
+    }
   }
 
   private async connect(): Promise<void> {
-    const { server, against, topicPrefix, maxDiskBytes, waitMs } = this.options;
-    if (server === null) this.targets.push(await this.startLocal());
-    for (const remote of [server, against].filter((each) => each !== null)) {
-      const name = remote.name ?? remote.bootstrap;
-      if (this.targets.some(({ facts }) => facts.name === name)) throw new CommandError(`both clusters are ${name}`);
-      const { stderr } = this.streams;
-      const target = await connectTarget({ ...remote, name, topicPrefix, maxDiskBytes, waitMs, stderr });
+    const { clusters, topicPrefix, maxDiskBytes, waitMs } = this.options;
+    const { stderr } = this.streams;
+    for (const cluster of clusters) {
+      const target =
+        'bootstrap' in cluster
+          ? await connectTarget({ ...cluster, topicPrefix, maxDiskBytes, waitMs, stderr })
+          : await this.startLocal(cluster);
       this.targets.push(target);
       this.signal.throwIfAborted();
-      if (!this.options.isConfirmed) await this.confirm(target);
+      if (target.local === null) await this.checkRemote(target);
+    }
+    if (this.locals.some(({ directory }) => fileSystemOf(directory) === 'tmpfs')) {
+      this.warnings.push('The logs were in memory. Use --dir to put them on a disk.');
     }
     for (const { facts, topics, disk } of this.targets) {
       this.clusters.set(facts.name, facts);
@@ -110,19 +129,43 @@ export class Session {
     }
   }
 
-  private async startLocal(): Promise<BenchTarget> {
+  private async startLocal({ name, home }: OwnCluster): Promise<BenchTarget> {
     const { nodes: count, directory: parent = tmpdir(), nodeProperties: properties, ...options } = this.options;
-    this.monitor.step(`Starting ${countText(count, 'node')}`);
-    const local = await LocalNodes.start({ count, parent, properties });
-    this.local = local;
+    this.monitor.step(`Starting ${countText(count, 'node')}${home === undefined ? '' : ` of ${name}`}`);
+    const securedPrefix = options.isSecured ? options.topicPrefix : undefined;
+    const local = await LocalNodes.start({ count, parent, properties, home, securedPrefix });
+    this.locals.push(local);
     this.signal.throwIfAborted();
-    return connectTarget({ ...options, name: options.name ?? 'Millrace', bootstrap: local.bootstrap, local });
+    return connectTarget({
+      ...options,
+      name,
+      bootstrap: local.bootstrap,
+      configFile: local.security?.clientFile,
+      local,
+    });
   }
 
-  private async confirm(target: BenchTarget): Promise<void> {
-    const others = await otherTopicsOn(target, this.options.topicPrefix);
-    if (others.length === 0) return;
-    const found = `${target.facts.name} has ${countText(others.length, 'other topic')}, such as ${others[0]}.`;
+  private async checkRemote(target: BenchTarget): Promise<void> {
+    const { name } = target.facts;
+    const prefix = `${this.options.topicPrefix}-`;
+    const topics = await visibleTopicsOn(target);
+    const { left = [], others = [] } = Object.groupBy(topics, (each) => (each.startsWith(prefix) ? 'left' : 'others'));
+    if (left.length > 0) {
+      const runs = [...new Set(left.map((topic) => topic.replace(/[^-]*$/, '*')))].join(', ');
+      this.warnings.push(
+        `${name} has ${countText(left.length, 'topic')} of other runs: ${runs}. Delete them if those runs have ended.`,
+      );
+    }
+    if (!this.options.isConfirmed) {
+      if (others.length > 0)
+        await this.confirm(`${name} has ${countText(others.length, 'other topic')}, such as ${others[0]}.`);
+      else if (await mayHideTopics(target))
+        await this.confirm(`${name} may have topics that ACLs hide from this user.`);
+    }
+    await target.topics.probe(replicasOn([target], null), this.signal);
+  }
+
+  private async confirm(found: string): Promise<void> {
     this.monitor.note(`${found} The benchmark will saturate it and slow down its clients. Continue? (y/n)`);
     if (!(await isConfirmed(this.streams.stdin, this.signal))) {
       throw new CommandError('Nothing was measured. Use --yes to run without this prompt.');
@@ -132,11 +175,11 @@ export class Session {
   /** Requests to other clusters are left to finish, so that no topic is created after the clean-up. */
   private async interrupt(): Promise<void> {
     this.monitor.note('Stopping and cleaning up. Press Ctrl-C again to exit at once.');
-    const own = this.targets.find(({ local }) => local !== null);
+    const own = this.targets.filter(({ local }) => local !== null);
     await Promise.all([
       this.generator[Symbol.asyncDispose](),
-      own?.client.close(),
-      this.local?.[Symbol.asyncDispose](),
+      ...own.map(({ client }) => client.close()),
+      ...this.locals.map((local) => local[Symbol.asyncDispose]()),
     ]);
   }
 
@@ -151,26 +194,38 @@ export class Session {
       }
       await client.close();
     }
-    await this.local?.[Symbol.asyncDispose]();
+    for (const local of this.locals) await local[Symbol.asyncDispose]();
     this.monitor[Symbol.dispose]();
   }
 
-  private report(startedAt: string): BenchReport {
-    const { cpu, cores, memoryMb, system, node } = describeMachine();
-    const { lost, duplicates } = totalOf(this.measurements.map(({ verified }) => verified));
+  private report(header: ReturnType<typeof reportHeader>): BenchReport {
+    const { lost, duplicates, reordered = 0 } = totalOf(this.measurements.map(({ verified }) => verified));
     const faults = `The consumers missed ${countText(lost, 'record')} and found ${countText(duplicates, 'duplicate')}.`;
     return {
-      format: 1,
-      version: manifest.version,
-      startedAt,
-      generators: [`${cpu} × ${cores}, ${Math.round(memoryMb / 1024)} GB, ${system}, Node ${node}`],
+      ...header,
       clusters: [...this.clusters.values()],
       measurements: this.measurements,
       timelines: this.monitor.timelines,
       warnings: this.warnings,
-      failures: [...(lost + duplicates > 0 ? [faults] : []), ...this.failures],
+      failures: [
+        ...(lost + duplicates > 0 ? [faults] : []),
+        ...(reordered > 0 ? [`The consumers read ${countText(reordered, 'record')} out of order.`] : []),
+        ...this.failures,
+      ],
     };
   }
+}
+
+/** The fields of a report that say when, where and with which code a run starts. */
+export function reportHeader() {
+  const { cpu, cores, memoryMb, system, node } = describeMachine();
+  return {
+    format: 1,
+    version: manifest.version,
+    commit: currentCommit(),
+    startedAt: new Date().toISOString(),
+    generators: [`${cpu} × ${cores}, ${Math.round(memoryMb / 1024)} GB, ${system}, Node ${node}`],
+  } as const;
 }
 
 /** Whether the cluster or the user caused the error, rather than a bug. */

@@ -1,12 +1,15 @@
 /** Turns command-line options into a workload and the options of a session. Throws CommandError. */
+import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { basename, resolve } from 'node:path';
 import { CommandError } from '../../kit/command-error.ts';
 import { keyAndValue, waitMsFor } from '../context.ts';
+import { startScriptOf } from './cluster/local-nodes.ts';
 import { fixedConfigs } from './cluster/topics.ts';
 import { limits } from './limits.ts';
 import { defaultWorkload, type Workload } from './load/workload.ts';
 import type { TargetFlags, TimingFlags, WorkloadFlags } from './options.ts';
-import { readBytes } from './results/report.ts';
+import { readBytes, readText } from './results/report.ts';
 import type { SessionOptions } from './session.ts';
 
 /** A broker remembers this many batches of an idempotent producer. */
@@ -36,7 +39,7 @@ export function workloadOf(flags: WorkloadFlags & TimingFlags, base: Partial<Wor
     producers: flags.producers,
     consumers: flags.consumers,
     rate: flags.slo === undefined ? flags.rate : null,
-    ...payloadOf(flags.payload),
+    ...(flags.payloadLines === undefined ? payloadOf(flags.payload) : linesOf(flags.payloadLines)),
   };
   const clients = Math.max(defaultWorkload.producers, threadsOf(flags));
   const defined = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
@@ -46,9 +49,21 @@ export function workloadOf(flags: WorkloadFlags & TimingFlags, base: Partial<Wor
 function payloadOf(kind: string | undefined): Partial<Workload> {
   if (kind === undefined) return {};
   if (kind === 'text' || kind === 'random') return { payload: { randomShare: kind === 'text' ? null : 1 } };
+  if (kind === 'json' && !existsSync(kind)) return { payload: { randomShare: null, isJson: true } };
   const bytes = readBytes(kind, limits.recordBytes);
   if (bytes.length === 0) throw new CommandError(`the payload file ${kind} is empty`);
   return { payload: { randomShare: null, bytes }, recordBytes: bytes.length };
+}
+
+function linesOf(path: string): Partial<Workload> {
+  const encoder = new TextEncoder();
+  const texts = readText(path, limits.recordBytes)
+    .split(/\r?\n/)
+    .filter((line) => line !== '');
+  if (texts.length === 0) throw new CommandError(`the payload file ${path} is empty`);
+  const lines = texts.slice(0, limits.payloadLines).map((line) => encoder.encode(line));
+  const recordBytes = Math.ceil(lines.reduce((sum, { length }) => sum + length, 0) / lines.length);
+  return { payload: { randomShare: null, lines }, recordBytes };
 }
 
 function checked(workload: Workload, { recordSize }: WorkloadFlags): Workload {
@@ -66,6 +81,7 @@ function checked(workload: Workload, { recordSize }: WorkloadFlags): Workload {
       `a workload has at most ${limits.partitions} partitions; \`millrace bench partitions\` tests more`,
     Math.max(producers, consumers * subscriptions) > limits.clients &&
       `a workload has at most ${limits.clients} producers and as many consumers`,
+    workload.hasGroups && producers % workload.topics !== 0 && '--producers must be a multiple of --topics',
     fixed !== undefined && `${fixed[0]} must be ${fixed[1]}, or the consumers could not recognize the batches`,
   ];
   const fault = faults.find((each) => each !== false);
@@ -73,38 +89,58 @@ function checked(workload: Workload, { recordSize }: WorkloadFlags): Workload {
   return workload;
 }
 
+/** How a subcommand runs the benchmark's own nodes, unless options say otherwise. */
+export interface NodeDefaults {
+  readonly nodes: number;
+  readonly isSecured?: boolean;
+  readonly properties?: Readonly<Record<string, string>>;
+}
+
 export interface Invocation {
   readonly flags: TargetFlags & TimingFlags;
   /** Whether --server or MILLRACE_SERVER is set. */
   readonly hasServer: boolean;
-  readonly defaultNodes: number;
+  readonly defaults: NodeDefaults;
 }
 
-export function sessionOptionsOf({ flags, hasServer, defaultNodes }: Invocation, stderr: object): SessionOptions {
-  const { against, againstConfig, commandConfig, names = [] } = flags;
-  const local = (['nodes', 'dir', 'override'] as const).find((flag) => flags[flag] !== undefined);
+export function sessionOptionsOf({ flags, hasServer, defaults }: Invocation, stderr: object): SessionOptions {
+  const { against, againstConfig, commandConfig } = flags;
+  const local = (['nodes', 'dir', 'override', 'home', 'security'] as const).find((flag) => flags[flag] !== undefined);
   if (hasServer && local !== undefined) throw new CommandError(`--${local} cannot be used with --server`);
+  if (hasServer && flags.againstHome !== undefined)
+    throw new CommandError('--against-home cannot be used with --server');
   if (against === undefined && againstConfig !== undefined) throw new CommandError('--against-config needs --against');
   if (!hasServer && against === undefined && commandConfig !== undefined) {
     throw new CommandError('--command-config needs --server: without it, the benchmark starts a broker of its own');
   }
   const waitSeconds = ((flags.startAt ?? Number.NaN) - Date.now()) / 1000;
   if (waitSeconds < 0 || waitSeconds > limits.seconds) throw new CommandError('--start-at must be within the next day');
-  const [name, otherName] = names.map((each) => each.trim() || undefined);
   return {
-    name,
-    server: hasServer ? { bootstrap: flags.server, configFile: commandConfig, name } : null,
-    against:
-      against === undefined
-        ? null
-        : { bootstrap: against, configFile: againstConfig ?? commandConfig, name: otherName },
-    nodes: flags.nodes ?? defaultNodes,
+    clusters: clustersOf(flags, hasServer),
+    isSecured: flags.security === undefined ? defaults.isSecured === true : flags.security === 'tls',
+    nodes: flags.nodes ?? defaults.nodes,
     directory: flags.dir,
-    nodeProperties: Object.fromEntries((flags.override ?? []).map(keyAndValue)),
+    nodeProperties: { ...defaults.properties, ...Object.fromEntries((flags.override ?? []).map(keyAndValue)) },
     topicPrefix: flags.topicPrefix,
     maxDiskBytes: flags.maxDisk,
     threads: threadsOf(flags),
     waitMs: waitMsFor(flags.wait, stderr),
     isConfirmed: flags.yes === true,
   };
+}
+
+function clustersOf(flags: TargetFlags, hasServer: boolean): SessionOptions['clusters'] {
+  const { server, against, againstHome, commandConfig, againstConfig = commandConfig, names = [] } = flags;
+  const own = (home: string | undefined) => {
+    if (home === undefined) return { name: 'Millrace' };
+    if (!existsSync(startScriptOf(home))) throw new CommandError(`${home} has no bin/kafka-server-start.sh`);
+    return { name: basename(resolve(home)), home };
+  };
+  const clusters = [
+    hasServer ? { name: server, bootstrap: server, configFile: commandConfig } : own(flags.home),
+    ...(against === undefined ? [] : [{ name: against, bootstrap: against, configFile: againstConfig }]),
+    ...(againstHome === undefined ? [] : [own(againstHome)]),
+  ].map((cluster, index) => ({ ...cluster, name: names[index]?.trim() || cluster.name }));
+  if (clusters[0].name === clusters[1]?.name) throw new CommandError(`both clusters are ${clusters[0].name}`);
+  return clusters;
 }

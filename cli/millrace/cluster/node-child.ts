@@ -17,8 +17,8 @@ export class NodeChild {
    * The node has a process group of its own, so that keys typed at the terminal (Ctrl-C) reach it only through this
    * process.
    */
-  constructor(command: readonly string[], events: ChildEvents) {
-    const child = spawn(command[0], command.slice(1), { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+  constructor(command: readonly string[], events: ChildEvents, env = process.env) {
+    const child = spawn(command[0], command.slice(1), { env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
     this.child = child;
     for (const stream of [child.stdout, child.stderr]) createInterface({ input: stream }).on('line', events.line);
     this.ended = new Promise((resolve) => {

@@ -3,16 +3,21 @@ import { limits } from '../bench/limits.ts';
 import {
   decimal,
   durationMs,
+  fleetTiming,
   replicasOption,
+  size,
   sloOption,
   withClusterOptions,
+  withFleetOptions,
+  withSecurityOption,
   withTimingOptions,
   withWorkloadOptions,
 } from '../bench/options.ts';
 import { type Context, wholeNumber } from '../context.ts';
 
 const actions = () => import('../bench/actions.ts');
-const withLoadOptions = (command: Command) => withWorkloadOptions(withTimingOptions(withClusterOptions(command, 1)));
+const withLoadOptions = (command: Command) =>
+  withWorkloadOptions(withTimingOptions(withSecurityOption(withClusterOptions(command, 1), 'none')));
 
 export function addBench(program: Command, context: Context): void {
   const bench = program
@@ -34,6 +39,7 @@ export function addBench(program: Command, context: Context): void {
     .description('measure end-to-end latency at --rate, or at 50% and 90% of the highest rate')
     .addOption(sloOption())
     .action(async (_, command: Command) => (await actions()).latency(context, command));
+  addProductionLoads(bench, context);
   addPartitions(bench, context);
   const claims = bench
     .command('claims')
@@ -44,6 +50,17 @@ export function addBench(program: Command, context: Context): void {
     await (await actions()).claims(context, command);
   });
   addResultCommands(bench, context);
+}
+
+function addProductionLoads(bench: Command, context: Context): void {
+  const secured = (name: string) => withSecurityOption(withClusterOptions(bench.command(name), 3), 'tls');
+  withFleetOptions(withTimingOptions(secured('fleet'), fleetTiming))
+    .description('measure an ordinary cluster: many topics, small keyed batches, and consumer groups')
+    .action(async (_, command: Command) => (await actions()).fleet(context, command));
+  withLoadOptions(bench.command('backlog'))
+    .description('measure how fast consumers drain a backlog while producers go on at --rate (default: 10000)')
+    .option('--backlog <bytes>', 'the size of the backlog in one replica (default: 1GB)', size(1e5, 1e15))
+    .action(async (_, command: Command) => (await actions()).backlog(context, command));
 }
 
 function addPartitions(bench: Command, context: Context): void {

@@ -1,18 +1,23 @@
 /** Nodes that the benchmark starts itself, as processes with a temporary directory. */
+
 import { randomInt } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { CommandError } from '../../../kit/command-error.ts';
 import { installation } from '../../../kit/installation.ts';
-import { bootstrapServers, layOut, layoutProperties } from '../../cluster/layout.ts';
+import { bootstrapServers, type LocalNode, layOut, layoutProperties } from '../../cluster/layout.ts';
 import { NodeChild } from '../../cluster/node-child.ts';
 import { formatNode, type PreparedCluster, prepareCluster } from '../../cluster/prepare.ts';
-import { cpuSeconds, residentMb } from './process-stats.ts';
+import { cpuSeconds, fileSystemOf, residentMb } from './process-stats.ts';
+import { LocalSecurity, writeProperties } from './security.ts';
+import { type NodeWatchdog, startWatchdog } from './watchdog.ts';
 
 /** Below the ports that systems assign to outgoing connections, so that a node can restart on its own. */
 const portRange = { min: 20_000, max: 30_000 };
 const keptLines = 20;
+/** What Millrace and Apache Kafka log when they accept clients. */
+const servingLine = /serving on |Kafka Server started/;
 
 const benchProperties = {
   'millrace.metrics.listener': '',
@@ -20,8 +25,6 @@ const benchProperties = {
   // Deleting the topic of a round makes room for the next.
   'log.segment.delete.delay.ms': '100',
   'log.initial.task.delay.ms': '100',
-  // Otherwise a node that has rejoined would wait up to five minutes for its leadership.
-  'leader.imbalance.check.interval.seconds': '2',
 };
 
 export interface LocalOptions {
@@ -29,10 +32,19 @@ export interface LocalOptions {
   /** The directory in which the temporary one is created. */
   readonly parent: string;
   readonly properties: Readonly<Record<string, string>>;
+  /** An installation of Apache Kafka or Millrace to start instead of this one. */
+  readonly home?: string | undefined;
+  /** If it is set, all listeners use TLS, and ACLs allow the load the topics and groups with this prefix. */
+  readonly securedPrefix?: string | undefined;
 }
 
 export class LocalNodes implements AsyncDisposable {
-  private readonly directory: string;
+  readonly directory: string;
+  readonly security: LocalSecurity | null;
+  /** How the nodes run, in words. */
+  readonly setup: string;
+  private readonly command: readonly string[];
+  private readonly watchdog: NodeWatchdog;
   private readonly properties: Readonly<Record<string, string>>;
   private readonly children = new Map<number, NodeChild>();
   /** The last reading of each process, including those that have ended. */
@@ -40,13 +52,26 @@ export class LocalNodes implements AsyncDisposable {
   private prepared: PreparedCluster = { clusterId: '', nodes: [], isOld: false };
   private isDisposed = false;
 
-  private constructor({ parent, properties }: LocalOptions) {
+  private constructor({ parent, properties, home, securedPrefix }: LocalOptions) {
     try {
       this.directory = mkdtempSync(join(resolve(parent), 'millrace-bench-'));
     } catch (error) {
       throw new CommandError(`Cannot create a directory in ${parent}: ${(error as Error).message}`);
     }
     this.properties = { ...benchProperties, ...properties };
+    this.command =
+      home === undefined ? [process.execPath, join(installation, 'bin/millrace.js')] : [startScriptOf(home)];
+    this.security = securedPrefix === undefined ? null : new LocalSecurity(this.directory);
+    // Only numbers and flags are quoted, because other values may be credentials.
+    const overrides = Object.entries(properties).map(([key, value]) =>
+      /^(-?[\d.]+|true|false)$/.test(value) && !/password|secret/.test(key) ? `${key}=${value}` : key,
+    );
+    this.setup = [
+      this.security === null ? 'plaintext' : 'TLS and ACLs',
+      `logs on ${fileSystemOf(parent)}`,
+      ...overrides,
+    ].join(', ');
+    this.watchdog = startWatchdog(this.directory);
     process.on('exit', this.remove);
   }
 
@@ -55,9 +80,10 @@ export class LocalNodes implements AsyncDisposable {
     const nodes = new LocalNodes(options);
     try {
       const asked = { brokers: options.count, controllers: 0, basePort: await freePorts(2 * options.count + 1) };
-      const overrides = Object.entries(nodes.properties);
-      nodes.prepared = await prepareCluster({ directory: nodes.directory, clean: false, asked, overrides });
+      const change = (node: LocalNode) => ({ ...nodes.security?.propertiesOf(node), ...nodes.properties });
+      nodes.prepared = await prepareCluster({ directory: nodes.directory, clean: false, asked, overrides: [], change });
       await nodes.start(nodes.ids);
+      await nodes.security?.grant(nodes.bootstrap, nodes.ids, options.securedPrefix!);
       return nodes;
     } catch (error) {
       await nodes[Symbol.asyncDispose]();
@@ -91,8 +117,7 @@ export class LocalNodes implements AsyncDisposable {
     const last = layOut({ brokers: nodes.length + 1, controllers: 0, basePort: nodes[0].port }).at(-1)!;
     const directory = join(this.directory, `node-${last.nodeId}`);
     const node = { ...last, isController: false, directory, file: `${directory}.properties` };
-    const properties = Object.entries({ ...layoutProperties(node, nodes, directory), ...this.properties });
-    writeFileSync(node.file, properties.map(([key, value]) => `${key}=${value.replaceAll('\\', '\\\\')}\n`).join(''));
+    writeProperties(node.file, { ...layoutProperties(node, nodes, directory), ...this.properties });
     await formatNode(node.file, clusterId, ['--no-initial-controllers']);
     this.prepared = { ...this.prepared, nodes: [...nodes, node] };
     await this.startNode(node.nodeId);
@@ -123,6 +148,7 @@ export class LocalNodes implements AsyncDisposable {
   private readonly remove = (): void => {
     for (const child of this.children.values()) child.signal('SIGKILL');
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 10 });
+    this.watchdog.stop();
   };
 
   private read(figureOf: (pid: number) => number): number | null {
@@ -143,16 +169,30 @@ export class LocalNodes implements AsyncDisposable {
     const { file } = this.prepared.nodes.find(({ nodeId }) => nodeId === id)!;
     const serving = Promise.withResolvers<void>();
     const lines: string[] = [];
-    const child = new NodeChild([process.execPath, join(installation, 'bin/millrace.js'), file], {
-      line: (text) => {
-        if (text.includes('serving on ')) serving.resolve();
+    const events = {
+      line: (text: string) => {
+        if (servingLine.test(text)) serving.resolve();
         if (lines.push(text) > keptLines) lines.shift();
       },
-      ended: () => serving.reject(new CommandError(`node ${id} did not start: ${lines.join('\n')}`)),
-    });
-    this.children.set(id, child);
+      ended: () => {
+        this.updateWatchdog();
+        serving.reject(new CommandError(`node ${id} did not start: ${lines.join('\n')}`));
+      },
+    };
+    // Apache Kafka's start script would otherwise write its logs into the installation.
+    const env = { ...process.env, LOG_DIR: join(this.directory, `logs-${id}`) };
+    this.children.set(id, new NodeChild([...this.command, file], events, env));
+    this.updateWatchdog();
     return serving.promise;
   }
+
+  private updateWatchdog(): void {
+    this.watchdog.watch([...this.children.values()].flatMap(({ isRunning, pid }) => (isRunning ? (pid ?? []) : [])));
+  }
+}
+
+export function startScriptOf(home: string): string {
+  return resolve(home, 'bin/kafka-server-start.sh');
 }
 
 /** Returns the first of `count` consecutive free ports. */

@@ -1,9 +1,21 @@
 /** What this machine is, and what the kernel counts of a process. The latter reads /proc, so it needs Linux. */
+
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statfsSync } from 'node:fs';
 import { arch, cpus, platform, release, totalmem } from 'node:os';
+import { join } from 'node:path';
+import { installation } from '../../../kit/installation.ts';
 
 const congestionControlFile = '/proc/sys/net/ipv4/tcp_congestion_control';
+
+const fileSystems: Readonly<Record<string, string>> = {
+  '1021994': 'tmpfs',
+  ef53: 'ext4',
+  '58465342': 'XFS',
+  '9123683e': 'Btrfs',
+  '2fc12fc1': 'ZFS',
+  '794c7630': 'overlayfs',
+};
 
 let knownTicksPerSecond = 0;
 
@@ -48,4 +60,17 @@ export function describeMachine() {
       : undefined,
     node: process.version,
   };
+}
+
+export function fileSystemOf(directory: string): string {
+  return fileSystems[statfsSync(directory).type.toString(16)] ?? 'an unknown file system';
+}
+
+/** The commit of a checkout, with `-dirty` if its code has changed since. Undefined for an installed package. */
+export function currentCommit(cwd = installation): string | undefined {
+  if (!existsSync(join(cwd, '.git'))) return undefined;
+  const git = (...args: string[]) => spawnSync('git', args, { cwd, encoding: 'utf8' }).stdout?.trim();
+  const commit = git('rev-parse', '--short=12', 'HEAD');
+  const changes = git('status', '--porcelain', '-uno', '--', '.', ':!results', ':!docs', ':!*.md');
+  return commit ? `${commit}${changes ? '-dirty' : ''}` : undefined;
 }

@@ -1,12 +1,18 @@
 /** A cluster that is being measured. */
+
 import type { Writable } from 'node:stream';
+import { describeAcls } from '../../../../client/acls.ts';
 import { parseAddresses } from '../../../../client/addresses.ts';
 import type { Client } from '../../../../client/client.ts';
+import { KafkaError } from '../../../../client/errors.ts';
+import { withRetries } from '../../../../client/with-retries.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import { connectTo } from '../../../kit/connect.ts';
 import { readPropertiesFile } from '../../../kit/properties-file.ts';
+import { findHidden } from '../../backup/visibility.ts';
 import type { MeasuredCluster } from '../results/report.ts';
 import { DiskBudget } from './disk-budget.ts';
 import type { LocalNodes } from './local-nodes.ts';
@@ -46,11 +52,15 @@ export async function connectTarget(options: TargetOptions): Promise<BenchTarget
   const settings = { clientId: properties.get('client.id') ?? 'millrace-bench', waitMs, ...(stderr && { stderr }) };
   const client = await connectTo({ bootstrap }, configFile, settings);
   try {
-    const metadata = await client.call(apiKey.Metadata, { topics: [] });
+    const metadata = await withRetries(async () => {
+      const response = await client.call(apiKey.Metadata, { topics: [] });
+      if (response.brokers.length >= (options.local?.ids.length ?? 0)) return response;
+      throw new KafkaError(errorCode.BROKER_NOT_AVAILABLE, `waiting for the nodes of ${name}`);
+    });
     const brokers = metadata.brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
     if (brokers.length === 0) throw new CommandError(`${name} has no active broker`);
     return {
-      facts: { name, clusterId: metadata.clusterId ?? '', brokers: brokers.length },
+      facts: { name, clusterId: metadata.clusterId ?? '', brokers: brokers.length, setup: options.local?.setup },
       bootstrap,
       properties,
       client,
@@ -72,11 +82,21 @@ export function replicasOn(targets: readonly BenchTarget[], asked: number | null
   throw new CommandError(`${asked} replicas need more than the ${countText(facts.brokers, 'broker')} of ${facts.name}`);
 }
 
-/** Topics that are neither internal nor those of a benchmark. */
-export async function otherTopicsOn({ client }: BenchTarget, topicPrefix: string): Promise<string[]> {
+/** The topics that the user can see, without internal ones. */
+export async function visibleTopicsOn({ client }: BenchTarget): Promise<string[]> {
   const { topics } = await client.call(apiKey.Metadata, { topics: null });
-  const names = topics.flatMap(({ name, isInternal }) => (isInternal || name === null ? [] : [name]));
-  return names.filter((name) => !name.startsWith(`${topicPrefix}-`)).sort();
+  return topics.flatMap(({ name, isInternal }) => (isInternal || name === null ? [] : [name])).sort();
+}
+
+/** Brokers leave the topics that a user may not describe out of their metadata, without an error. */
+export async function mayHideTopics({ client }: BenchTarget): Promise<boolean> {
+  try {
+    return (await describeAcls(client)) !== null && (await findHidden(client, null)).topics.length > 0;
+  } catch (error) {
+    // A user who may not read the ACLs cannot rule it out.
+    if (error instanceof KafkaError) return true;
+    throw error;
+  }
 }
 
 export function isOnThisHost({ bootstrap }: BenchTarget): boolean {

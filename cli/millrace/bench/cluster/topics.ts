@@ -1,13 +1,16 @@
 /** The topics of a run. No others are ever written to or deleted. */
+
 import { randomBytes } from 'node:crypto';
 import type { Client } from '../../../../client/client.ts';
-import { refuseError } from '../../../../client/errors.ts';
+import { KafkaError, refuseError } from '../../../../client/errors.ts';
+import { deleteGroup } from '../../../../client/groups.ts';
 import { withRetries } from '../../../../client/with-retries.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import type { LoadPartition } from '../load/workload.ts';
 
 const requestTimeoutMs = 25_000;
+const partitionsOpenedAtOnce = 1000;
 const topicsPerDeletion = 20;
 const deletionTimeoutMs = 60_000;
 
@@ -25,6 +28,8 @@ export interface TopicSpec {
 export class RunTopics {
   /** Every name of this run starts with it. */
   readonly prefix: string;
+  /** The consumer groups that have read these topics. */
+  readonly groups = new Set<string>();
   private readonly client: Client;
   private readonly existing = new Set<string>();
   private named = 0;
@@ -64,7 +69,14 @@ export class RunTopics {
       partitions.map(({ partition }) => ({ topic, partition })),
     );
     await using producer = this.client.producer({ isIdempotent: false });
-    const written = await Promise.all(all.map((place) => producer.send({ ...place, value: '' })));
+    // A compacted topic needs a key, and a busy broker may not know a new topic yet.
+    const write = (to: (typeof all)[number]) =>
+      withRetries(() => producer.send({ ...to, key: 'first', value: '' }), { signal });
+    const written = [];
+    for (const chunk of chunksOf(all, partitionsOpenedAtOnce)) {
+      signal.throwIfAborted();
+      written.push(...(await Promise.all(chunk.map(write))));
+    }
     const topics = new Map((await describe()).map((topic) => [topic.name, topic]));
     return written.map(({ topic, partition, offset }) => {
       const { id: topicId, partitions } = topics.get(topic)!;
@@ -72,16 +84,34 @@ export class RunTopics {
     });
   }
 
-  /** Deletes all topics that exist now. Throws KafkaError or NoResponse. */
+  /** Deletes all topics and groups that exist now. Throws KafkaError or NoResponse. */
   async deleteAll(): Promise<void> {
-    while (this.existing.size > 0) {
-      const names = this.existing.values().take(topicsPerDeletion).toArray();
-      await withRetries(() => this.delete(names), { timeoutMs: deletionTimeoutMs });
+    await this.delete([...this.existing]);
+    // A group that cannot be deleted has lost its offsets with its topic, so its coordinator soon expires it.
+    for (const group of this.groups) {
+      await deleteGroup(this.client, group).catch((error: unknown) => {
+        if (!(error instanceof KafkaError)) throw error;
+      });
+    }
+    this.groups.clear();
+  }
+
+  /** Throws KafkaError or NoResponse. */
+  async delete(all: readonly string[]): Promise<void> {
+    for (const names of chunksOf(all, topicsPerDeletion)) {
+      await withRetries(() => this.requestDeletion(names), { timeoutMs: deletionTimeoutMs });
       for (const name of names) this.existing.delete(name);
     }
   }
 
-  private async delete(names: readonly string[]): Promise<void> {
+  /** Creates and deletes one partition, so that a run that could not clean up fails before it creates more. */
+  async probe(replicas: number, signal: AbortSignal): Promise<void> {
+    const name = `${this.prefix}probe`;
+    await this.create([{ name, partitions: 1, replicas, configs: {} }], signal);
+    await this.delete([name]);
+  }
+
+  private async requestDeletion(names: readonly string[]): Promise<void> {
     const request = { topics: names.map((name) => ({ name })), timeoutMs: requestTimeoutMs };
     const { responses } = await this.client.call(apiKey.DeleteTopics, request, { controller: true });
     for (const { name, errorCode: code, errorMessage } of responses) {
@@ -99,4 +129,8 @@ function creatable({ name, partitions, replicas, configs }: TopicSpec) {
     return { partitionIndex, brokerIds: [...replicas(partitionIndex)] };
   });
   return { name, numPartitions: -1, replicationFactor: -1, assignments, configs: entries };
+}
+
+export function chunksOf<T>(items: readonly T[], size: number): T[][] {
+  return Array.from({ length: Math.ceil(items.length / size) }, (_, at) => items.slice(at * size, (at + 1) * size));
 }

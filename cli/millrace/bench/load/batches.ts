@@ -16,6 +16,8 @@ const recordOverheadBytes = 12;
 export interface PrebuiltBatch {
   readonly bytes: Uint8Array;
   readonly records: number;
+  /** Before compression. */
+  readonly valueBytes: number;
 }
 
 export interface BatchHeader {
@@ -47,11 +49,13 @@ export class PrebuiltBatches {
     const values = Array.from({ length: maxRecords + variants }, (_, seed) => valueFor(payload, recordBytes, seed));
     const build = async (records: number, variant: number): Promise<PrebuiltBatch> => {
       const builder = new BatchBuilder();
+      let valueBytes = 0;
       for (let index = 0; index < records; index++) {
         builder.append(0, isKeyed ? keyOf(variant, index) : null, values[variant + index]);
+        valueBytes += values[variant + index].length;
       }
       const bytes = await builder.buildCompressed(checksum, compression, compressionCodec[workload.compression]);
-      return { bytes, records };
+      return { bytes, records, valueBytes };
     };
     const byCount = new Map<number, PrebuiltBatch[]>();
     // At the highest rate, every batch is full.

@@ -1,4 +1,6 @@
-/** A consumer that verifies the checksum of every batch and looks it up in the ledger. It joins no group. */
+/** A consumer that verifies the checksum of every batch and looks it up in the ledger. */
+
+import type { KnownBroker } from '../../../../client/broker.ts';
 import type { KnownCluster } from '../../../../client/cluster.ts';
 import { KafkaError, refuseError } from '../../../../client/errors.ts';
 import { backOff, defaultRetryTimeoutMs, isRetriable, withRetries } from '../../../../client/with-retries.ts';
@@ -13,14 +15,15 @@ import {
 } from '../../../../engine/protocol/records/batch-view.ts';
 import { BatchWalk } from '../../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
+import { type FetchPosition, LoadFetchSession } from './fetch-session.ts';
 import { LeaderConnections } from './leaders.ts';
 import type { Ledger } from './ledger.ts';
+import type { LoadMembership } from './membership.ts';
 import type { Tally } from './tally.ts';
 import type { LoadPartition } from './workload.ts';
 
 /** The defaults of Apache Kafka's consumer. */
 const fetchLimits = { maxWaitMs: 500, minBytes: 1, maxBytes: 50 * 1024 * 1024 };
-const partitionMaxBytes = 1024 * 1024;
 
 export interface ConsumerContext {
   readonly cluster: KnownCluster;
@@ -30,106 +33,131 @@ export interface ConsumerContext {
   wake(): void;
 }
 
-interface Position {
-  readonly slot: number;
-  readonly partition: LoadPartition;
-  offset: number;
-  highWatermark: number;
-  fetchedAtMs: number;
-}
-
 export class LoadConsumer {
+  readonly positions: readonly FetchPosition[];
   private readonly context: ConsumerContext;
   private readonly ledger: Ledger;
-  private readonly positions: readonly Position[];
+  private readonly membership: LoadMembership | null;
   private readonly leaders: LeaderConnections;
+  private readonly closing = new AbortController();
+  private sessions: readonly LoadFetchSession[] = [];
+  private running: Promise<unknown> = Promise.resolve();
   private failure: unknown = null;
-  private isClosed = false;
 
-  /** `slots` are indexes in the context's partitions. */
-  constructor(context: ConsumerContext, ledger: Ledger, slots: readonly number[]) {
+  /** `slots` are indexes in the context's partitions. The member of a group also uses fetch sessions. */
+  constructor(context: ConsumerContext, ledger: Ledger, slots: readonly number[], membership: LoadMembership | null) {
     this.context = context;
     this.ledger = ledger;
+    this.membership = membership;
     this.positions = slots.map((slot) => {
       const partition = context.partitions[slot];
-      return { slot, partition, offset: partition.startOffset, highWatermark: 0, fetchedAtMs: 0 };
+      return { slot, partition, offset: partition.startOffset, highWatermark: 0 };
     });
     const own = this.positions.map(({ partition }) => partition);
     this.leaders = new LeaderConnections(context.cluster, own, true);
   }
 
-  connect(): Promise<void> {
-    return withRetries((isRetry) => (isRetry ? this.leaders.reconnect() : this.leaders.connect()));
+  async connect(): Promise<void> {
+    await this.membership?.join();
+    await withRetries(async (isRetry) => {
+      await (isRetry ? this.leaders.reconnect() : this.leaders.connect());
+      this.resetSessions();
+      // The full fetch that creates a session is not part of the round.
+      if (this.membership !== null) for (const session of this.sessions) await this.fetch(session, 0);
+    });
   }
 
   /** Whether responses since that moment show that it has read all its partitions up to their high watermarks. */
   isCaughtUp(sinceMs: number): boolean {
-    return this.positions.every((each) => each.fetchedAtMs >= sinceMs && each.offset >= each.highWatermark);
+    return (
+      this.sessions.every(({ fetchedAtMs }) => fetchedAtMs >= sinceMs) &&
+      this.positions.every(({ offset, highWatermark }) => offset >= highWatermark)
+    );
   }
 
   /** Fetches until it is closed. Throws KafkaError or NoResponse. */
-  async run(): Promise<void> {
-    const startMs = performance.now();
+  run(): Promise<unknown> {
+    this.running = Promise.all([this.fetchWithRetries(), this.membership?.run(this.closing.signal)]);
+    return this.running;
+  }
+
+  async close(): Promise<void> {
+    this.closing.abort();
+    if (this.membership !== null) {
+      await this.running;
+      await this.membership.close();
+    }
+    await this.leaders.close();
+  }
+
+  private resetSessions(): void {
+    const byLeader = Map.groupBy(this.positions, ({ partition }) => partition.leader);
+    this.sessions = [...byLeader].map(([leader, own]) => new LoadFetchSession(leader, own, this.membership !== null));
+  }
+
+  private async fetchWithRetries(): Promise<void> {
+    let healthyAtMs = performance.now();
     for (let attempt = 0; ; attempt++) {
-      const byLeader = Map.groupBy(this.positions, ({ partition }) => partition.leader);
-      await Promise.all([...byLeader].map(([leader, positions]) => this.fetchUntilFailure(leader, positions)));
-      if (this.isClosed) return;
-      const oldestMs = this.positions.reduce((min, each) => Math.min(min, each.fetchedAtMs), Number.POSITIVE_INFINITY);
-      const failingMs = performance.now() - Math.max(startMs, oldestMs);
-      if (!isRetriable(this.failure) || failingMs > defaultRetryTimeoutMs) throw this.failure;
+      await Promise.all(this.sessions.map((session) => this.fetchUntilFailure(session)));
+      if (this.closing.signal.aborted) return;
+      healthyAtMs = Math.max(healthyAtMs, Math.min(...this.sessions.map(({ fetchedAtMs }) => fetchedAtMs)));
+      if (!isRetriable(this.failure) || performance.now() - healthyAtMs > defaultRetryTimeoutMs) throw this.failure;
       this.failure = null;
       await backOff(Math.min(attempt, 4));
       await withRetries(() => this.leaders.reconnect());
+      this.resetSessions();
     }
   }
 
-  close(): Promise<void> {
-    this.isClosed = true;
-    return this.leaders.close();
-  }
-
-  private async fetchUntilFailure(leader: number, positions: Position[]): Promise<void> {
+  private async fetchUntilFailure(session: LoadFetchSession): Promise<void> {
     try {
-      while (this.failure === null && !this.isClosed) {
-        await this.fetch(leader, positions);
+      while (this.failure === null && !this.closing.signal.aborted) {
+        await this.fetch(session, fetchLimits.maxWaitMs);
         this.context.wake();
-        // A full response leaves out the last partitions, so each partition is the first in turn.
-        positions.push(positions.shift()!);
       }
+      if (session.id !== 0) await this.brokerOf(session).call(apiKey.Fetch, session.last());
     } catch (error) {
       this.failure ??= error;
     }
   }
 
-  private async fetch(leader: number, positions: readonly Position[]): Promise<void> {
+  private brokerOf({ leader }: LoadFetchSession): KnownBroker {
     const broker = this.leaders.to(leader);
     if (broker === undefined) throw new KafkaError(errorCode.NOT_LEADER_OR_FOLLOWER, 'Fetch');
-    const byTopic = [...Map.groupBy(positions, ({ partition }) => partition.topic).values()];
-    const topics = byTopic.map((own) => ({
-      topic: own[0].partition.topic,
-      topicId: own[0].partition.topicId,
-      partitions: own.map(({ partition: { partition }, offset }) => {
-        return { partition, fetchOffset: BigInt(offset), partitionMaxBytes };
-      }),
-    }));
-    const response = await broker.call(apiKey.Fetch, { ...fetchLimits, topics });
-    const nowMs = performance.now();
-    refuseError(response.errorCode, 'Fetch');
-    for (const { topic, topicId, partitions } of response.responses) {
-      const own = byTopic[topics.findIndex((each) => (topic === '' ? each.topicId === topicId : each.topic === topic))];
-      const byIndex = new Map(own?.map((position) => [position.partition.partition, position]));
-      for (const data of partitions) {
-        const position = byIndex.get(data.partitionIndex);
-        if (position !== undefined) this.read(position, data, nowMs);
-      }
-    }
+    return broker;
   }
 
-  private read(position: Position, { errorCode: code, highWatermark, records }: PartitionData, nowMs: number): void {
+  private async fetch(session: LoadFetchSession, maxWaitMs: number): Promise<void> {
+    const { tally } = this.context;
+    const response = await this.brokerOf(session).call(apiKey.Fetch, { ...fetchLimits, maxWaitMs, ...session.next() });
+    const nowMs = performance.now();
+    refuseError(response.errorCode, 'Fetch');
+    tally.throttled(response.throttleTimeMs);
+    const advanced: FetchPosition[] = [];
+    for (const { topic, topicId, partitions } of response.responses) {
+      for (const data of partitions) {
+        const position = session.find(topic === '' ? topicId : topic, data.partitionIndex);
+        if (position === undefined) continue;
+        const { offset } = position;
+        this.read(position, data, nowMs);
+        if (position.offset === offset) continue;
+        advanced.push(position);
+        this.membership?.uncommitted.add(position);
+      }
+    }
+    if (this.membership !== null && response.sessionId === 0) tally.sessionlessFetches++;
+    // A throttled response is empty, and says nothing about the high watermarks.
+    session.responded(response.sessionId, advanced, response.throttleTimeMs > 0 ? session.fetchedAtMs : nowMs);
+  }
+
+  private read(
+    position: FetchPosition,
+    { errorCode: code, highWatermark, records }: PartitionData,
+    nowMs: number,
+  ): void {
     const { topic, partition } = position.partition;
     if (code !== errorCode.NONE) throw new KafkaError(code, `fetching from ${topic}-${partition}`);
     position.highWatermark = Number(highWatermark);
-    position.fetchedAtMs = nowMs;
     if (records === null) return;
     const walk = new BatchWalk(records);
     while (walk.next() && isIntactBatch(records, walk.at, records.length, checksum)) {

@@ -1,10 +1,13 @@
 /** The load generator, as the main thread sees it: worker threads that share the partitions of a round. */
+
 import { Worker } from 'node:worker_threads';
 import { CommandError } from '../../../kit/command-error.ts';
+import { assignThreads } from './assignment.ts';
 import { type Buckets, Histogram } from './histogram.ts';
 import { liveCell, liveCellCount } from './tally.ts';
 import type { ThreadCalls, ThreadRequest, ThreadResponse } from './thread.ts';
 import type { Phase, ThreadOutcome, ThreadTask } from './thread-round.ts';
+import type { LoadPartition } from './workload.ts';
 
 /** In the bundle, this module is part of a file in dist/cli. */
 const entry = new URL(
@@ -12,7 +15,7 @@ const entry = new URL(
   import.meta.url,
 );
 
-export type RoundTask = Omit<ThreadTask, 'producers' | 'consumers' | 'live'>;
+export type RoundTask = Omit<ThreadTask, 'sets' | 'live'> & { readonly partitions: readonly LoadPartition[] };
 
 export interface LiveCounts {
   /** Records since the generator started. */
@@ -38,26 +41,28 @@ export class Generator implements AsyncDisposable {
   }
 
   /** Builds the batches and opens the connections. */
-  async prepare(task: RoundTask): Promise<void> {
-    const { producers, consumers } = task.workload;
-    const count = Math.min(this.maxThreads, task.partitions.length, producers, consumers);
-    while (this.threads.length < count) this.threads.push(new GeneratorThread());
-    this.active = this.threads.slice(0, count);
-    // Every thread gets its share of each leader's partitions.
-    const partitions = task.partitions.toSorted((a, b) => a.leader - b.leader);
+  async prepare({ partitions, ...task }: RoundTask): Promise<void> {
+    const assignment = assignThreads(task.workload, partitions, this.maxThreads);
+    while (this.threads.length < assignment.length) this.threads.push(new GeneratorThread());
+    this.active = this.threads.slice(0, assignment.length);
     const prepared = this.active.map((thread, index) => {
-      const isOwn = (_: unknown, at: number): boolean => at % count === index;
-      const ownProducers = Array.from({ length: producers }, (_, at) => at).filter(isOwn);
-      return thread.call('prepare', {
-        ...task,
-        partitions: partitions.filter(isOwn),
-        producers: ownProducers,
-        consumers: Math.ceil((consumers - index) / count),
-        maxBytes: (task.maxBytes * ownProducers.length) / producers,
-        live: thread.live,
-      });
+      const sets = assignment[index];
+      const share = sets.reduce((sum, { producers }) => sum + producers.length, 0) / task.workload.producers;
+      const bytes = { maxBytes: share * task.maxBytes, backlogBytes: task.backlogBytes && share * task.backlogBytes };
+      return thread.call('prepare', { ...task, ...bytes, sets, live: thread.live });
     });
     await Promise.all(prepared);
+  }
+
+  /** Writes the backlog, before `produce`. */
+  async fill(): Promise<void> {
+    await Promise.all(this.active.map((thread) => thread.call('fill')));
+  }
+
+  /** Resolves during `produce`, when the consumers have caught up. Null if the producers ended first. */
+  async drained(): Promise<Phase | null> {
+    const phases = await Promise.all(this.active.map((thread) => thread.call('drained')));
+    return phases.every((phase) => phase !== null) ? joined(phases) : null;
   }
 
   /** Resolves when the last record has been acknowledged. */
@@ -84,6 +89,12 @@ export class Generator implements AsyncDisposable {
       sentBytes: sum((each) => each.sentBytes),
       lost: sum((each) => each.lost),
       duplicates: sum((each) => each.duplicates),
+      reordered: sum((each) => each.reordered),
+      valueBytes: sum((each) => each.valueBytes),
+      throttleMs: Math.max(...outcomes.map((each) => each.throttleMs)),
+      sessionlessFetches: sum((each) => each.sessionlessFetches),
+      plannedSeconds: Math.max(...outcomes.map((each) => each.plannedSeconds)),
+      partitions: outcomes.flatMap((each) => each.partitions),
       unsent: sum((each) => each.unsent),
       retriedBatches: sum((each) => each.retriedBatches),
       isShortened: outcomes.some((each) => each.isShortened),

@@ -4,11 +4,21 @@
  */
 import { Fifo } from '../../../../engine/base/fifo.ts';
 
-export interface UnreadBatch {
+/** Records that became due at regular intervals. */
+export interface DueRecords {
   readonly records: number;
-  readonly sizeBytes: number;
-  /** When its first record was due, on the clock of `performance.now`. */
+  /** When the first record was due, on the clock of `performance.now`. */
   readonly firstDueMs: number;
+  /** It is 0 at the highest rate. */
+  readonly intervalMs: number;
+}
+
+export interface UnreadBatch extends DueRecords {
+  readonly sizeBytes: number;
+  /** The index of its producer. */
+  readonly producer: number;
+  /** It rises with each batch that this producer sends to the partition. */
+  readonly number: number;
 }
 
 export class Ledger {
@@ -18,6 +28,11 @@ export class Ledger {
   unreadRecords = 0;
   /** Records that were read more often than they were sent. */
   duplicates = 0;
+  /** Records that were read after a later batch of the same producer and partition. */
+  reordered = 0;
+  readRecords = 0;
+  /** The highest batch number that was read, for each pair of producer and partition. */
+  private readonly lastRead = new Map<number, number>();
   private readonly byPartition: Map<number, UnreadBatch | Fifo<UnreadBatch>>[];
 
   constructor(partitions: number) {
@@ -48,8 +63,17 @@ export class Ledger {
     }
     const batch = found instanceof Fifo ? found.shift()! : found;
     if (!(found instanceof Fifo) || found.length === 0) unread.delete(crc | 0);
+    // Equal batches cannot be told apart, so their order is unknown.
+    if (!(found instanceof Fifo)) this.checkOrder(partition, batch);
     this.count(batch, -1);
+    this.readRecords += batch.records;
     return batch;
+  }
+
+  private checkOrder(partition: number, { producer, number, records }: UnreadBatch): void {
+    const key = producer * this.byPartition.length + partition;
+    if (number < (this.lastRead.get(key) ?? 0)) this.reordered += records;
+    else this.lastRead.set(key, number);
   }
 
   private count({ records, sizeBytes }: UnreadBatch, sign: number): void {

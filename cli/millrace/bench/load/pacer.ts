@@ -13,6 +13,7 @@ export class Pacer {
   readonly delay = new Histogram();
   private readonly step: (nowMs: number) => number;
   private readonly expectsResponses: () => boolean;
+  private readonly isPrecise: boolean;
   private readonly sleeper = new Int32Array(new SharedArrayBuffer(4));
   private timer: NodeJS.Timeout | undefined;
   private nextMs = Number.POSITIVE_INFINITY;
@@ -20,7 +21,9 @@ export class Pacer {
   private isWoken = false;
   private isStopped = false;
 
-  constructor(step: (nowMs: number) => number, expectsResponses: () => boolean) {
+  /** Without `isPrecise` it only uses timers, which may be a millisecond late but leave the core to others. */
+  constructor(step: (nowMs: number) => number, expectsResponses: () => boolean, isPrecise: boolean) {
+    this.isPrecise = isPrecise;
     this.step = step;
     this.expectsResponses = expectsResponses;
   }
@@ -45,7 +48,7 @@ export class Pacer {
     this.isScheduled = false;
     clearTimeout(this.timer);
     if (this.isStopped) return;
-    if (!this.isWoken) this.sleep();
+    if (this.isPrecise && !this.isWoken) this.sleep();
     const nowMs = performance.now();
     if (nowMs >= this.nextMs) this.delay.add(nowMs - this.nextMs);
     if (this.isWoken || nowMs >= this.nextMs) {
@@ -53,8 +56,9 @@ export class Pacer {
       this.nextMs = this.step(nowMs);
     }
     const waitMs = this.nextMs - performance.now();
-    if (waitMs < minTimerMs) this.schedule();
-    else if (Number.isFinite(waitMs)) this.timer = setTimeout(this.run, Math.floor(Math.min(1000, waitMs - 0.2)));
+    if (waitMs < (this.isPrecise ? minTimerMs : 0)) this.schedule();
+    else if (Number.isFinite(waitMs))
+      this.timer = setTimeout(this.run, Math.floor(Math.max(1, Math.min(1000, waitMs - 0.2))));
   };
 
   private sleep(): void {

@@ -1,5 +1,5 @@
 /** The keys and values of generated records. */
-import { randomFillSync } from 'node:crypto';
+import { randomFillSync, randomUUID } from 'node:crypto';
 import type { Payload } from './workload.ts';
 
 export const keyBytes = 16;
@@ -8,10 +8,29 @@ export function keyOf(seed: number, index: number): Uint8Array {
   return Buffer.from(`${seed}-${index}`.padStart(keyBytes, '0'));
 }
 
-export function valueFor({ randomShare, bytes }: Payload, length: number, seed: number): Uint8Array {
+export function valueFor({ randomShare, bytes, lines, isJson }: Payload, length: number, seed: number): Uint8Array {
   if (bytes !== undefined) return bytes;
+  // Multiples of a large prime visit every line once, and sample the whole file.
+  if (lines !== undefined) return lines[(seed * 15_485_863) % lines.length];
+  if (isJson === true) return jsonValue(length, seed);
   if (randomShare === null) return textValue(length, seed);
   return randomFillSync(new Uint8Array(length), 0, Math.round(length * randomShare));
+}
+
+/** An event whose last field fills it to the length. Below about 190 bytes, it is truncated. */
+function jsonValue(length: number, seed: number): Uint8Array {
+  const hash = Math.imul(seed + 1, 2_654_435_761) >>> 0;
+  const event = {
+    id: randomUUID(),
+    type: ['order.created', 'order.paid', 'order.shipped'][hash % 3],
+    time: new Date(1.8e12 + hash).toISOString(),
+    customerId: hash % 1_000_000,
+    amount: (hash % 100_000) / 100,
+    currency: 'EUR',
+    note: '',
+  };
+  event.note = Buffer.from(textValue(Math.max(0, length - JSON.stringify(event).length), seed)).toString();
+  return Buffer.from(JSON.stringify(event)).subarray(0, length);
 }
 
 /** Words that repeat from record to record as those of a log do: general codecs make them about half as long. */

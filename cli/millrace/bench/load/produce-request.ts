@@ -19,27 +19,34 @@ export interface OutgoingBatch {
   readonly header: Uint8Array;
 }
 
-/** Returns the error code of each batch. Throws KafkaError or NoResponse. */
+export interface ProduceResult {
+  /** The error code of each batch. */
+  readonly codes: readonly number[];
+  readonly throttleTimeMs: number;
+}
+
+/** Throws KafkaError or NoResponse. */
 export async function produce(
   broker: KnownBroker,
   batches: readonly OutgoingBatch[],
   settings: { readonly acks: number; readonly timeoutMs: number },
-): Promise<number[]> {
+): Promise<ProduceResult> {
   const { connection } = broker;
   const version = broker.versionOf(apiKey.Produce);
   const body = encode(batches, settings, version);
   if (settings.acks === 0) {
     await connection.postEncoded(apiKey.Produce, version, body);
     await Promise.all([connection.drained(), nextTurn()]);
-    return batches.map(() => errorCode.NONE);
+    return { codes: batches.map(() => errorCode.NONE), throttleTimeMs: 0 };
   }
   const response = await connection.exchange(apiKey.Produce, version, body);
-  const { responses } = decodeProduceResponse(new Reader(response), version);
-  return batches.map(({ partition: { topic, topicId, partition } }) => {
+  const { responses, throttleTimeMs } = decodeProduceResponse(new Reader(response), version);
+  const codes = batches.map(({ partition: { topic, topicId, partition } }) => {
     const found = responses.find((each) => (each.name === '' ? each.topicId === topicId : each.name === topic));
     const own = found?.partitionResponses.find(({ index }) => index === partition);
     return own?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR;
   });
+  return { codes, throttleTimeMs };
 }
 
 function encode(batches: readonly OutgoingBatch[], settings: object, version: number): Uint8Array[] {

@@ -13,7 +13,7 @@ export class Rotation {
   /** Producers with different offsets start at different partitions. */
   constructor(partitions: readonly LoadPartition[], offset: number) {
     this.partitions = partitions;
-    this.order = partitions.map((_, index) => (index + offset) % partitions.length);
+    this.order = partitions.map((_, index) => (index + offset) % partitions.length).reverse();
     this.endRequest();
   }
 

@@ -1,4 +1,4 @@
-/** When the records of one producer are due. They are due whether or not the cluster has accepted the earlier ones. */
+/** When the records of one queue are due. They are due whether or not the cluster has accepted the earlier ones. */
 export class Schedule {
   /** Between two records. At the highest rate it is 0, and a record is due when it can be sent. */
   readonly intervalMs: number;

@@ -1,6 +1,6 @@
 /** What the producers and consumers of one thread count together. */
 import { Histogram } from './histogram.ts';
-import { Ledger, type UnreadBatch } from './ledger.ts';
+import { type DueRecords, Ledger, type UnreadBatch } from './ledger.ts';
 
 /** Cells in shared memory, which the main thread samples for the progress line and the time series. */
 export const liveCell = { produced: 0, consumed: 1, maxLatencyMs: 2 } as const;
@@ -12,6 +12,12 @@ export class Tally {
   readonly produceLatency = new Histogram();
   readonly endToEndLatency = new Histogram();
   sentBytes = 0;
+  /** The values of the records that were sent, before compression. */
+  valueBytes = 0;
+  /** The longest throttle time in a response. */
+  throttleMs = 0;
+  /** Fetches for which a broker declined to create a session. */
+  sessionlessFetches = 0;
   produced = 0;
   consumed = 0;
   /** Records that were due, but had not been sent when the round ended. */
@@ -22,8 +28,6 @@ export class Tally {
   lastConsumedMs = 0;
   /** The latencies of records that were due earlier are not counted. */
   measuredFromMs = 0;
-  /** Between two records of a producer. */
-  intervalMs = 0;
   private readonly live: Float64Array;
 
   constructor(partitions: number, subscriptions: number, live: Float64Array) {
@@ -36,7 +40,7 @@ export class Tally {
     for (const ledger of this.ledgers) ledger.sent(partition, crc, batch);
   }
 
-  acknowledged(batch: UnreadBatch, nowMs: number): void {
+  acknowledged(batch: DueRecords, nowMs: number): void {
     this.produced += batch.records;
     this.live[liveCell.produced] += batch.records;
     this.lastProducedMs = nowMs;
@@ -51,15 +55,17 @@ export class Tally {
   }
 
   /** Records that were never sent count with the time that they have waited so far. */
-  abandoned(records: number, firstDueMs: number, nowMs: number): void {
-    this.unsent += records;
-    for (const histogram of [this.produceLatency, this.endToEndLatency]) {
-      this.addLatencies(histogram, { records, firstDueMs, sizeBytes: 0 }, nowMs);
-    }
+  abandoned(due: DueRecords, nowMs: number): void {
+    this.unsent += due.records;
+    for (const histogram of [this.produceLatency, this.endToEndLatency]) this.addLatencies(histogram, due, nowMs);
   }
 
-  private addLatencies(histogram: Histogram, { records, firstDueMs }: UnreadBatch, nowMs: number): void {
-    const { intervalMs, live } = this;
+  throttled(ms: number): void {
+    this.throttleMs = Math.max(this.throttleMs, ms);
+  }
+
+  private addLatencies(histogram: Histogram, { records, firstDueMs, intervalMs }: DueRecords, nowMs: number): void {
+    const { live } = this;
     const earlyMs = this.measuredFromMs - firstDueMs;
     const skipped = earlyMs <= 0 ? 0 : Math.ceil(earlyMs / intervalMs);
     if (skipped >= records) return;

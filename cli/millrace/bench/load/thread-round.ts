@@ -1,20 +1,26 @@
 /** One thread's share of a round: it produces to its own partitions, and consumes the same ones. */
 import { KnownCluster } from '../../../../client/cluster.ts';
 import { clientSettings } from '../../../kit/connect.ts';
+import { type ClientSet, dealt } from './assignment.ts';
 import type { PrebuiltBatches } from './batches.ts';
 import { LoadConsumer } from './consumer.ts';
 import type { Buckets } from './histogram.ts';
+import { type LeaderQueue, maxRequestBytes } from './leader-queue.ts';
+import { LoadMembership } from './membership.ts';
 import { Pacer } from './pacer.ts';
-import { LoadProducer, maxRequestBytes } from './producer.ts';
-import { Schedule } from './schedule.ts';
+import { LoadProducer } from './producer.ts';
 import { Tally } from './tally.ts';
-import type { LoadPartition, Workload } from './workload.ts';
+import { groupOf, type LoadPartition, type Workload } from './workload.ts';
 
 /** Bounds the memory of a ledger. */
 const maxUnreadBatches = 2_000_000;
 /** At the highest end-to-end rate, producers wait for the consumers when this much is unread besides what is in flight. */
 const maxBacklogBytes = 16 * 1024 * 1024;
 const connectsAtOnce = 50;
+/** From this linger on, sending up to a millisecond late matters less than the CPU time of polling. */
+const minTimerLingerMs = 5;
+/** A backlog is drained when the lag is below this share of it, or below what is produced in this time. */
+const drainedLag = { share: 0.01, seconds: 0.1 };
 
 export interface RoundTimes {
   /** How long records become due. */
@@ -31,11 +37,11 @@ export interface ThreadTask extends RoundTimes {
   readonly bootstrap: string;
   readonly properties: ReadonlyMap<string, string>;
   readonly workload: Workload;
-  readonly partitions: readonly LoadPartition[];
-  /** The indexes of this thread's producers among all. */
-  readonly producers: readonly number[];
-  /** Per subscription. */
-  readonly consumers: number;
+  readonly sets: readonly ClientSet[];
+  /** The records that earlier rounds wrote to each partition, on average. The producers continue from there. */
+  readonly earlierRecords?: number | undefined;
+  /** What `fill` writes. */
+  readonly backlogBytes?: number | undefined;
   readonly maxBytes: number;
   /** Whether the consumers run at the same time as the producers, rather than after them. */
   readonly isConcurrent: boolean;
@@ -54,6 +60,14 @@ export interface ThreadOutcome {
   readonly sentBytes: number;
   readonly lost: number;
   readonly duplicates: number;
+  readonly reordered: number;
+  readonly valueBytes: number;
+  readonly throttleMs: number;
+  readonly sessionlessFetches: number;
+  /** How long records became due. */
+  readonly plannedSeconds: number;
+  /** The partitions as the next round would find them. */
+  readonly partitions: readonly LoadPartition[];
   readonly unsent: number;
   readonly retriedBatches: number;
   /** Whether the limit on disk use ended the round. */
@@ -67,11 +81,16 @@ export class ThreadRound {
   private readonly task: ThreadTask;
   private readonly cluster: KnownCluster;
   private readonly tally: Tally;
-  private readonly producers: readonly LoadProducer[];
-  private readonly consumers: readonly LoadConsumer[];
+  private readonly producers: LoadProducer[] = [];
+  private readonly queues: readonly LeaderQueue[];
+  private readonly consumers: LoadConsumer[] = [];
   private readonly pacer: Pacer;
   private readonly failure = Promise.withResolvers<never>();
-  private schedules: readonly Schedule[] = [];
+  private readonly drain = Promise.withResolvers<Phase | null>();
+  private backlogRecords = 0;
+  private maxBytes: number;
+  /** The queue that sends first. It rotates, so that a limit on the backlog holds all queues back alike. */
+  private firstQueue = 0;
   /** The step of the current phase, which returns when it wants to be called again. */
   private step: (nowMs: number) => number = () => Number.POSITIVE_INFINITY;
   private startMs = 0;
@@ -80,25 +99,38 @@ export class ThreadRound {
   private isShortened = false;
 
   constructor(task: ThreadTask, batches: PrebuiltBatches) {
-    const { workload, partitions } = task;
+    const { workload } = task;
+    const partitions = task.sets.flatMap((set) => set.partitions);
     const settings = { clientId: 'millrace-bench', ...clientSettings(task.properties), bootstrap: task.bootstrap };
     const cluster = new KnownCluster(settings);
     const tally = new Tally(partitions.length, workload.subscriptions, task.live);
     const expectsResponses = (): boolean =>
       tally.requestsInFlight > 0 || (task.isConcurrent && tally.ledgers.some((each) => each.unreadBatches > 0));
     this.task = task;
+    this.maxBytes = task.maxBytes;
     this.cluster = cluster;
     this.tally = tally;
-    this.pacer = new Pacer((nowMs) => this.step(nowMs), expectsResponses);
+    this.pacer = new Pacer((nowMs) => this.step(nowMs), expectsResponses, workload.lingerMs < minTimerLingerMs);
     // Between two phases nobody waits for a failure. The next phase reports it.
     this.failure.promise.catch(() => {});
     const context = { cluster, partitions, tally, wake: this.pacer.wake, fail: this.failure.reject };
     const producing = { ...context, workload, batches, maySend: () => !this.isFull() && !this.isBacklogged() };
-    this.producers = task.producers.map((index) => new LoadProducer(producing, index));
-    const shares = Map.groupBy(partitions.keys(), (slot) => slot % task.consumers);
-    this.consumers = tally.ledgers.flatMap((ledger) =>
-      [...shares.values()].map((slots) => new LoadConsumer(context, ledger, slots)),
-    );
+    let nextSlot = 0;
+    for (const set of task.sets) {
+      const slots = set.partitions.map(() => nextSlot++);
+      for (const [at, index] of set.producers.entries()) {
+        const startShare = ((at + (task.earlierRecords ?? 0)) / set.producers.length) % 1;
+        this.producers.push(new LoadProducer(producing, index, slots, startShare));
+      }
+      const [{ topic }] = set.partitions;
+      for (const [index, ledger] of tally.ledgers.entries()) {
+        for (const own of dealt(slots, set.consumers)) {
+          const membership = workload.hasGroups ? new LoadMembership(cluster, groupOf(topic, index), topic) : null;
+          this.consumers.push(new LoadConsumer(context, ledger, own, membership));
+        }
+      }
+    }
+    this.queues = this.producers.flatMap(({ queues }) => queues);
   }
 
   async connect(): Promise<void> {
@@ -108,21 +140,38 @@ export class ThreadRound {
     }
   }
 
+  /** Writes the backlog at the highest rate, without consumers and without counting latencies. */
+  async fill(): Promise<void> {
+    const { task, tally } = this;
+    this.maxBytes = task.backlogBytes ?? 0;
+    tally.measuredFromMs = Number.POSITIVE_INFINITY;
+    for (const producer of this.producers) producer.start(performance.now(), this.endMs, null);
+    await this.runUntil((nowMs) => this.send(nowMs));
+    this.backlogRecords = tally.produced;
+    this.maxBytes = task.maxBytes;
+    this.endMs = Number.POSITIVE_INFINITY;
+    this.isShortened = false;
+  }
+
   async produce(): Promise<Phase> {
     const { task, tally } = this;
-    const { rate, producers } = task.workload;
     this.startPhase();
     this.endMs = Math.min(this.endMs, this.startMs + task.durationMs);
-    tally.intervalMs = rate === null ? 0 : (1000 * producers) / rate;
     tally.measuredFromMs = this.startMs + task.leadInMs;
-    this.schedules = task.producers.map((index) => {
-      return new Schedule(this.startMs + (index / producers) * tally.intervalMs, this.endMs, tally.intervalMs);
-    });
+    for (const producer of this.producers) producer.start(this.startMs, this.endMs, task.workload.rate);
     if (task.isConcurrent) this.startConsumers();
     // Even a round that is over before the pacer's first step has sent something.
     this.send(this.startMs);
-    await this.runUntil((nowMs) => this.send(nowMs));
-    return this.phase(tally.produced, tally.lastProducedMs);
+    await this.runUntil((nowMs) => {
+      if (this.backlogRecords > 0 && this.isDrained()) this.drain.resolve(this.phase(tally.consumed, nowMs));
+      return this.send(nowMs);
+    }).finally(() => this.drain.resolve(null));
+    return this.phase(tally.produced - this.backlogRecords, tally.lastProducedMs);
+  }
+
+  /** What the consumers read until they caught up. Null if the producers ended first. */
+  drained(): Promise<Phase | null> {
+    return this.drain.promise;
   }
 
   async consume(): Promise<Phase> {
@@ -145,18 +194,28 @@ export class ThreadRound {
   /** No further records become due. */
   end(nowMs = performance.now()): void {
     this.endMs = Math.min(this.endMs, nowMs);
-    for (const schedule of this.schedules) schedule.endAt(nowMs);
+    for (const { schedule } of this.queues) schedule.endAt(nowMs);
     this.pacer.wake();
   }
 
   async close(): Promise<ThreadOutcome> {
     const { tally } = this;
     this.pacer.stop();
-    await Promise.all([...this.producers, ...this.consumers, this.cluster].map((each) => each.close()));
+    await Promise.all([...this.producers, ...this.consumers].map((each) => each.close()));
+    await this.cluster.close();
+    const ends = new Map(
+      this.consumers.flatMap(({ positions }) => positions.map((each) => [each.partition, each.offset])),
+    );
     return {
       sentBytes: tally.sentBytes,
       lost: tally.ledgers.reduce((sum, { unreadRecords }) => sum + unreadRecords, 0),
       duplicates: tally.ledgers.reduce((sum, { duplicates }) => sum + duplicates, 0),
+      reordered: tally.ledgers.reduce((sum, { reordered }) => sum + reordered, 0),
+      valueBytes: tally.valueBytes,
+      throttleMs: tally.throttleMs,
+      sessionlessFetches: tally.sessionlessFetches,
+      plannedSeconds: (this.endMs - this.startMs) / 1000,
+      partitions: [...ends].map(([partition, startOffset]) => ({ ...partition, startOffset })),
       unsent: tally.unsent,
       retriedBatches: tally.retriedBatches,
       isShortened: this.isShortened,
@@ -168,37 +227,48 @@ export class ThreadRound {
 
   /** Returns null when every request has its response and nothing more is to be sent. */
   private send(nowMs: number): number | null {
-    const { producers, schedules } = this;
+    const { queues } = this;
     const giveUpMs = this.endMs + this.task.graceMs;
     if (nowMs >= giveUpMs) this.abandon(nowMs);
     let nextMs = nowMs < giveUpMs ? giveUpMs : Number.POSITIVE_INFINITY;
-    for (let index = 0; index < producers.length; index++) {
-      nextMs = Math.min(nextMs, producers[index].send(schedules[index], nowMs));
+    this.firstQueue = (this.firstQueue + 1) % queues.length;
+    for (let index = 0; index < queues.length; index++) {
+      nextMs = Math.min(nextMs, queues[(this.firstQueue + index) % queues.length].send(nowMs));
     }
     if (this.isFull()) {
       this.isShortened ||= nowMs < this.endMs;
+      this.endMs = Math.min(this.endMs, nowMs);
       this.abandon(nowMs);
     }
-    const isDone = producers.every((each, index) => each.isIdle && schedules[index].isFinished(nowMs));
+    const isDone = queues.every(({ isIdle, schedule }) => isIdle && schedule.isFinished(nowMs));
     return isDone ? null : nextMs;
   }
 
   private abandon(nowMs: number): void {
-    for (const schedule of this.schedules) {
+    for (const { schedule } of this.queues) {
       schedule.endAt(nowMs);
-      const overdue = schedule.dueCount(nowMs);
-      if (overdue > 0) this.tally.abandoned(overdue, schedule.take(overdue, nowMs), nowMs);
+      const { intervalMs } = schedule;
+      const records = schedule.dueCount(nowMs);
+      if (records > 0) this.tally.abandoned({ records, intervalMs, firstDueMs: schedule.take(records, nowMs) }, nowMs);
     }
+  }
+
+  private isDrained(): boolean {
+    const { rate, producers } = this.task.workload;
+    const ownRate = ((rate ?? 0) * this.producers.length) / producers;
+    const maxLag = Math.max(drainedLag.share * this.backlogRecords, drainedLag.seconds * ownRate);
+    const minRead = Math.max(this.backlogRecords, this.tally.produced - maxLag);
+    return this.tally.ledgers.every(({ readRecords }) => readRecords >= minRead);
   }
 
   private isFull(): boolean {
     const { sentBytes, ledgers } = this.tally;
-    return sentBytes >= this.task.maxBytes || ledgers.some(({ unreadBatches }) => unreadBatches >= maxUnreadBatches);
+    return sentBytes >= this.maxBytes || ledgers.some(({ unreadBatches }) => unreadBatches >= maxUnreadBatches);
   }
 
   private isBacklogged(): boolean {
-    const { isConcurrent, workload } = this.task;
-    if (!isConcurrent || workload.rate !== null) return false;
+    const { isConcurrent, workload, backlogBytes } = this.task;
+    if (!isConcurrent || workload.rate !== null || backlogBytes !== undefined) return false;
     const limitBytes = maxBacklogBytes + this.tally.requestsInFlight * Math.max(maxRequestBytes, workload.batchBytes);
     return this.tally.ledgers.some(({ unreadBytes }) => unreadBytes > limitBytes);
   }
@@ -216,8 +286,10 @@ export class ThreadRound {
     const done = Promise.withResolvers<void>();
     this.step = (nowMs) => {
       const nextMs = step(nowMs);
-      if (nextMs === null) done.resolve();
-      return nextMs ?? Number.POSITIVE_INFINITY;
+      if (nextMs !== null) return nextMs;
+      this.step = () => Number.POSITIVE_INFINITY;
+      done.resolve();
+      return Number.POSITIVE_INFINITY;
     };
     this.pacer.wake();
     return Promise.race([this.failure.promise, done.promise]);

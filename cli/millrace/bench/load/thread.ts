@@ -22,6 +22,8 @@ const calls = {
     round = new ThreadRound(task, built.batches);
     await round.connect();
   },
+  fill: () => round.fill(),
+  drained: () => round.drained(),
   produce: () => round.produce(),
   consume: () => round.consume(),
   end: async () => round.end(),

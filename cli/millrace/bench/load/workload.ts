@@ -6,6 +6,10 @@ export interface Payload {
   readonly randomShare: number | null;
   /** If it is set, every record has these bytes as its value. */
   readonly bytes?: Uint8Array;
+  /** If it is set, the values are drawn from these. */
+  readonly lines?: readonly Uint8Array[];
+  /** Whether the text is a JSON event. */
+  readonly isJson?: boolean;
 }
 
 export interface Workload {
@@ -33,6 +37,8 @@ export interface Workload {
   readonly consumers: number;
   /** How many times each record is read. */
   readonly subscriptions: number;
+  /** Whether each consumer is the only member of a group, commits its offsets and uses fetch sessions. */
+  readonly hasGroups: boolean;
   /** Records per second over all producers. Null: as many as the cluster accepts. */
   readonly rate: number | null;
 }
@@ -54,6 +60,7 @@ export const defaultWorkload: Workload = {
   producers: 4,
   consumers: 4,
   subscriptions: 1,
+  hasGroups: false,
   rate: null,
 };
 
@@ -66,4 +73,8 @@ export interface LoadPartition {
   leader: number;
   /** The log end offset before the round. */
   readonly startOffset: number;
+}
+
+export function groupOf(topic: string, subscription: number): string {
+  return `${topic}-group-${subscription}`;
 }

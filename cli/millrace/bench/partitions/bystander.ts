@@ -68,7 +68,10 @@ export class Bystander {
       if (each.status === 'rejected') throw each.reason;
     }
     const { records } = await generator.consume();
-    const { produceLatency, lost, duplicates } = await generator.finish();
-    return { latency: Histogram.of(produceLatency), verified: { records: records + lost, lost, duplicates } };
+    const { produceLatency, lost, duplicates, reordered } = await generator.finish();
+    return {
+      latency: Histogram.of(produceLatency),
+      verified: { records: records + lost, lost, duplicates, reordered },
+    };
   }
 }

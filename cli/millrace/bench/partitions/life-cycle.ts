@@ -1,15 +1,17 @@
 /** What a cluster with all its partitions does next: first writes, and on the benchmark's own nodes, failures and restarts. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { alterReassignments, listReassignments } from '../../../../client/reassignments.ts';
 import { withRetries } from '../../../../client/with-retries.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import type { LocalNodes } from '../cluster/local-nodes.ts';
+import { chunksOf } from '../cluster/topics.ts';
 import { Histogram } from '../load/histogram.ts';
 import type { Verification } from '../results/report.ts';
 import { totalOf } from '../results/summary.ts';
 import type { Grown, StressRun } from './growth.ts';
-import { chunksOf, stallTimeoutMs } from './partition-set.ts';
+import { stallTimeoutMs } from './partition-set.ts';
 
 /** This many of the partitions in use get their first record one at a time, to time it. */
 const timedFirstRecords = 200;

@@ -1,4 +1,5 @@
 /** Very many partitions, numbered across their topics. Replicas follow from the number, so no metadata is needed. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { byTopic } from '../../../../client/ask-leaders.ts';
 import type { TopicPartition } from '../../../../client/cluster.ts';
@@ -13,6 +14,7 @@ import { checksum } from '../../../../native-bindings/checksum.ts';
 import { inParallel } from '../../../../operations/backup/in-parallel.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import type { BenchTarget } from '../cluster/target.ts';
+import { chunksOf } from '../cluster/topics.ts';
 import { textValue } from '../load/payloads.ts';
 
 export const maxPartitionsPerTopic = 1000;
@@ -152,8 +154,4 @@ export class PartitionSet {
       }),
     );
   }
-}
-
-export function chunksOf<T>(items: readonly T[], size: number): T[][] {
-  return Array.from({ length: Math.ceil(items.length / size) }, (_, at) => items.slice(at * size, (at + 1) * size));
 }

@@ -32,7 +32,7 @@ function isSecond({ clusters }: BenchReport, cluster: string): boolean {
 
 /** The horizontal axis is 1 / (1 - share), which gives each further nine the same width. */
 function byPercentile(report: BenchReport): Chart {
-  const measured = report.measurements.filter(({ latency, isTrial }) => latency !== undefined && isTrial !== true);
+  const measured = report.measurements.filter(({ latency, isTrial }) => latency?.endToEnd.length && isTrial !== true);
   const lines = measured.map((measurement): Line => {
     const histogram = Histogram.of(measurement.latency!.endToEnd);
     const oneIn = Array.from({ length: 101 }, (_, step) => 10 ** (step / 20)).filter((each) => each <= histogram.count);
@@ -52,7 +52,7 @@ function byPercentile(report: BenchReport): Chart {
 }
 
 function overThroughput(report: BenchReport): Chart {
-  const measured = report.measurements.filter(({ latency }) => latency !== undefined);
+  const measured = report.measurements.filter(({ latency }) => latency?.endToEnd.length);
   const lines = [...Map.groupBy(measured, ({ cluster }) => cluster)].flatMap(([cluster, own]) => {
     const summaries = own.map(summaryOf).sort((a, b) => a['records/s'] - b['records/s']);
     return ['p50', 'p99', 'p99.9'].map((name, color): Line => {

@@ -17,6 +17,8 @@ export interface Verification {
   readonly records: number;
   readonly lost: number;
   readonly duplicates: number;
+  /** Absent from the results of releases that did not verify the order. */
+  readonly reordered?: number | undefined;
 }
 
 export interface TimelineSample {
@@ -43,6 +45,8 @@ export interface Measurement {
   readonly partitionCount?: number | undefined;
   /** A rate that the search for an SLO tried. It is charted, but not listed. */
   readonly isTrial?: boolean | undefined;
+  /** Whether its rate is the outcome of that search, and so differs from cluster to cluster. */
+  readonly isSearched?: boolean | undefined;
   /** What others have published for this workload. */
   readonly published?: string | undefined;
 }
@@ -51,12 +55,16 @@ export interface MeasuredCluster {
   readonly name: string;
   readonly clusterId: string;
   readonly brokers: number;
+  /** For the benchmark's own nodes: their security, file system and overrides. */
+  readonly setup?: string | undefined;
 }
 
 export interface BenchReport {
   readonly format: 1;
   /** Of Millrace. */
   readonly version: string;
+  /** Only known in a checkout. */
+  readonly commit?: string | undefined;
   readonly startedAt: string;
   /** A description of each host that generated load. */
   readonly generators: readonly string[];
@@ -84,9 +92,12 @@ const measurement = json.fields<Measurement>({
   warnings: texts,
   warmUp: json.optional(json.fields({ seconds: json.number, isSteady: json.flag })),
   latency: json.optional(json.fields({ endToEnd: buckets, produce: buckets })),
-  verified: json.optional(json.fields<Verification>({ records: count, lost: count, duplicates: count })),
+  verified: json.optional(
+    json.fields<Verification>({ records: count, lost: count, duplicates: count, reordered: json.optional(count) }),
+  ),
   partitionCount: json.optional(json.whole(1)),
   isTrial: json.optional(json.flag),
+  isSearched: json.optional(json.flag),
   published: json.optional(json.text),
 });
 
@@ -96,9 +107,17 @@ const reportShape = json.ruled(
   json.fields<BenchReport>({
     format: json.whole(1, 1) as json.Shape<1>,
     version: json.text,
+    commit: json.optional(json.text),
     startedAt: json.text,
     generators: texts,
-    clusters: json.listOf(json.fields<MeasuredCluster>({ name: json.text, clusterId: json.text, brokers: count })),
+    clusters: json.listOf(
+      json.fields<MeasuredCluster>({
+        name: json.text,
+        clusterId: json.text,
+        brokers: count,
+        setup: json.optional(json.text),
+      }),
+    ),
     measurements: json.listOf(measurement),
     timelines: json.listOf(json.fields({ name: json.text, samples })),
     warnings: texts,

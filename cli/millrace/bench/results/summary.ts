@@ -4,14 +4,21 @@ import { spread } from './figures.ts';
 import type { Figures, Measurement, Verification } from './report.ts';
 
 export function latencyFigures({ endToEnd, produce }: NonNullable<Measurement['latency']>): Figures {
-  const histogram = Histogram.of(endToEnd);
-  if (histogram.count === 0) return {};
+  const [histogram, acknowledged] = [Histogram.of(endToEnd), Histogram.of(produce)];
+  if (acknowledged.count === 0) return {};
+  if (histogram.count === 0) {
+    return {
+      'produce p50 ms': acknowledged.percentileMs(50),
+      'produce p99 ms': acknowledged.percentileMs(99),
+      'produce max ms': acknowledged.percentileMs(100),
+    };
+  }
   return {
     'p50 ms': histogram.percentileMs(50),
     'p99 ms': histogram.percentileMs(99),
     'p99.9 ms': histogram.percentileMs(99.9),
     'max ms': histogram.percentileMs(100),
-    'produce p99 ms': Histogram.of(produce).percentileMs(99),
+    'produce p99 ms': acknowledged.percentileMs(99),
   };
 }
 
@@ -29,7 +36,8 @@ export function summaryOf(measurement: Measurement): Figures {
 
 export function totalOf(all: readonly (Verification | undefined)[]): Verification {
   const sum = (key: keyof Verification): number => all.reduce((total, each) => total + (each?.[key] ?? 0), 0);
-  return { records: sum('records'), lost: sum('lost'), duplicates: sum('duplicates') };
+  const order = all.some((each) => each?.reordered !== undefined) ? { reordered: sum('reordered') } : {};
+  return { records: sum('records'), lost: sum('lost'), duplicates: sum('duplicates'), ...order };
 }
 
 export function joinedLatency(all: readonly NonNullable<Measurement['latency']>[]) {

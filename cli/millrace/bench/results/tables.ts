@@ -73,13 +73,16 @@ function cellOf(measurement: Measurement, figure: string, value: number | undefi
 }
 
 /** What was measured, and from where. */
-export function factsOf({ clusters, generators, measurements, version, startedAt }: BenchReport): string[] {
-  const { records, lost, duplicates } = totalOf(measurements.map(({ verified }) => verified));
-  const checked = `${countText(records, 'record')} checked: ${show(lost)} lost, ${show(duplicates)} duplicated`;
+export function factsOf({ clusters, generators, measurements, version, commit, startedAt }: BenchReport): string[] {
+  const { records, lost, duplicates, reordered } = totalOf(measurements.map(({ verified }) => verified));
+  const order = reordered === undefined ? '' : `, ${show(reordered)} out of order`;
+  const checked = `${countText(records, 'record')} checked: ${show(lost)} lost, ${show(duplicates)} duplicated${order}`;
   return [
-    ...clusters.map(({ name, brokers }) => `Cluster: ${name}, ${countText(brokers, 'broker')}`),
+    ...clusters.map(
+      ({ name, brokers, setup }) => `Cluster: ${name}, ${countText(brokers, 'broker')}${setup ? `, ${setup}` : ''}`,
+    ),
     ...generators.map((generator) => `Generator: ${generator}`),
-    `Run: Millrace ${version}, ${startedAt}`,
+    `Run: Millrace ${version}${commit ? ` (${commit})` : ''}, ${startedAt}`,
     ...(records > 0 ? [checked] : []),
   ];
 }

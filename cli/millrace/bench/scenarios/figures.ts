@@ -1,48 +1,82 @@
 /** What the rounds of a workload show, and the reasons to doubt them. */
+import { crc32 } from 'node:zlib';
 import { countText } from '../../../../operations/count-text.ts';
 import { sizeText } from '../../../../operations/size-text.ts';
 import { Histogram } from '../load/histogram.ts';
 import type { Workload } from '../load/workload.ts';
 import { show, spread } from '../results/figures.ts';
-import type { Figures, Round } from '../results/report.ts';
+import type { Figures, Measurement, Round } from '../results/report.ts';
 import { latencyFigures } from '../results/summary.ts';
 import type { RoundOutcome, TimedPhase } from './round.ts';
 
 /**
  * `produce`, `consume` and `throughput` all consume after producing, and report one of the two or both. In `end-to-end`
- * the consumers run at the same time as the producers, and with a fixed rate it reports latencies.
+ * the consumers run at the same time as the producers, and with a fixed rate it reports latencies. In `backlog` they do
+ * too, but start behind.
  */
-export type ScenarioKind = 'produce' | 'consume' | 'throughput' | 'end-to-end';
+export type ScenarioKind = 'produce' | 'consume' | 'throughput' | 'end-to-end' | 'backlog';
 
 /** A generator thread that is busy for more than this share of the time may be the bottleneck. */
 const maxUtilization = 0.9;
 /** The share of a fixed rate that counts as sustained. */
 const sustainedShare = 0.95;
+/** A produce latency above both of these is reported as a stall. */
+const stall = { minMs: 1000, timesP10: 20 };
 
 export function roundOf(kind: ScenarioKind, workload: Workload, outcome: RoundOutcome): Round {
   const { startedAtMs, endedAtMs } = kind === 'consume' ? outcome.consume : outcome.produce;
-  return { startedAtMs, endedAtMs, figures: figuresOf(kind, workload, outcome) };
+  const { valueBytes, sentBytes, throttleMs, produce } = outcome;
+  const figures = {
+    ...figuresOf(kind, workload, outcome),
+    ...(workload.compression !== 'none' && sentBytes > 0 && { 'compression ratio ×': valueBytes / sentBytes }),
+    ...(throttleMs > 0 && { 'max throttle time ms': throttleMs }),
+    ...(produce.brokerMemoryMb !== null && { 'broker memory MB': produce.brokerMemoryMb }),
+    ...outcome.besideFigures,
+  };
+  return { startedAtMs, endedAtMs, figures };
+}
+
+/** End-to-end latencies only mean something at a fixed rate and without a backlog. */
+export function latencyOf(kind: ScenarioKind, { rate }: Workload, outcome: RoundOutcome): Measurement['latency'] {
+  if (kind === 'consume' || (kind === 'end-to-end' && rate === null)) return undefined;
+  return { endToEnd: kind === 'end-to-end' ? outcome.endToEndLatency : [], produce: outcome.produceLatency };
 }
 
 /** The first figure decides whether the warm-up is steady. */
 function figuresOf(kind: ScenarioKind, workload: Workload, outcome: RoundOutcome): Figures {
   const { produce, consume } = outcome;
+  // The lines of a payload file differ in size.
+  const recordBytes = (outcome.valueBytes * workload.subscriptions) / Math.max(1, consume.records + outcome.lost);
+  const latency = latencyOf(kind, workload, outcome);
+  const percentiles = latency && latencyFigures(latency);
   const rates = (prefix: string, records: number, seconds: number): Figures => {
     const rate = records === 0 ? 0 : records / seconds;
-    return { [`${prefix}records/s`]: rate, [`${prefix}MB/s`]: (rate * workload.recordBytes) / 1e6 };
+    return { [`${prefix}records/s`]: rate, [`${prefix}MB/s`]: (rate * recordBytes) / 1e6 };
   };
   const costs = (name: string, { records, brokerCpuSeconds }: TimedPhase): Figures => {
     if (brokerCpuSeconds === null || records === 0) return {};
-    return { [`broker CPU for ${name} s/GB`]: brokerCpuSeconds / ((records * workload.recordBytes) / 1e9) };
+    return { [`broker CPU for ${name} s/GB`]: brokerCpuSeconds / ((records * recordBytes) / 1e9) };
   };
   const minSeconds = workload.rate === null ? 0 : outcome.plannedSeconds;
   if (kind === 'end-to-end') {
     const delivered = rates('', consume.records / workload.subscriptions, Math.max(minSeconds, consume.seconds));
-    if (workload.rate === null) return delivered;
-    return { ...latencyFigures({ endToEnd: outcome.endToEndLatency, produce: outcome.produceLatency }), ...delivered };
+    return { ...percentiles, ...delivered, ...brokerCpuOf(produce, workload) };
+  }
+  const seconds = Math.max(minSeconds, produce.seconds + outcome.replicationSeconds);
+  if (kind === 'backlog') {
+    const drain = outcome.drain ?? consume;
+    return {
+      ...rates('consumed ', drain.records, drain.seconds),
+      'time to catch up s': drain.seconds,
+      ...rates('produced ', produce.records, seconds),
+      ...percentiles,
+      ...costs('draining', { ...produce, records: drain.records }),
+    };
   }
   const produced = {
-    ...rates('produced ', produce.records, Math.max(minSeconds, produce.seconds + outcome.replicationSeconds)),
+    ...rates('produced ', produce.records, seconds),
+    'sent MB/s': produce.records === 0 ? 0 : outcome.sentBytes / seconds / 1e6,
+    ...percentiles,
     ...costs('producing', produce),
   };
   const consumed = { ...rates('consumed ', consume.records, consume.seconds), ...costs('consuming', consume) };
@@ -51,30 +85,66 @@ function figuresOf(kind: ScenarioKind, workload: Workload, outcome: RoundOutcome
   return { ...produced, 'generator CPU ns/record': (1e9 * produce.generatorCpuSeconds) / Math.max(1, produce.records) };
 }
 
+/** The CPU time of all brokers. Cores are only comparable at a fixed rate. */
+function brokerCpuOf({ brokerCpuSeconds, records, startedAtMs, endedAtMs }: TimedPhase, { rate }: Workload): Figures {
+  if (brokerCpuSeconds === null || records === 0) return {};
+  return {
+    ...(rate !== null && { 'broker CPU cores': (1000 * brokerCpuSeconds) / Math.max(1, endedAtMs - startedAtMs) }),
+    'broker CPU µs/record': (1e6 * brokerCpuSeconds) / records,
+  };
+}
+
 /** Whether the cluster kept up with a fixed rate. A round that ends in a short stall has still kept up. */
 export function isSustained(outcomes: readonly RoundOutcome[]): boolean {
   const shares = outcomes.map(({ plannedSeconds, produce }) => plannedSeconds / produce.seconds);
-  return outcomes.every(({ unsent }) => unsent === 0) && spread(shares).median >= sustainedShare;
+  // The disk limit also stops the records that were only lingering.
+  const isSent = ({ unsent, isShortened, produce }: RoundOutcome): boolean =>
+    unsent <= (isShortened ? (1 - sustainedShare) * produce.records : 0);
+  return outcomes.every(isSent) && spread(shares).median >= sustainedShare;
 }
 
 export function warningsOf(kind: ScenarioKind, workload: Workload, outcomes: readonly RoundOutcome[]): string[] {
-  const warnings = workload.rate === null ? busyWarnings(kind, outcomes) : rateWarnings(kind, outcomes);
+  const warnings = workload.rate === null ? busyWarnings(kind, workload, outcomes) : rateWarnings(kind, outcomes);
   if (outcomes.some(({ isShortened }) => isShortened)) {
     warnings.push('rounds ended early, at the disk limit or at two million unread batches. Raise --max-disk.');
   }
   const retried = outcomes.reduce((sum, { retriedBatches }) => sum + retriedBatches, 0);
   if (retried > 0) warnings.push(`${show(retried)} of the batches had to be retried.`);
+  const throttleMs = Math.max(...outcomes.map((each) => each.throttleMs));
+  if (throttleMs > 0) warnings.push(`a quota throttled the clients, for up to ${show(throttleMs)} ms at a time.`);
+  const latency = Histogram.of(...outcomes.map(({ produceLatency }) => produceLatency));
+  if (latency.percentileMs(100) > Math.max(stall.minMs, stall.timesP10 * latency.percentileMs(10))) {
+    warnings.push(`producing stalled: a record waited ${show(latency.percentileMs(100))} ms for its acknowledgement.`);
+  }
+  if (outcomes.some(({ sessionlessFetches }) => sessionlessFetches > 0)) {
+    warnings.push('the brokers declined some fetch sessions, so consumers sent full fetches.');
+  }
+  if (kind === 'backlog' && outcomes.some(({ drain }) => drain === null)) {
+    warnings.push('the consumers only caught up after the producers had stopped at their size limit.');
+  }
+  if (workload.payload.bytes !== undefined && workload.compression !== 'none') {
+    warnings.push('every record has the same value, which compresses far better than real data. Use --payload-lines.');
+  }
   return warnings;
 }
 
-function busyWarnings(kind: ScenarioKind, outcomes: readonly RoundOutcome[]): string[] {
+function busyWarnings(kind: ScenarioKind, workload: Workload, outcomes: readonly RoundOutcome[]): string[] {
   const isBusy = (phase: 'produce' | 'consume'): boolean =>
     spread(outcomes.map((each) => each[phase].utilization)).median > maxUtilization;
   const phases = { produce: ['produce'], consume: ['consume'], throughput: ['produce', 'consume'] } as const;
-  const busy = (kind === 'end-to-end' ? phases.produce : phases[kind]).filter(isBusy);
+  const busy = (kind === 'end-to-end' || kind === 'backlog' ? phases.produce : phases[kind]).filter(isBusy);
   if (busy.length === 0) return [];
   const rate = kind === 'end-to-end' ? 'the rate' : `the ${busy.join(' and the ')} rate`;
-  return [`the generator, not the cluster, limited ${rate}. Add --threads or generator hosts.`];
+  // Each thread needs a partition, a producer and a consumer of its own.
+  const counts = {
+    partitions: workload.topics * workload.partitions,
+    producers: workload.producers,
+    consumers: workload.consumers,
+  };
+  const scarce = Object.entries(counts).flatMap(([name, count]) => (count <= outcomes[0].threads ? [`--${name}`] : []));
+  return [
+    `the generator, not the cluster, limited ${rate}. Add ${[...scarce, '--threads'].join(' and ')}, or generator hosts.`,
+  ];
 }
 
 function rateWarnings(kind: ScenarioKind, outcomes: readonly RoundOutcome[]): string[] {
@@ -94,6 +164,7 @@ export function describeWorkload(workload: Workload & { readonly replicas: numbe
   const parts = [
     rate !== null && `${show(rate)} records/s`,
     `${sizeText(recordBytes)} per record${workload.isKeyed ? ' with keys' : ''}`,
+    describePayload(workload),
     batchBytes === 0
       ? `one record per ${workload.isKeyed ? 'batch' : 'request'}`
       : `batches up to ${sizeText(batchBytes)}`,
@@ -104,8 +175,21 @@ export function describeWorkload(workload: Workload & { readonly replicas: numbe
     `${topics > 1 ? `${topics} topics × ` : ''}${countText(workload.partitions, 'partition')}`,
     countText(workload.replicas, 'replica'),
     countText(workload.producers, 'producer'),
-    `${subscriptions > 1 ? `${subscriptions} subscriptions × ` : ''}${countText(workload.consumers, 'consumer')}`,
+    workload.hasGroups
+      ? `${countText(subscriptions, 'consumer group')} per topic`
+      : `${subscriptions > 1 ? `${subscriptions} subscriptions × ` : ''}${countText(workload.consumers, 'consumer')}`,
     ...Object.entries(workload.topicConfigs).map(([key, value]) => `${key}=${value}`),
   ];
   return parts.filter((part) => part !== false).join(', ');
+}
+
+/** The default payload is only named where it matters. A checksum tells payload files apart. */
+function describePayload({ payload: { randomShare, bytes, lines, isJson }, compression }: Workload): string | false {
+  const values = lines ?? (bytes && [bytes]);
+  if (values !== undefined) {
+    const checksum = values.reduce((crc, value) => crc32(value, crc), 0).toString(16);
+    return `${countText(values.length, 'value')} from a file (CRC ${checksum})`;
+  }
+  if (randomShare !== null) return `${show(100 * randomShare)}% random bytes`;
+  return isJson === true ? 'JSON' : compression !== 'none' && 'text';
 }

@@ -1,6 +1,8 @@
 /** End-to-end latency at fixed rates, and the search for the highest rate that meets an SLO. */
+
 import { CommandError } from '../../../kit/command-error.ts';
 import type { BenchTarget } from '../cluster/target.ts';
+import { limits } from '../limits.ts';
 import { Histogram } from '../load/histogram.ts';
 import type { Workload } from '../load/workload.ts';
 import { show } from '../results/figures.ts';
@@ -32,7 +34,7 @@ export async function measureLatency(runner: Runner, workload: Workload, slo: Sl
   if (maxRates.includes(0)) throw new CommandError('no record reached a consumer');
   if (slo !== undefined) {
     for (const [index, target] of runner.session.targets.entries()) {
-      await searchOn(runner, target, workload, slo, maxRates[index]);
+      await searchOn(runner, target, workload, slo, (passes) => highestPassing(maxRates[index], passes));
     }
     return;
   }
@@ -48,12 +50,15 @@ export async function measureLatency(runner: Runner, workload: Workload, slo: Sl
   }
 }
 
-async function searchOn(
+/** Whether a rate meets the SLO, in a single round or, finally, over all rounds. */
+type Trial = (rate: number, isFinal: boolean) => Promise<boolean>;
+
+export async function searchOn(
   runner: Runner,
   target: BenchTarget,
   workload: Workload,
   slo: Slo,
-  maxRate: number,
+  search: (passes: Trial) => Promise<number | null>,
 ): Promise<void> {
   const { measurements, failures } = runner.session;
   const goal = `p${slo.percent} ≤ ${show(slo.maxMs)} ms`;
@@ -63,10 +68,10 @@ async function searchOn(
     const scenario = { name, kind: 'end-to-end', workload: { ...workload, rate }, rounds, warmUpSeconds: 0 } as const;
     const [measured] = await runner.measure(scenario, [target]);
     const isMet = meets(measured, slo);
-    measurements.push({ ...measured.measurement, ...(isFinal && isMet ? {} : { isTrial: true }) });
+    measurements.push({ ...measured.measurement, ...(isFinal && isMet ? { isSearched: true } : { isTrial: true }) });
     return isMet;
   };
-  if ((await highestPassing(maxRate, passes)) === null) {
+  if ((await search(passes)) === null) {
     failures.push(`${target.facts.name} did not meet ${goal} at any of the rates that were tried.`);
   }
 }
@@ -75,12 +80,16 @@ function meets({ measurement, isSustained }: Measured, { percent, maxMs }: Slo):
   return isSustained && Histogram.of(measurement.latency!.endToEnd).percentileMs(percent) <= maxMs;
 }
 
+/** Quadruples the rate until it fails, and searches below that. */
+export async function highestPassingFrom(firstRate: number, passes: Trial): Promise<number | null> {
+  let [low, high] = [0, firstRate];
+  while (high <= limits.rate && (await passes(high, false))) [low, high] = [high, 4 * high];
+  return highestPassing(high, passes, low);
+}
+
 /** Bisects on a logarithmic scale with single rounds, then confirms the result. Null if no rate passes. */
-export async function highestPassing(
-  maxRate: number,
-  passes: (rate: number, isFinal: boolean) => Promise<boolean>,
-): Promise<number | null> {
-  let [low, high] = [0, maxRate];
+export async function highestPassing(maxRate: number, passes: Trial, passedRate = 0): Promise<number | null> {
+  let [low, high] = [passedRate, maxRate];
   for (let trial = 0; trial < maxTrials && high > searchPrecision * low; trial++) {
     if (high <= Math.max(1, minShare * maxRate)) break;
     const rate = roundedRate(low > 0 ? Math.sqrt(low * high) : high / (trial === 0 ? 2 : 4));

@@ -10,6 +10,9 @@ import { readBytes, readText } from '../results/report.ts';
 
 const maxFileBytes = 64 * 1024;
 
+/** The stock workloads ask for this rate or more when they mean the highest. */
+const unlimitedRate = 10_000_000;
+
 const share = json.ruled(json.number, (value) => (value >= 0 && value <= 1 ? null : 'must be from 0 to 1'));
 const minutes = json.ruled(json.number, (value) => (value >= 0 && value <= 10_080 ? null : 'must be from 0 to 10080'));
 
@@ -60,7 +63,7 @@ export function readWorkloadFile(path: string, hasPayload: boolean): WorkloadFil
       producers: topics * fields.producersPerTopic,
       consumers: topics * fields.consumerPerSubscription,
       subscriptions: fields.subscriptionsPerTopic,
-      rate: fields.producerRate === 0 ? null : fields.producerRate,
+      rate: fields.producerRate === 0 || fields.producerRate >= unlimitedRate ? null : fields.producerRate,
       ...(hasPayload ? {} : { payload: payloadOf(fields, path) }),
     },
     seconds: 60 * fields.testDurationMinutes,

@@ -1,15 +1,14 @@
 /** One round: it creates topics, produces, reads every record back and deletes the topics. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchTarget } from '../cluster/target.ts';
-import { fixedConfigs } from '../cluster/topics.ts';
 import { storedRecordBytes } from '../load/batches.ts';
 import type { Generator } from '../load/generator.ts';
 import type { Phase, ThreadOutcome } from '../load/thread-round.ts';
 import type { LoadPartition, Workload } from '../load/workload.ts';
+import type { Figures } from '../results/report.ts';
+import { RoundTopics } from './round-topics.ts';
 
-const topicsPerRequest = 4;
-/** Records that a killed run leaves behind expire. */
-const minRetentionMs = 3_600_000;
 const lossTimeoutMs = 10_000;
 
 export interface RoundPlan {
@@ -21,6 +20,12 @@ export interface RoundPlan {
   readonly leadInSeconds?: number;
   /** The round ends when it has produced this much. The default is a share of the disk budget. */
   readonly maxBytes?: number | undefined;
+  /** This much is written first. The round then lasts until the consumers have caught up, or up to `maxBytes`. */
+  readonly backlogBytes?: number | undefined;
+  /** Topics that outlive the round. By default it creates and deletes its own. */
+  readonly topics?: RoundTopics | undefined;
+  /** Other work, which runs from the first record until its signal is aborted after the last one. */
+  readonly beside?: ((signal: AbortSignal) => Promise<Figures>) | undefined;
   /** The wall clock time at which the load starts. */
   readonly startAtMs?: number | undefined;
 }
@@ -38,66 +43,65 @@ export interface TimedPhase extends Phase {
   readonly generatorCpuSeconds: number;
   /** Only known for the benchmark's own nodes. */
   readonly brokerCpuSeconds: number | null;
+  readonly brokerMemoryMb: number | null;
 }
 
-export interface RoundOutcome extends ThreadOutcome {
+export interface RoundOutcome extends Omit<ThreadOutcome, 'partitions'> {
   readonly produce: TimedPhase;
   readonly consume: TimedPhase;
   /** Without acks=all: the time from the last acknowledgement until all in-sync replicas had all records. */
   readonly replicationSeconds: number;
-  /** How long records became due. */
-  readonly plannedSeconds: number;
+  /** Null unless there was a backlog and the consumers caught up with it. */
+  readonly drain: Phase | null;
+  readonly besideFigures: Figures;
+  readonly threads: number;
 }
 
 /** Throws CommandError, KafkaError or NoResponse. The topics of a round that fails are left to the caller. */
 export async function runRound(context: RoundContext, target: BenchTarget, plan: RoundPlan): Promise<RoundOutcome> {
   const { generator, signal, tell } = context;
-  const { workload, isConcurrent } = plan;
+  const { workload, isConcurrent, seconds, backlogBytes, topics = new RoundTopics(target) } = plan;
   const maxBytes = plan.maxBytes ?? target.disk.roundBytes / workload.replicas;
+  const durationMs = backlogBytes === undefined ? 1000 * seconds : Number.POSITIVE_INFINITY;
   // A single record may travel in a batch of its own, which has a header.
-  const bytesPerSecond = (workload.rate ?? 0) * (storedRecordBytes(workload) + 61);
-  const seconds = workload.rate === null ? plan.seconds : Math.min(plan.seconds, maxBytes / bytesPerSecond);
-  const neededBytes = workload.rate === null ? maxBytes : seconds * bytesPerSecond;
-  const waitMs = target.disk.waitMs(neededBytes * workload.replicas, performance.now());
-  if (waitMs > 0) {
-    tell('waiting for the brokers to free disk space');
-    await sleep(waitMs, undefined, { signal });
-  }
-  const partitions = await createTopics(target, plan, signal);
-  const durationMs = 1000 * seconds;
-  const leadInMs = workload.rate === null ? 0 : 1000 * (plan.leadInSeconds ?? Math.min(1, seconds / 10));
-  const times = { durationMs, leadInMs, graceMs: Math.max(1000, durationMs), lossTimeoutMs };
+  const bytesPerSecond = (workload.rate ?? Number.POSITIVE_INFINITY) * (storedRecordBytes(workload) + 61);
+  const neededBytes = Math.min(maxBytes, (durationMs / 1000) * bytesPerSecond);
+  await topics.prepare(context, plan, neededBytes);
+  const { partitions } = topics;
+  const hasLeadIn = workload.rate !== null && backlogBytes === undefined;
+  const leadInMs = hasLeadIn ? 1000 * (plan.leadInSeconds ?? Math.min(1, neededBytes / bytesPerSecond / 10)) : 0;
+  const times = { durationMs, leadInMs, graceMs: 1000 * Math.max(1, seconds), lossTimeoutMs };
   const { bootstrap, properties } = target;
   signal.throwIfAborted();
-  await generator.prepare({ ...times, bootstrap, properties, workload, partitions, maxBytes, isConcurrent });
+  const sizes = { maxBytes, backlogBytes, earlierRecords: topics.records / partitions.length };
+  await generator.prepare({ ...times, ...sizes, bootstrap, properties, workload, partitions, isConcurrent });
+  if (backlogBytes !== undefined) {
+    tell('writing the backlog');
+    await generator.fill();
+  }
   if (plan.startAtMs !== undefined) {
     tell('waiting for the start time');
     await sleep(Math.max(0, plan.startAtMs - Date.now()), undefined, { signal });
   }
   tell(isConcurrent ? 'running' : 'producing');
-  const produce = await timed(target, () => generator.produce());
+  const ended = new AbortController();
+  const [produce, drain, besideFigures] = await Promise.all([
+    timed(target, () => generator.produce()).finally(() => ended.abort()),
+    backlogBytes === undefined ? null : generator.drained().finally(() => generator.end()),
+    plan.beside?.(ended.signal) ?? {},
+  ]);
   const isReplicated = isConcurrent || workload.acks === -1 || (workload.acks === 1 && workload.replicas === 1);
   const replicationSeconds = isReplicated ? 0 : await untilReplicated(target, partitions, produce.records, signal);
   tell('consuming');
   const consume = await timed(target, () => generator.consume());
-  const outcome = await generator.finish();
-  await target.topics.deleteAll();
-  target.disk.topicsDeleted(outcome.sentBytes * workload.replicas, performance.now());
-  const isShortened = plan.maxBytes === undefined && (outcome.isShortened || seconds < plan.seconds);
-  return { ...outcome, isShortened, produce, consume, replicationSeconds, plannedSeconds: seconds };
-}
-
-async function createTopics({ topics }: BenchTarget, plan: RoundPlan, signal: AbortSignal): Promise<LoadPartition[]> {
-  const { partitions, replicas, topicConfigs } = plan.workload;
-  const retention = { 'retention.ms': String(Math.max(minRetentionMs, Math.ceil(10_000 * plan.seconds))) };
-  const configs = { 'cleanup.policy': 'delete', 'retention.bytes': '-1', ...retention, ...topicConfigs };
-  const names = Array.from({ length: plan.workload.topics }, () => topics.newName());
-  const specs = names.map((name) => ({ name, partitions, replicas, configs: { ...configs, ...fixedConfigs } }));
-  for (let from = 0; from < specs.length; from += topicsPerRequest) {
-    signal.throwIfAborted();
-    await topics.create(specs.slice(from, from + topicsPerRequest), signal);
-  }
-  return topics.open(names, signal);
+  const { partitions: advanced, ...outcome } = await generator.finish();
+  topics.partitions = advanced;
+  topics.bytes += outcome.sentBytes;
+  topics.records += produce.records;
+  if (plan.topics === undefined) await topics.delete();
+  const isShortened = plan.maxBytes === undefined && outcome.isShortened;
+  const threads = generator.threadCount;
+  return { ...outcome, isShortened, produce, consume, replicationSeconds, drain, besideFigures, threads };
 }
 
 async function timed({ local }: BenchTarget, run: () => Promise<Phase>): Promise<TimedPhase> {
@@ -105,7 +109,14 @@ async function timed({ local }: BenchTarget, run: () => Promise<Phase>): Promise
   const phase = await run();
   const { user, system } = process.cpuUsage(usage);
   const brokerCpuSeconds = before === null ? null : local!.cpuSeconds()! - before;
-  return { ...phase, startedAtMs, endedAtMs: Date.now(), generatorCpuSeconds: (user + system) / 1e6, brokerCpuSeconds };
+  return {
+    ...phase,
+    startedAtMs,
+    endedAtMs: Date.now(),
+    generatorCpuSeconds: (user + system) / 1e6,
+    brokerCpuSeconds,
+    brokerMemoryMb: local?.residentMb() ?? null,
+  };
 }
 
 /** Returns the seconds until the high watermarks covered all records, or stopped advancing. */

@@ -1,17 +1,17 @@
-/** Measures workloads in rounds: a warm-up until they agree, then the measured ones, with the clusters taking turns. */
+/** Measures workloads with the generator on the clusters of a session. */
+
+import { sizeText } from '../../../../operations/size-text.ts';
+import { monitorMachine } from '../cluster/host-noise.ts';
 import { type BenchTarget, replicasOn } from '../cluster/target.ts';
 import type { Workload } from '../load/workload.ts';
 import type { Measurement } from '../results/report.ts';
 import { joinedLatency, totalOf } from '../results/summary.ts';
 import type { Session } from '../session.ts';
-import { describeWorkload, isSustained, roundOf, type ScenarioKind, warningsOf } from './figures.ts';
-import { type RoundOutcome, type RoundPlan, runRound } from './round.ts';
+import { describeWorkload, isSustained, latencyOf, roundOf, type ScenarioKind, warningsOf } from './figures.ts';
+import { type RoundContext, type RoundOutcome, type RoundPlan, runRound } from './round.ts';
+import { RoundTopics } from './round-topics.ts';
+import { measureAll, RoundSeries, warmUpAll } from './rounds.ts';
 
-const roundsThatAgree = 3;
-/** The ratio between the highest and the lowest of those rounds. */
-const maxDisagreement = 1.1;
-/** A cluster that is not steady after this many times the minimum warm-up is measured as it is. */
-const maxWarmUpFactor = 3;
 /** The minimum warm-up for a workload that differs from the last one only in its rate, as a share of the first. */
 const laterWarmUpShare = 0.2;
 
@@ -20,16 +20,21 @@ export interface Timing {
   readonly rounds: number;
   /** The minimum. With 0 there is no warm-up. */
   readonly warmUpSeconds: number;
+  /** The minimum for the second cluster, if it differs. */
+  readonly secondWarmUpSeconds?: number | undefined;
   /** With it, the measured rounds start at fixed wall clock times, and so at the same time on several hosts. */
   readonly startAtMs?: number | undefined;
 }
 
-export interface Scenario extends Partial<Pick<Timing, 'rounds' | 'warmUpSeconds'>> {
+export interface Scenario extends Partial<Pick<Timing, 'rounds' | 'seconds' | 'warmUpSeconds'>> {
   readonly name: string;
   readonly kind: ScenarioKind;
   readonly workload: Workload;
   readonly maxBytes?: number | undefined;
+  readonly backlogBytes?: number | undefined;
   readonly published?: string | undefined;
+  /** Replaces the plain round. */
+  readonly round?: typeof runRound;
 }
 
 export interface Measured {
@@ -38,23 +43,13 @@ export interface Measured {
   readonly isSustained: boolean;
 }
 
-interface Side {
-  readonly target: BenchTarget;
-  readonly warmUp: RoundOutcome[];
-  readonly measured: RoundOutcome[];
-  warmUpSeconds: number;
-}
-
-/** Each of two clusters goes first in every other round. */
-export function inTurn<T>(all: readonly T[], round: number): readonly T[] {
-  return round % 2 === 0 ? all : all.toReversed();
-}
-
 export class Runner {
   readonly session: Session;
   readonly timing: Timing;
   /** The workload that the clusters are warm for, without its rate. */
   private warmFor = '';
+  /** The topics of a workload with groups, which last for the whole run. */
+  private readonly keptTopics: ReadonlyMap<BenchTarget, RoundTopics>;
   private startedRounds = 0;
   /** With two clusters, the one that has the load. It starts the names in the time series. */
   private side = '';
@@ -62,6 +57,7 @@ export class Runner {
   constructor(session: Session, timing: Timing) {
     this.session = session;
     this.timing = timing;
+    this.keptTopics = new Map(session.targets.map((target) => [target, new RoundTopics(target)]));
     let last = session.generator.sample();
     session.monitor.record('All rounds, including the warm-up', (seconds) => {
       const [before, now] = [last, session.generator.sample()];
@@ -74,85 +70,124 @@ export class Runner {
     });
   }
 
-  /** Measures all clusters, and adds the results to the report. */
+  /** Measures all clusters, and adds the results to the report. If it fails, it adds the rounds that have finished. */
   async add(scenario: Scenario): Promise<Measurement[]> {
-    const measurements = (await this.measure(scenario)).map(({ measurement }) => measurement);
-    this.session.measurements.push(...measurements);
-    return measurements;
+    const { targets, measurements } = this.session;
+    const measured = await this.measure(scenario, targets, (partial) => measurements.push(partial));
+    const added = measured.map(({ measurement }) => measurement);
+    measurements.push(...added);
+    return added;
   }
 
-  async measure(scenario: Scenario, targets: readonly BenchTarget[] = this.session.targets): Promise<Measured[]> {
-    const { kind, maxBytes, rounds = this.timing.rounds } = scenario;
-    const { seconds, startAtMs } = this.timing;
+  async measure(
+    scenario: Scenario,
+    targets: readonly BenchTarget[],
+    onPartial?: (measurement: Measurement) => void,
+  ): Promise<Measured[]> {
+    const { rounds = this.timing.rounds } = scenario;
     const workload = { ...scenario.workload, replicas: replicasOn(this.session.targets, scenario.workload.replicas) };
-    const plan = { workload, isConcurrent: kind === 'end-to-end', seconds, maxBytes };
-    const sides = targets.map((target): Side => ({ target, warmUp: [], measured: [], warmUpSeconds: 0 }));
-    await this.warmUp(scenario, { ...plan, seconds: seconds / 2, maxBytes: undefined }, sides);
-    for (let round = 0; round < rounds; round++) {
-      for (const { target, measured } of inTurn(sides, round)) {
-        // The period leaves time to read the records back and to replace the topics.
-        const at = startAtMs === undefined ? undefined : startAtMs + this.startedRounds++ * (3000 * seconds + 3000);
-        measured.push(await this.run(scenario, `round ${round + 1}/${rounds}`, target, { ...plan, startAtMs: at }));
+    const key = describeWorkload({ ...workload, rate: null });
+    const warmUpShare = key === this.warmFor ? laterWarmUpShare : 1;
+    this.warmFor = key;
+    const planned = { ...scenario, workload, rounds };
+    const sides = targets.map((target) => this.seriesOn(target, planned, warmUpShare));
+    await warmUpAll(sides);
+    // Brokers that someone else has started would count as other programs.
+    const noise = this.session.targets.every(({ local }) => local !== null) ? monitorMachine() : () => [];
+    try {
+      await measureAll(sides, rounds);
+    } catch (error) {
+      for (const [index, side] of sides.entries()) {
+        const { length } = side.measured;
+        if (length > 0)
+          onPartial?.(measurementOf(planned, targets[index], side, [`${length} of ${rounds} rounds finished.`]));
       }
+      throw error;
     }
-    return sides.map((side) => ({
-      measurement: measurementOf(scenario, plan, side),
+    const warnings = noise();
+    return sides.map((side, index) => ({
+      measurement: measurementOf(planned, targets[index], side, warnings),
       isSustained: isSustained(side.measured),
     }));
   }
 
-  private async warmUp(scenario: Scenario, plan: RoundPlan, sides: readonly Side[]): Promise<void> {
-    const key = describeWorkload({ ...plan.workload, rate: null });
-    const minSeconds =
-      scenario.warmUpSeconds ?? this.timing.warmUpSeconds * (key === this.warmFor ? laterWarmUpShare : 1);
-    this.warmFor = key;
-    const needsMore = (side: Side): boolean =>
-      side.warmUpSeconds < minSeconds ||
-      (side.warmUpSeconds < maxWarmUpFactor * minSeconds && !isSteady(scenario, side.warmUp));
-    for (let round = 0; sides.some(needsMore); round++) {
-      for (const side of inTurn(sides, round).filter(needsMore)) {
-        const outcome = await this.run(scenario, 'warm-up', side.target, plan);
-        side.warmUp.push(outcome);
-        side.warmUpSeconds += Math.max(0.1, (outcome.consume.endedAtMs - outcome.produce.startedAtMs) / 1000);
-      }
-    }
+  private seriesOn(target: BenchTarget, scenario: PlannedScenario, warmUpShare: number): RoundSeries<RoundOutcome> {
+    const {
+      name,
+      kind,
+      workload,
+      maxBytes,
+      backlogBytes,
+      seconds = this.timing.seconds,
+      round: run = runRound,
+    } = scenario;
+    const { warmUpSeconds, secondWarmUpSeconds = warmUpSeconds, startAtMs } = this.timing;
+    const minSeconds = target === this.session.targets[0] ? warmUpSeconds : secondWarmUpSeconds;
+    const topics = workload.hasGroups ? this.keptTopics.get(target) : undefined;
+    const plan = {
+      workload,
+      isConcurrent: kind === 'end-to-end' || kind === 'backlog',
+      seconds,
+      maxBytes,
+      backlogBytes,
+      topics,
+    };
+    return new RoundSeries({
+      minWarmUpSeconds: scenario.warmUpSeconds ?? warmUpShare * minSeconds,
+      run: (round) => {
+        // Groups take a while to connect, so shorter rounds would mostly warm up that.
+        if (round < 0)
+          return run(this.contextOf(name, target, 'warm-up'), target, {
+            ...plan,
+            seconds: workload.hasGroups ? seconds : seconds / 2,
+          });
+        // The period leaves time to read the records back and to replace the topics.
+        const at = startAtMs === undefined ? undefined : startAtMs + this.startedRounds++ * (3000 * seconds + 3000);
+        return run(this.contextOf(name, target, `round ${round + 1}/${scenario.rounds}`), target, {
+          ...plan,
+          startAtMs: at,
+        });
+      },
+      secondsOf: ({ produce, consume }) => (consume.endedAtMs - produce.startedAtMs) / 1000,
+      levelOf: (outcome) => {
+        const { figures } = roundOf(kind, workload, outcome);
+        // The linger dominates the latency of such a load, so CPU time is the better sign of a compiler at work.
+        return (workload.hasGroups ? figures['broker CPU cores'] : undefined) ?? Object.values(figures)[0];
+      },
+    });
   }
 
-  private run({ name }: Scenario, stage: string, target: BenchTarget, plan: RoundPlan): Promise<RoundOutcome> {
+  private contextOf(name: string, target: BenchTarget, stage: string): RoundContext {
     const { generator, signal, monitor, targets } = this.session;
     this.side = targets.length > 1 ? `${target.facts.name}, ` : '';
-    const place = `${this.side}${stage}`;
-    monitor.step(name, place);
-    return runRound(
-      { generator, signal, tell: (activity) => monitor.step(name, `${place}, ${activity}`) },
-      target,
-      plan,
-    );
+    const detail = `${this.side}${stage}`;
+    monitor.step(name, detail);
+    return { generator, signal, tell: (activity) => monitor.step(name, `${detail}, ${activity}`) };
   }
 }
 
-function isSteady({ kind, workload }: Scenario, outcomes: readonly RoundOutcome[]): boolean {
-  const last = outcomes.slice(-roundsThatAgree).map((each) => Object.values(roundOf(kind, workload, each).figures)[0]);
-  return last.length === roundsThatAgree && Math.max(...last) <= maxDisagreement * Math.min(...last);
-}
+type PlannedScenario = Scenario & Pick<RoundPlan, 'workload'> & Pick<Timing, 'rounds'>;
 
-function measurementOf(scenario: Scenario, { workload }: RoundPlan, side: Side): Measurement {
-  const { name, kind, published } = scenario;
-  const { measured, warmUp: warmUpRounds, warmUpSeconds: seconds } = side;
-  const warmUp = seconds === 0 ? undefined : { seconds, isSteady: isSteady(scenario, warmUpRounds) };
-  const unsteady = 'the warm-up ended before its rounds agreed within 10%. Try a longer --warm-up.';
-  const latencies = measured.map((each) => ({ endToEnd: each.endToEndLatency, produce: each.produceLatency }));
-  const checks = [...warmUpRounds, ...measured].map(({ consume, lost, duplicates }) => {
-    return { records: consume.records + lost, lost, duplicates };
+function measurementOf(
+  scenario: PlannedScenario,
+  target: BenchTarget,
+  side: RoundSeries<RoundOutcome>,
+  warnings: readonly string[],
+): Measurement {
+  const { name, kind, workload, backlogBytes, published } = scenario;
+  const { measured, warmUpRounds, warmUp } = side;
+  const latencies = measured.flatMap((outcome) => latencyOf(kind, workload, outcome) ?? []);
+  const checks = [...warmUpRounds, ...measured].map(({ consume, lost, duplicates, reordered }) => {
+    return { records: consume.records + lost, lost, duplicates, reordered };
   });
   return {
     name,
-    cluster: side.target.facts.name,
-    workload: describeWorkload(workload),
+    cluster: target.facts.name,
+    workload: `${backlogBytes === undefined ? '' : `a backlog of ${sizeText(backlogBytes)}, `}${describeWorkload(workload)}`,
     rounds: measured.map((outcome) => roundOf(kind, workload, outcome)),
-    warnings: [...warningsOf(kind, workload, measured), ...(warmUp?.isSteady === false ? [unsteady] : [])],
+    warnings: [...warningsOf(kind, workload, measured), ...side.warnings, ...warnings],
     warmUp,
-    latency: kind === 'end-to-end' && workload.rate !== null ? joinedLatency(latencies) : undefined,
+    latency: latencies.length > 0 ? joinedLatency(latencies) : undefined,
     verified: totalOf(checks),
     published,
   };

@@ -54,7 +54,14 @@ test('the ledger counts lost and duplicated records as a list of all batches doe
       let duplicates = 0;
       for (const [atMs, { isSent, partition, crc }] of events.entries()) {
         if (isSent) {
-          ledger.sent(partition, crc, { records: 3, sizeBytes: 10, firstDueMs: atMs });
+          ledger.sent(partition, crc, {
+            records: 3,
+            sizeBytes: 10,
+            firstDueMs: atMs,
+            intervalMs: 0,
+            producer: 0,
+            number: atMs,
+          });
           unread.push({ partition, crc, atMs });
           continue;
         }
@@ -76,8 +83,8 @@ test('records become due while none is sent, and those that are never sent count
   assert.equal(schedule.take(4, 1055), 1000);
   assert.deepEqual([schedule.dueCount(5000), schedule.isFinished(5000)], [97, false]);
   const tally = new Tally(1, 1, new Float64Array(liveCellCount));
-  Object.assign(tally, { intervalMs: 10, measuredFromMs: 1100 });
-  tally.abandoned(97, schedule.take(97, 5000), 5000);
+  tally.measuredFromMs = 1100;
+  tally.abandoned({ records: 97, firstDueMs: schedule.take(97, 5000), intervalMs: 10 }, 5000);
   assert.ok(schedule.isFinished(5000));
   // The six records that were due from 1,040 to 1,090 belong to the lead-in.
   assert.deepEqual([tally.unsent, tally.endToEndLatency.count], [97, 91]);

@@ -1,0 +1,69 @@
+/** Notices other programs and CPU steal during a measurement. It reads /proc, so it only does so on Linux. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { show } from '../results/figures.ts';
+import { statFields, ticksPerSecond } from './process-stats.ts';
+
+/** An idle system uses fewer cores than this. */
+const maxOtherCores = 0.1;
+const maxStolen = 0.05;
+const kernelThreadFlag = 0x00200000;
+
+/** Ticks of all cores since the machine started. */
+interface Ticks {
+  readonly all: number;
+  readonly stolen: number;
+}
+
+/** The first line of /proc/stat: user nice system idle iowait irq softirq steal, and guests, which `user` includes. */
+export function readTicks(text: string): Ticks {
+  const ticks = text.split('\n', 1)[0].split(/\s+/).slice(1, 9).map(Number);
+  return { all: ticks.reduce((sum, each) => sum + each, 0), stolen: ticks[7] };
+}
+
+export interface ProcessTicks {
+  readonly parent: number;
+  /** With those of its children that have ended. */
+  readonly ticks: number;
+}
+
+/** The ticks of all processes that do not descend from `own`. */
+export function ticksOfOthers(all: ReadonlyMap<number, ProcessTicks>, own: number): number {
+  const isOwn = (pid: number): boolean => pid === own || (all.has(pid) && isOwn(all.get(pid)!.parent));
+  return [...all].reduce((sum, [pid, { ticks }]) => (isOwn(pid) ? sum : sum + ticks), 0);
+}
+
+/** Threads of the kernel are left out: they write the brokers' pages to the disk. */
+function readProcesses(): Map<number, ProcessTicks> {
+  const all = new Map<number, ProcessTicks>();
+  for (const pid of readdirSync('/proc').map(Number).filter(Number.isInteger)) {
+    try {
+      const fields = statFields(pid).map(Number);
+      if ((fields[6] & kernelThreadFlag) !== 0) continue;
+      all.set(pid, { parent: fields[1], ticks: fields[11] + fields[12] + fields[13] + fields[14] });
+    } catch (error) {
+      // It has ended meanwhile, or this user may not see it.
+      if (!['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+    }
+  }
+  return all;
+}
+
+/** Call it before a measurement. The returned function lists the warnings afterwards. */
+export function monitorMachine(): () => string[] {
+  if (process.platform !== 'linux') return () => [];
+  const look = () => ({
+    ...readTicks(readFileSync('/proc/stat', 'utf8')),
+    others: ticksOfOthers(readProcesses(), process.pid),
+    atMs: performance.now(),
+  });
+  const before = look();
+  return () => {
+    const after = look();
+    const cores = (after.others - before.others) / ticksPerSecond() / ((after.atMs - before.atMs) / 1000);
+    const stolen = (after.stolen - before.stolen) / Math.max(1, after.all - before.all);
+    return [
+      ...(cores > maxOtherCores ? [`other programs used ${show(cores)} cores.`] : []),
+      ...(stolen > maxStolen ? [`CPU steal was ${show(stolen * 100)}%.`] : []),
+    ];
+  };
+}

@@ -1,0 +1,80 @@
+/** The order of rounds in every benchmark: a warm-up until they agree, then the measured ones, with the sides in turn. */
+import type { Measurement } from '../results/report.ts';
+
+const roundsThatAgree = 3;
+/** The ratio between the highest and the lowest of those rounds. */
+const maxDisagreement = 1.1;
+/** A side that is not steady after its minimum warm-up gets twice as long again, but at most this much. */
+const maxExtraSeconds = 60;
+
+/** What is measured: a cluster, or a program to compare it with. */
+export interface Contender<Outcome> {
+  /** With 0 there is no warm-up, apart from `minWarmUpRounds`. */
+  readonly minWarmUpSeconds: number;
+  readonly minWarmUpRounds?: number;
+  /** Measures one round. Those of the warm-up count down from -1. */
+  run(round: number): Promise<Outcome>;
+  /** How long the load of a round lasted. */
+  secondsOf(outcome: Outcome): number;
+  /** The figure that must settle during the warm-up. */
+  levelOf(outcome: Outcome): number;
+}
+
+/** The rounds of one contender. Those that have finished remain here if a later one fails. */
+export class RoundSeries<Outcome> {
+  readonly warmUpRounds: Outcome[] = [];
+  readonly measured: Outcome[] = [];
+  private readonly contender: Contender<Outcome>;
+  private warmUpSeconds = 0;
+
+  constructor(contender: Contender<Outcome>) {
+    this.contender = contender;
+  }
+
+  get isWarm(): boolean {
+    const { minWarmUpSeconds: min, minWarmUpRounds = 0 } = this.contender;
+    if (this.warmUpSeconds < min || this.warmUpRounds.length < minWarmUpRounds) return false;
+    return this.isSteady() || this.warmUpSeconds >= min + Math.min(2 * min, maxExtraSeconds);
+  }
+
+  get warmUp(): Measurement['warmUp'] {
+    return this.contender.minWarmUpSeconds === 0
+      ? undefined
+      : { seconds: this.warmUpSeconds, isSteady: this.isSteady() };
+  }
+
+  get warnings(): string[] {
+    return this.warmUp?.isSteady === false
+      ? ['the warm-up ended before its rounds agreed within 10%. Try a longer warm-up.']
+      : [];
+  }
+
+  async run(round: number): Promise<void> {
+    const outcome = await this.contender.run(round);
+    (round < 0 ? this.warmUpRounds : this.measured).push(outcome);
+    if (round < 0) this.warmUpSeconds += Math.max(0.1, this.contender.secondsOf(outcome));
+  }
+
+  private isSteady(): boolean {
+    const last = this.warmUpRounds.slice(-roundsThatAgree).map((each) => this.contender.levelOf(each));
+    return last.length === roundsThatAgree && Math.max(...last) <= maxDisagreement * Math.min(...last);
+  }
+}
+
+/** A side that is warm idles while the others go on. */
+export async function warmUpAll<Outcome>(sides: readonly RoundSeries<Outcome>[]): Promise<void> {
+  for (let round = 0; sides.some(({ isWarm }) => !isWarm); round++) {
+    for (const side of inTurn(sides, round)) if (!side.isWarm) await side.run(-1 - round);
+  }
+}
+
+export async function measureAll<Outcome>(sides: readonly RoundSeries<Outcome>[], rounds: number): Promise<void> {
+  for (let round = 0; round < rounds; round++) {
+    for (const side of inTurn(sides, round)) await side.run(round);
+  }
+}
+
+/** Each of two sides goes first in every other round. */
+export function inTurn<T>(all: readonly T[], round: number): readonly T[] {
+  return round % 2 === 0 ? all : all.toReversed();
+}

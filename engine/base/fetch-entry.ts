@@ -1,6 +1,6 @@
 /**
  * One partition of a Fetch, in Int32 words: in a list chunk between threads, or in the memory of the thread that asks.
- * Offsets take two words. The owner of the partition writes everything after `budget`.
+ * Offsets take two words. The owner of the partition writes its result into the same entry.
  */
 export const fetchEntry = {
   row: 0,
@@ -28,7 +28,8 @@ export const fetchEntry = {
   /** Where the logs of client and leader diverge (KIP-320, KIP-595); -1 if they do not. */
   divergingEpoch: 18,
   divergingEndOffset: 19,
-  leaderEpoch: 21,
+  /** 1 if the result holds until the partition's watch fires. */
+  isIdle: 21,
   /** For a follower: where its log begins. */
   followerLogStartOffset: 22,
   /** Result: the node from which a consumer should read (KIP-392), -1 for this one. */
@@ -42,9 +43,11 @@ export const fetchEntry = {
   regionId: 28,
   regionDescriptor: 29,
   regionPosition: 30,
+  /** Names the partition within its fetch session. */
+  watchId: 32,
 } as const;
 
-export const fetchEntryWords = 32;
+export const fetchEntryWords = 33;
 
 /**
  * Added to the `budget` of the first partition with records: its first batch is returned even if it exceeds every

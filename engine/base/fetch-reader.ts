@@ -27,3 +27,15 @@ export function readsToLogEnd({ replicaId }: FetchReader): boolean {
 export function readsStored(reader: FetchReader): boolean {
   return readsToLogEnd(reader) || reader.isMirror === true;
 }
+
+export function isSameReader(a: FetchReader, b: FetchReader): boolean {
+  return (
+    a.readCommitted === b.readCommitted &&
+    a.replicaId === b.replicaId &&
+    a.brokerEpoch === b.brokerEpoch &&
+    a.onlyOfLeaders === b.onlyOfLeaders &&
+    a.exposesControlRecords === b.exposesControlRecords &&
+    a.isMirror === b.isMirror &&
+    a.rack === b.rack
+  );
+}

@@ -194,16 +194,16 @@ export const limits = {
    * size. Further ones get their response before the wait.
    */
   pendingWaitsPerPeer: 2,
-  /** Words of small descriptors queued for a peer that does not drain its ring; beyond this it is told less often. */
-  untoldWordsPerPeer: 4 * 1024,
   /** Partitions in one request to another shard: each takes some 50 bytes, and a message must fit a chunk. */
   itemsPerRequest: 4096,
-  /** Partitions of a Fetch in one list for another shard, 100 bytes each: a list must fit a chunk. */
-  partitionsPerFetchList: 8 * kib,
+  /** Partitions of a Fetch in one list for another shard, 132 bytes each: a list must fit a chunk. */
+  partitionsPerFetchList: 7 * kib,
   /** Most first batches are smaller: a fetch whose limits leave less room looks up their sizes before it reads. */
   usualBatchBytes: mib,
   /** Memory for partitions in a shard's fetch sessions, half a kilobyte each; beyond it fetches have no session. */
   fetchSessionBytes: 256 * mib,
+  /** A fetch session gives up its watches after this long without a fetch, because they keep logs open. */
+  unusedWatchMs: 10_000,
   /** Producers of a partition in one response; the client's request asks again for the others. */
   producersPerResponse: 8192,
   /** Producers that one DescribeProducers gets a second time, because it names partitions again. */

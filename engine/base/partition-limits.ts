@@ -81,14 +81,6 @@ export const sleepLimits = {
   /** Replicas of a shard without a log that join the ISR at a time, as follower and as leader; and in one request. */
   joinsAtOnce: 8192,
   joinsPerRequest: 1024,
-  /**
-   * If a shard has more open replicas, its leaders sleep after `crowdedSleepMs`, because each fetch checks all that are
-   * awake.
-   */
-  crowdedReplicas: 500,
-  crowdedSleepMs: 200,
-  /** How often a crowded shard looks for awake partitions that may sleep. Other shards do so once a second. */
-  crowdedCheckMs: 100,
   /** How long rows are gathered before their turns begin. */
   gatherMs: 2,
   /** Wake list entries of one shard in one response. */

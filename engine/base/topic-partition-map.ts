@@ -30,6 +30,10 @@ export class TopicPartitionMap<T> {
     }
   }
 
+  *values(): Generator<T> {
+    for (const partitions of this.topics.values()) yield* partitions.values();
+  }
+
   clear(): void {
     this.topics.clear();
   }

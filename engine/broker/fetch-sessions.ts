@@ -1,93 +1,17 @@
-import { partitionKey } from '../base/partition-key.ts';
 import type { Random } from '../base/random.ts';
+import type { FetchPartition, FetchPosition } from './fetch-partition.ts';
+import { FetchSession } from './fetch-session.ts';
 
-/** A partition that a fetch names, and what its session remembers about the last response. */
-export class FetchPartition {
-  /** The id as text for a version with topic ids, otherwise the name. */
-  readonly topic: string;
-  /** The encoding for responses: the 16 bytes of the id, or the name in UTF-8. */
+type KeptFields = 'topic' | 'partition' | 'sentHighWatermark' | 'sentLogStartOffset';
+
+interface MovedPartition extends FetchPosition, Pick<FetchPartition, KeptFields> {
   readonly topicBytes: Uint8Array;
-  readonly partition: number;
-  maxBytes = 0;
-  fetchOffset = 0;
-  /** -1 if the client does not give it. */
-  currentLeaderEpoch = -1;
-  lastFetchedEpoch = -1;
-  /** For a follower: where its log begins. */
-  logStartOffset = -1;
-  /** The values of the last response. An incremental response leaves out a partition in which nothing changed. */
-  sentHighWatermark = -2;
-  sentLogStartOffset = -2;
-
-  constructor(topic: string, topicBytes: Uint8Array, partition: number) {
-    this.topic = topic;
-    this.topicBytes = topicBytes;
-    this.partition = partition;
-  }
-}
-
-/** The measured memory of one partition in a session: an object with its key, which repeats the topic. */
-function bytesOf({ topicBytes }: FetchPartition): number {
-  return 400 + 3 * topicBytes.length;
-}
-
-export const sessionEpoch = { initial: 0, final: -1 } as const;
-
-/** An incremental fetch session (KIP-227): what one client fetches, in the order in which its partitions are served. */
-export class FetchSession {
-  readonly id: number;
-  readonly usesTopicIds: boolean;
-  readonly privileged: boolean;
-  private readonly byKey = new Map<string, FetchPartition>();
-  /** The memory that the session takes. */
-  bytes = 0;
-  nextEpoch = 1;
-  /** The connection that used it last, with which it moves to another shard. */
-  peerId = -1;
-  createdMs: number;
-  lastUsedMs: number;
-
-  constructor(id: number, usesTopicIds: boolean, privileged: boolean, nowMs: number) {
-    this.id = id;
-    this.usesTopicIds = usesTopicIds;
-    this.privileged = privileged;
-    this.createdMs = nowMs;
-    this.lastUsedMs = nowMs;
-  }
-
-  get partitions(): ReadonlyMap<string, FetchPartition> {
-    return this.byKey;
-  }
-
-  /** Adds a partition that the session does not have yet. */
-  add(partition: FetchPartition): void {
-    this.byKey.set(partitionKey(partition.topic, partition.partition), partition);
-    this.bytes += bytesOf(partition);
-  }
-
-  forget(topic: string, partition: number): void {
-    const key = partitionKey(topic, partition);
-    const known = this.byKey.get(key);
-    if (known === undefined) return;
-    this.byKey.delete(key);
-    this.bytes -= bytesOf(known);
-  }
-
-  /** Partitions that got records move to the end, so that none starves the others. */
-  moveToEnd(partition: FetchPartition): void {
-    const key = partitionKey(partition.topic, partition.partition);
-    if (this.byKey.delete(key)) this.byKey.set(key, partition);
-  }
 }
 
 /** A session that moves to another shard, as plain data. */
-export interface MovedSession {
-  readonly id: number;
-  readonly usesTopicIds: boolean;
-  readonly privileged: boolean;
-  readonly nextEpoch: number;
+export interface MovedSession extends Pick<FetchSession, 'id' | 'usesTopicIds' | 'privileged' | 'nextEpoch'> {
   /** In the order in which they are served. */
-  readonly partitions: readonly FetchPartition[];
+  readonly partitions: readonly MovedPartition[];
 }
 
 export interface FetchSessionLimits {
@@ -99,7 +23,15 @@ export interface FetchSessionLimits {
   readonly evictionMs: number;
 }
 
-/** The fetch sessions of one shard. Ids are unique across shards, because id mod `shards` is `shard`. */
+/** The sessions of connections get this much of the memory limit on top of it, so that they never displace others. */
+const connectionShare = 0.25;
+/** The eviction order is exact to this share of `evictionMs`, which saves most requests from changing it. */
+const orderPrecision = 0.01;
+
+/**
+ * The fetch sessions of one shard. IDs are unique across shards, because an ID modulo `shards` is `shard`. Full requests
+ * use a session without an ID that belongs to their connection, and `register` gives it one if the client asks for that.
+ */
 export class FetchSessionCache {
   private readonly limits: FetchSessionLimits;
   private readonly random: Random;
@@ -107,6 +39,9 @@ export class FetchSessionCache {
   private readonly shards: number;
   /** Least recently used first. */
   private readonly sessions = new Map<number, FetchSession>();
+  private readonly usage = { bytes: 0 };
+  private readonly byConnection = new Map<number, FetchSession>();
+  private readonly connectionUsage = { bytes: 0 };
   evictions = 0;
 
   constructor(limits: FetchSessionLimits, random: Random, shard: number, shards: number) {
@@ -120,28 +55,77 @@ export class FetchSessionCache {
     return this.sessions.size;
   }
 
+  /** Whether the sessions exceed the memory limit, in which case a session that has grown must be closed. */
+  get isOverfull(): boolean {
+    return this.usage.bytes > this.limits.bytes;
+  }
+
   get(id: number): FetchSession | undefined {
     return this.sessions.get(id);
   }
 
-  /** The session was used. Every use counts, also one whose response is empty (KAFKA-9137). */
-  touch(session: FetchSession, nowMs: number): void {
-    session.lastUsedMs = nowMs;
-    this.sessions.delete(session.id);
+  /** The session for a full request of the connection. */
+  ofConnection(peerId: number, usesTopicIds: boolean): FetchSession {
+    const known = this.byConnection.get(peerId);
+    if (known?.usesTopicIds === usesTopicIds && !known.isFetching) return known;
+    if (known !== undefined) this.discard(known);
+    const session = new FetchSession(usesTopicIds);
+    session.peerId = peerId;
+    session.countIn(this.connectionUsage);
+    this.byConnection.set(peerId, session);
+    return session;
+  }
+
+  /** Gives the session an ID. False: the cache is full of sessions that may not be evicted. */
+  register(session: FetchSession, privileged: boolean, nowMs: number, id?: number): boolean {
+    session.privileged = privileged;
+    if (!this.makeRoom(session, nowMs)) return false;
+    if (session.isCached) this.byConnection.delete(session.peerId);
+    session.id = id ?? this.freshId();
+    session.lastUsedMs = session.listedMs = nowMs;
+    session.countIn(this.usage);
     this.sessions.set(session.id, session);
+    return true;
+  }
+
+  /** A request begins to use the session. Every use counts, also one whose response is empty (KAFKA-9137). */
+  acquire(session: FetchSession, nowMs: number): void {
+    session.isFetching = true;
+    session.lastUsedMs = nowMs;
+    if (session.id === 0 || nowMs - session.listedMs < this.limits.evictionMs * orderPrecision) return;
+    session.listedMs = nowMs;
+    if (this.sessions.delete(session.id)) this.sessions.set(session.id, session);
+  }
+
+  /** The request has ended. `isClientGone`: its connection is closed. */
+  release(session: FetchSession, isClientGone = false): void {
+    session.isFetching = false;
+    const isWorthKeeping = session.size > 0 && this.connectionUsage.bytes <= this.limits.bytes * connectionShare;
+    if (!session.isCached) session.unsubscribe();
+    else if (isClientGone || (session.id === 0 && !isWorthKeeping)) this.suspend(session);
+  }
+
+  /** Lets the logs close that only sessions without a fetch since `beforeMs` keep open. */
+  suspendUnused(beforeMs: number): void {
+    for (const sessions of [this.sessions, this.byConnection]) {
+      for (const session of sessions.values()) {
+        if (!session.isFetching && session.lastUsedMs < beforeMs) this.suspend(session);
+      }
+    }
   }
 
   remove(id: number): void {
-    this.sessions.delete(id);
+    const session = this.sessions.get(id);
+    if (session !== undefined) this.discard(session);
   }
 
   /** Removes the session, which moves to another shard with its connection. */
   take(id: number): MovedSession | undefined {
     const session = this.sessions.get(id);
     if (session === undefined) return undefined;
-    this.sessions.delete(id);
+    this.discard(session);
     const { usesTopicIds, privileged, nextEpoch, partitions } = session;
-    return { id, usesTopicIds, privileged, nextEpoch, partitions: [...partitions.values()] };
+    return { id, usesTopicIds, privileged, nextEpoch, partitions: partitions.map(movedPartition) };
   }
 
   /** The same for all sessions of a connection. */
@@ -152,42 +136,37 @@ export class FetchSessionCache {
 
   /** Continues a session of another shard. If there is no room, the client begins a new one. */
   adopt({ id, usesTopicIds, privileged, nextEpoch, partitions }: MovedSession, nowMs: number, peerId = -1): void {
-    const session = new FetchSession(id, usesTopicIds, privileged, nowMs);
+    const session = new FetchSession(usesTopicIds);
     session.nextEpoch = nextEpoch;
     session.peerId = peerId;
-    for (const partition of partitions) session.add(partition);
-    if (this.makeRoom(session, nowMs)) this.sessions.set(id, session);
+    for (const moved of partitions) {
+      const topic = session.topic(moved.topic) ?? session.addTopic(moved.topic, moved.topicBytes);
+      const partition = session.update(topic, moved.partition, moved);
+      partition.sentHighWatermark = moved.sentHighWatermark;
+      partition.sentLogStartOffset = moved.sentLogStartOffset;
+    }
+    this.remove(id);
+    this.register(session, privileged, nowMs, id);
   }
 
-  /** A new session, or undefined if the cache is full of sessions that may not be evicted. */
-  create(
-    usesTopicIds: boolean,
-    privileged: boolean,
-    nowMs: number,
-    partitions: readonly FetchPartition[] = [],
-  ): FetchSession | undefined {
-    const session = new FetchSession(this.freshId(), usesTopicIds, privileged, nowMs);
-    for (const partition of partitions) session.add(partition);
-    if (!this.makeRoom(session, nowMs)) return undefined;
-    this.sessions.set(session.id, session);
-    return session;
+  /** A session with an ID stays without its watches, because its client may return. */
+  private suspend(session: FetchSession): void {
+    if (session.id === 0) this.discard(session);
+    else session.unsubscribe();
   }
 
-  /** Whether the sessions exceed the memory limit, in which case a session that has grown must be closed. */
-  get isOverfull(): boolean {
-    return this.usedBytes > this.limits.bytes;
-  }
-
-  private get usedBytes(): number {
-    let bytes = 0;
-    for (const session of this.sessions.values()) bytes += session.bytes;
-    return bytes;
+  /** A fetch in progress keeps the session's watches until `release`. */
+  private discard(session: FetchSession): void {
+    if (session.id === 0) this.byConnection.delete(session.peerId);
+    else this.sessions.delete(session.id);
+    session.countIn(undefined);
+    if (!session.isFetching) session.unsubscribe();
   }
 
   /** False: there is no room for the session, and none can be evicted for it. */
   private makeRoom({ bytes, privileged }: FetchSession, nowMs: number): boolean {
     if (bytes > this.limits.bytes) return false;
-    while (this.sessions.size >= this.limits.slots || this.usedBytes + bytes > this.limits.bytes) {
+    while (this.sessions.size >= this.limits.slots || this.usage.bytes + bytes > this.limits.bytes) {
       if (!this.evictOne(privileged, nowMs)) return false;
     }
     return true;
@@ -201,7 +180,7 @@ export class FetchSessionCache {
     for (const session of this.sessions.values()) {
       const stale = nowMs - session.lastUsedMs > this.limits.evictionMs;
       if (stale || (privileged && !session.privileged)) {
-        this.sessions.delete(session.id);
+        this.discard(session);
         this.evictions += 1;
         return true;
       }
@@ -217,4 +196,19 @@ export class FetchSessionCache {
       if (id !== 0 && !this.sessions.has(id)) return id;
     }
   }
+}
+
+function movedPartition(known: FetchPartition): MovedPartition {
+  return {
+    topic: known.topic,
+    topicBytes: known.sessionTopic.bytes,
+    partition: known.partition,
+    fetchOffset: known.fetchOffset,
+    partitionMaxBytes: known.maxBytes,
+    currentLeaderEpoch: known.currentLeaderEpoch,
+    lastFetchedEpoch: known.lastFetchedEpoch,
+    logStartOffset: known.followerLogStartOffset,
+    sentHighWatermark: known.sentHighWatermark,
+    sentLogStartOffset: known.sentLogStartOffset,
+  };
 }

@@ -1,5 +1,4 @@
 import { added, nothingAdded } from '../base/added.ts';
-import type { FileRegion } from '../base/disk.ts';
 import type { FetchReader } from '../base/fetch-reader.ts';
 import {
   newProduceEntry,
@@ -8,9 +7,8 @@ import {
   produceEntry,
   produceEntryWords,
 } from '../base/produce-entry.ts';
-import type { Sendable } from '../base/transport.ts';
 import { putTime } from '../base/words.ts';
-import type { AbortedTransactionEntry } from '../protocol/views/fetch-response-writer.ts';
+import type { FetchSession } from './fetch-session.ts';
 
 /** The batches of one Produce request, and their results. */
 export abstract class ProduceCall {
@@ -108,77 +106,16 @@ export interface ProducePort {
   start(call: ProduceCall, resume: () => void): boolean;
 }
 
-/** Records that were read into a part of some thread's arena. `release` frees it after it has been sent. */
-export interface FetchedRecords {
-  readonly lengthBytes: number;
-  readonly where: Sendable;
-  /** The records as a file region, for sendfile. */
-  readonly fileRegion?: FileRegion;
-  readonly release: () => void;
-}
-
-/** One partition of a Fetch: the request and the result. */
-export class FetchTarget {
-  /** Used only for counting. */
-  topicRow = -1;
-  shard: number;
-  readonly row: number;
-  readonly topicGeneration: number;
-  readonly currentLeaderEpoch: number;
-  readonly lastFetchedEpoch: number;
-  readonly fetchOffset: number;
-  readonly maxBytes: number;
-  /** For a follower: where its log begins. */
-  followerLogStartOffset = -1;
-  errorCode = 0;
-  highWatermark = -1;
-  lastStableOffset = -1;
-  logStartOffset = -1;
-  divergingEpoch = -1;
-  divergingEndOffset = -1;
-  leaderEpoch = -1;
-  preferredReplica = -1;
-  records: FetchedRecords | undefined;
-  /** For read_committed: aborted transactions that may overlap the records. */
-  abortedTransactions: readonly AbortedTransactionEntry[] = [];
-
-  constructor(
-    shard: number,
-    row: number,
-    topicGeneration: number,
-    currentLeaderEpoch: number,
-    lastFetchedEpoch: number,
-    fetchOffset: number,
-    maxBytes: number,
-  ) {
-    this.shard = shard;
-    this.row = row;
-    this.topicGeneration = topicGeneration;
-    this.currentLeaderEpoch = currentLeaderEpoch;
-    this.lastFetchedEpoch = lastFetchedEpoch;
-    this.fetchOffset = fetchOffset;
-    this.maxBytes = maxBytes;
-  }
-
-  /** Releases the result, so that the partition can be read again. */
-  reset(): void {
-    this.records?.release();
-    this.records = undefined;
-    this.errorCode = 0;
-    this.abortedTransactions = [];
-  }
-}
-
 export interface FetchCall {
-  /** In the order of the request, which is also the order for budgets. */
-  readonly targets: readonly FetchTarget[];
+  /** Its ready partitions are visited, and get the results. */
+  readonly session: FetchSession;
   readonly reader: FetchReader;
   readonly minBytes: number;
   readonly maxBytes: number;
   readonly maxWaitMs: number;
   /** Whether the response may contain file regions (sendfile). */
   readonly takesFiles: boolean;
-  /** Called once. After that the caller must release the records of all targets. */
+  /** Called once. After that the caller must release the records of all ready partitions. */
   done(): void;
 }
 

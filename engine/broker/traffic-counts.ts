@@ -3,7 +3,7 @@ import { produceEntry, produceEntryWords } from '../base/produce-entry.ts';
 import type { PartitionTable } from '../metadata/columns/partition-table.ts';
 import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
 import type { ClientTraffic, PartitionTraffic } from '../protocol/load-report.ts';
-import type { FetchTarget } from './ports.ts';
+import type { FetchPartition } from './fetch-partition.ts';
 import type { Request } from './request.ts';
 
 export const trafficLimits = {
@@ -51,11 +51,11 @@ export class TrafficCounts {
     }
   }
 
-  countFetch(request: Request, targets: readonly (FetchTarget | undefined)[]): void {
+  countFetch(request: Request, targets: readonly FetchPartition[]): void {
     if (request.exchange.isOfReplica) return;
     const client = this.countRequest(request);
     for (const target of targets) {
-      if (target?.records !== undefined) this.countBytes(client, target, 'bytesOut', target.records.lengthBytes);
+      if (target.records !== undefined) this.countBytes(client, target, 'bytesOut', target.records.lengthBytes);
     }
   }
 

@@ -1,6 +1,6 @@
 import type { PartitionRow } from '../base/brands.ts';
 import { scalingLimits } from '../base/shard-limits.ts';
-import type { FetchTarget } from './ports.ts';
+import type { FetchPartition } from './fetch-partition.ts';
 
 /** Which connection causes how much work in which partition. It is recorded only briefly, before a shard is split. */
 export class TrafficSample {
@@ -16,9 +16,9 @@ export class TrafficSample {
     this.costs.set(connection, (known ?? new Map()).set(row, (cost ?? 0) + bytes + scalingLimits.requestBytes));
   }
 
-  noteFetch(connection: number, targets: readonly (FetchTarget | undefined)[]): void {
+  noteFetch(connection: number, targets: readonly FetchPartition[]): void {
     for (const target of targets) {
-      if (target?.records !== undefined) this.note(connection, target.row, target.records.lengthBytes);
+      if (target.records !== undefined) this.note(connection, target.row, target.records.lengthBytes);
     }
   }
 

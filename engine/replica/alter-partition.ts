@@ -12,7 +12,7 @@ export interface IsrPartition {
 
 /**
  * Sends the proposed ISR shrink or expansion to the controller (AlterPartition). Calls `changed` when the ISR has
- * changed.
+ * changed, or the proposal was withdrawn.
  */
 export function submitAlterPartition(partition: IsrPartition, host: ReplicaHost, changed: () => void): void {
   const { leadership } = partition;
@@ -53,5 +53,7 @@ function onResponse(
   // Only these two codes say for certain that nothing was changed. After others, the next image shows the ISR.
   const isVoid =
     result.errorCode === errorCode.INELIGIBLE_REPLICA || result.errorCode === errorCode.OPERATION_NOT_ATTEMPTED;
-  if (isVoid) leadership.withdraw(asked);
+  if (!isVoid) return;
+  leadership.withdraw(asked);
+  changed();
 }

@@ -21,18 +21,17 @@ export function evaluateEntry(
   words[at + fetchEntry.divergingEpoch] = -1;
   words[at + fetchEntry.preferredReplica] = -1;
   words[at + fetchEntry.readable] = 0;
+  words[at + fetchEntry.isIdle] = 0;
   const refused =
     partition.readError(words[at + fetchEntry.currentLeaderEpoch]!, reader.onlyOfLeaders) ||
     (readsToLogEnd(reader) ? 0 : consumerError(partition));
   if (refused !== 0) {
     failEntry(words, at, refused);
-    words[at + fetchEntry.leaderEpoch] = partition.leaderEpoch;
     return null;
   }
   const { log } = partition;
   const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
   words[at + fetchEntry.errorCode] = 0;
-  words[at + fetchEntry.leaderEpoch] = partition.leaderEpoch;
   putWide(words, at + fetchEntry.highWatermark, log.highWatermark);
   putWide(words, at + fetchEntry.lastStableOffset, log.lastStableOffset);
   putWide(words, at + fetchEntry.logStartOffset, log.logStartOffset);
@@ -41,10 +40,10 @@ export function evaluateEntry(
     failEntry(words, at, errorCode.OFFSET_OUT_OF_RANGE);
     return null;
   }
-  if (reader.rack !== 0) {
+  if (mayRedirect(partition, reader)) {
     // The choice depends on what the followers last reported about their logs.
     partition.sleepState.wake();
-    const preferred = partition.leadership?.preferredReplica(reader.rack, fetchOffset) ?? -1;
+    const preferred = partition.leadership!.preferredReplica(reader.rack, fetchOffset);
     words[at + fetchEntry.preferredReplica] = preferred;
     if (preferred >= 0) return null;
   }
@@ -63,4 +62,9 @@ export function evaluateEntry(
 export function readBound(partition: Partition, reader: FetchReader): number {
   if (readsToLogEnd(reader)) return partition.log.logEndOffset;
   return reader.readCommitted ? partition.log.lastStableOffset : partition.log.highWatermark;
+}
+
+/** Whether a follower in the consumer's rack could take over, now or later (KIP-392). */
+export function mayRedirect({ leadership }: Partition, { rack }: FetchReader): boolean {
+  return rack !== 0 && leadership?.hasOnlyFollowersIn(rack) === true;
 }

@@ -8,7 +8,7 @@ export function failEntry(words: Int32Array, at: number, code: number): void {
   words[at + fetchEntry.errorCode] = code;
   words[at + fetchEntry.readable] = 0;
   words[at + fetchEntry.divergingEpoch] = -1;
-  words[at + fetchEntry.leaderEpoch] = -1;
+  words[at + fetchEntry.isIdle] = 0;
   putWide(words, at + fetchEntry.highWatermark, -1);
   putWide(words, at + fetchEntry.lastStableOffset, -1);
   putWide(words, at + fetchEntry.logStartOffset, -1);

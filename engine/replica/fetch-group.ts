@@ -1,11 +1,11 @@
 import type { FileRegion } from '../base/disk.ts';
 import { fetchEntry, fetchEntryWords } from '../base/fetch-entry.ts';
-import type { FetchReader } from '../base/fetch-reader.ts';
+import { type FetchReader, readerId } from '../base/fetch-reader.ts';
 import { getWide } from '../base/words.ts';
-import { evaluateEntry, readBound } from './evaluate-entry.ts';
+import { evaluateEntry, mayRedirect, readBound } from './evaluate-entry.ts';
 import { failEntry, mustReport } from './fetch-entries.ts';
 import type { FetchMemory } from './fetch-memory.ts';
-import type { FetchWaiter } from './fetch-waiters.ts';
+import type { FetchWatch, SessionWatches } from './fetch-watches.ts';
 import { firstBatchBytes } from './first-batch.ts';
 import type { Partition } from './partition.ts';
 import { type FileSender, PartitionReads } from './partition-read.ts';
@@ -13,18 +13,16 @@ import { type FileSender, PartitionReads } from './partition-read.ts';
 /** The limit of the sum over all partitions, which threads exchange in one word. No fetch waits for more. */
 const maxReadable = 0x7fff_ffff;
 
-const noWaiters: readonly FetchWaiter[] = [];
-
 /** Finds the partitions of this thread. */
 export interface PartitionSource {
-  /** The partition that this shard leads, or an error code (a negative number is not a code: see `isCode`). */
+  /** The partition that this shard leads, or an error code. */
   find(row: number, topicGeneration: number, isForClient?: boolean): Partition | number;
   /** The same, but also if another node leads the partition. */
   findReplica(row: number, topicGeneration: number): Partition | number;
 }
 
 /**
- * The partitions of one Fetch that one thread owns (its part of Kafka's DelayedFetch). Its entries lie in `words`
+ * The ready partitions of one Fetch that one thread owns. Their entries lie in `words`
  * (engine/base/fetch-entry.ts), which may be memory of the requesting thread.
  */
 export class FetchGroup {
@@ -34,8 +32,8 @@ export class FetchGroup {
   private readonly reader: FetchReader;
   private readonly source: PartitionSource;
   private readonly reads: PartitionReads;
-  private partitions: (Partition | undefined)[] = [];
-  private fetchWaiters: readonly FetchWaiter[] = noWaiters;
+  private readonly watches: SessionWatches;
+  private readonly partitions: (Partition | undefined)[];
   private pendingReads = 0;
   private hasUrgentEntry = false;
   readable = 0;
@@ -45,6 +43,7 @@ export class FetchGroup {
     base: number,
     count: number,
     reader: FetchReader,
+    watches: SessionWatches,
     source: PartitionSource,
     memory: FetchMemory,
     sendsFiles: FileSender = 'none',
@@ -53,6 +52,8 @@ export class FetchGroup {
     this.base = base;
     this.count = count;
     this.reader = reader;
+    this.watches = watches;
+    this.partitions = new Array(count);
     this.source = source;
     this.reads = new PartitionReads(words, reader, memory, sendsFiles);
   }
@@ -73,33 +74,28 @@ export class FetchGroup {
   }
 
   /**
-   * Looks up what there is to read in each partition, or why nothing can be read. Calls `done` when all partitions are
-   * open.
+   * Looks up what there is to read in each partition, or why nothing can be read, and watches the partitions. Calls
+   * `done` when all are open. `isNewRequest`: the request has just arrived, so a follower's positions are current.
    */
-  probe(done: () => void): void {
-    this.partitions = [];
+  probe(isNewRequest: boolean, done: () => void): void {
+    const { words, partitions } = this;
     let opening = 1;
     const opened = (): void => {
       opening -= 1;
-      if (opening === 0) {
-        if (this.isOfFollower) this.noteFollower();
-        this.evaluate();
-        done();
-      }
+      if (opening > 0) return;
+      this.evaluate(isNewRequest && this.isOfFollower);
+      done();
     };
     for (let index = 0; index < this.count; index++) {
       const at = this.at(index);
-      this.words[at + fetchEntry.chunk] = -1;
-      this.words[at + fetchEntry.preferredReplica] = -1;
-      this.words[at + fetchEntry.length] = 0;
-      const found = this.find(this.words[at + fetchEntry.row]!, this.words[at + fetchEntry.topicGeneration]!);
-      if (typeof found === 'number') {
-        this.partitions.push(undefined);
-        failEntry(this.words, at, found);
-        continue;
-      }
-      this.partitions.push(found);
-      if (!found.isOpen) {
+      // An error from an earlier step of the round stands.
+      const hasFailed = words[at + fetchEntry.errorCode] !== 0;
+      const found = hasFailed
+        ? undefined
+        : this.find(words[at + fetchEntry.row], words[at + fetchEntry.topicGeneration]);
+      partitions[index] = typeof found === 'number' ? undefined : found;
+      if (typeof found === 'number') failEntry(words, at, found);
+      else if (found?.isOpen === false) {
         opening += 1;
         found.whenOpen(opened);
       }
@@ -117,56 +113,57 @@ export class FetchGroup {
       : this.source.findReplica(row, topicGeneration);
   }
 
-  /** A follower's fetch offset shows how far it has replicated the log, unless its log diverges from the leader's. */
-  private noteFollower(): void {
+  private evaluate(reportsPositions: boolean): void {
     const { words } = this;
-    const { replicaId, brokerEpoch } = this.reader;
-    this.partitions.forEach((partition, index) => {
-      if (partition === undefined) return;
-      const at = this.at(index);
-      evaluateEntry(this.words, at, partition, this.reader);
-      if (words[at + fetchEntry.errorCode] !== 0 || words[at + fetchEntry.divergingEpoch] !== -1) return;
-      const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
-      const logStartOffset = getWide(words, at + fetchEntry.followerLogStartOffset);
-      const refused = partition.replication.followerFetched(replicaId, fetchOffset, logStartOffset, brokerEpoch);
-      if (refused === 0) return;
-      failEntry(this.words, at, refused);
-      this.partitions[index] = undefined;
-    });
-  }
-
-  /** Calls `onMore` whenever there may be more to read, or something new to report, since the last probe. */
-  addWaiters(onMore: () => void): void {
-    this.removeWaiters();
-    const fetchWaiters: FetchWaiter[] = [];
-    for (const partition of this.partitions) {
-      if (partition === undefined) continue;
-      const waiters = this.isOfFollower ? partition.followerWaiters : partition.waiters;
-      fetchWaiters.push(waiters.begin(onMore));
-    }
-    this.fetchWaiters = fetchWaiters;
-  }
-
-  evaluate(): void {
     this.readable = 0;
     this.hasUrgentEntry = false;
     this.reads.hasFailed = false;
     for (let index = 0; index < this.count; index++) {
       const at = this.at(index);
       const partition = this.partitions[index];
-      const page = partition === undefined ? null : evaluateEntry(this.words, at, partition, this.reader);
+      const watch = this.watches.watch(words[at + fetchEntry.watchId]);
+      let page = partition === undefined ? null : evaluateEntry(words, at, partition, this.reader);
+      if (reportsPositions && !mustReport(words, at) && this.reportPosition(at, partition!, watch)) {
+        // The follower's position may have advanced the high watermark.
+        page = evaluateEntry(words, at, partition!, this.reader);
+      }
       // A page does not grow, so a fetch with min_bytes has nothing to wait for.
-      if (page !== null || mustReport(this.words, at)) this.hasUrgentEntry = true;
-      this.readable = Math.min(this.readable + this.words[at + fetchEntry.readable]!, maxReadable);
+      if (page !== null || mustReport(words, at)) {
+        this.hasUrgentEntry = true;
+        watch?.disarm();
+      } else if (watch !== undefined) {
+        watch.arm(partition!);
+        words[at + fetchEntry.isIdle] = this.isIdle(at, partition!, watch) ? 1 : 0;
+      }
+      this.readable = Math.min(this.readable + words[at + fetchEntry.readable], maxReadable);
     }
+  }
+
+  /** A follower's fetch offset shows how far it has replicated the log. False: the leader refuses the follower. */
+  private reportPosition(at: number, partition: Partition, watch: FetchWatch | undefined): boolean {
+    const { words } = this;
+    const { replicaId, brokerEpoch } = this.reader;
+    const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
+    const logStartOffset = getWide(words, at + fetchEntry.followerLogStartOffset);
+    const refused = partition.replication.followerFetched(replicaId, fetchOffset, logStartOffset, brokerEpoch);
+    if (refused === 0) watch?.onPositionReported(partition, fetchOffset === partition.log.logEndOffset);
+    else failEntry(words, at, refused);
+    return refused === 0;
+  }
+
+  /** Whether the entry's result can only change in a way that fires the watch. */
+  private isIdle(at: number, partition: Partition, watch: FetchWatch): boolean {
+    const { reader } = this;
+    if (getWide(this.words, at + fetchEntry.fetchOffset) < readBound(partition, reader)) return false;
+    if (this.isOfFollower) return watch.isCaughtUp && partition.replication.isSettledFor(reader.replicaId);
+    return reader.replicaId === readerId.consumer && !mayRedirect(partition, reader);
   }
 
   /**
    * Reads every entry up to its budget, or as much as there is memory for. Calls `done` when everything is in its
-   * chunks. This removes the waiters.
+   * chunks.
    */
   read(done: () => void): void {
-    this.removeWaiters();
     this.reads.begin();
     this.pendingReads = 1;
     const finished = (): void => {
@@ -176,7 +173,9 @@ export class FetchGroup {
     for (let index = 0; index < this.count; index++) {
       const at = this.at(index);
       const partition = this.partitions[index];
-      if (partition === undefined || this.words[at + fetchEntry.errorCode] !== 0) continue;
+      if (partition === undefined || this.words[at + fetchEntry.readable] === 0) continue;
+      // A partition with records stays on the ready list, so a wake-up would be wasted.
+      this.watches.watch(this.words[at + fetchEntry.watchId])?.disarm();
       this.pendingReads += 1;
       this.reads.readOne(at, partition, finished);
     }
@@ -194,7 +193,7 @@ export class FetchGroup {
     for (let index = 0; index < this.count; index++) {
       const at = this.at(index);
       const partition = this.partitions[index];
-      if (partition === undefined) continue;
+      if (partition === undefined || words[at + fetchEntry.readable] === 0) continue;
       if (evaluateEntry(this.words, at, partition, this.reader) !== null || words[at + fetchEntry.readable] === 0)
         continue;
       pending += 1;
@@ -203,22 +202,12 @@ export class FetchGroup {
         getWide(words, at + fetchEntry.fetchOffset),
         readBound(partition, this.reader),
         (bytes) => {
-          if (!this.reads.isCancelled) words[at + fetchEntry.firstBatch] = bytes;
+          words[at + fetchEntry.firstBatch] = bytes;
           looked();
         },
       );
     }
     looked();
-  }
-
-  cancel(): void {
-    this.reads.isCancelled = true;
-    this.removeWaiters();
-  }
-
-  private removeWaiters(): void {
-    for (const waiter of this.fetchWaiters) waiter.end();
-    this.fetchWaiters = noWaiters;
   }
 
   private at(index: number): number {

@@ -1,6 +1,7 @@
 import { type Listed, Roster } from '../base/roster.ts';
+import type { FetchWatch } from './fetch-watches.ts';
 
-/** A delayed fetch that waits for a partition to have more records, or something else to report. */
+/** A reader on the partition's own shard that is told of every change, such as a coordinator or a share partition. */
 export class FetchWaiter implements Listed {
   place = -1;
   readonly moved: () => void;
@@ -16,12 +17,13 @@ export class FetchWaiter implements Listed {
   }
 }
 
-/** The fetch waiters of one partition (its part of Kafka's fetch purgatory). */
+/** The readers and fetch sessions that wait for a change of one partition. */
 export class FetchWaiters {
   readonly #waiters = new Roster<FetchWaiter>();
+  readonly watches = new Roster<FetchWatch>();
 
   get isEmpty(): boolean {
-    return this.#waiters.size === 0;
+    return this.#waiters.size === 0 && this.watches.size === 0;
   }
 
   /** Calls `moved` for each change, until the waiter is ended. */
@@ -32,10 +34,20 @@ export class FetchWaiters {
   }
 
   notify(): void {
+    this.fireWatches();
     this.#waiters.each(notifyOne);
+  }
+
+  /** Announces a change that brings no records, but may change a Fetch response. */
+  fireWatches(): void {
+    this.watches.each(fireOne);
   }
 }
 
 function notifyOne(waiter: FetchWaiter): void {
   waiter.moved();
+}
+
+function fireOne(watch: FetchWatch): void {
+  watch.fire();
 }

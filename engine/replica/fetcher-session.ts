@@ -1,10 +1,11 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
-import { partitionKey } from '../base/partition-key.ts';
+import { TopicPartitionMap } from '../base/topic-partition-map.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { encodeFetchRequest, type FetchPartition } from '../protocol/generated/fetch-request.js';
 import type { Init } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';
-import type { FetcherSettings, FollowedEntry } from './fetcher.ts';
+import type { FetcherSettings } from './fetcher.ts';
+import type { FetcherPartitions, FollowedEntry } from './fetcher-partitions.ts';
 import type { FollowerPosition } from './follower.ts';
 
 /**
@@ -12,86 +13,82 @@ import type { FollowerPosition } from './follower.ts';
  */
 export const fetchVersion = 17;
 
-interface Asked extends FollowerPosition {
-  readonly entry: FollowedEntry;
-  readonly partitionMaxBytes: number;
-  /** The last request that was for this partition. */
-  round: number;
-}
-
 interface TopicPartitions<T> {
   readonly topicId: TopicId;
   readonly partitions: T[];
 }
+
+/** All requests of a thread share its memory. */
+const requests = new Writer();
 
 /**
  * The follower's side of an incremental fetch session (KIP-227): a request names only the partitions that are new or
  * changed since the last one, and those that are not fetched any more.
  */
 export class FetcherSession {
+  /** The number of partitions in the session. */
+  size = 0;
   private readonly nodeId: NodeId;
+  private readonly partitions: FetcherPartitions;
   private id = 0;
-  /** 0: the next request begins a session, and names everything. */
+  /** 0: the next request begins a session. */
   private epoch = 0;
-  /** What the leader was asked for, by topic id and partition. */
-  private readonly asked = new Map<string, Asked>();
-  private round = 0;
+  private readonly entries = new TopicPartitionMap<FollowedEntry>();
 
-  constructor(nodeId: NodeId) {
+  constructor(nodeId: NodeId, partitions: FetcherPartitions) {
     this.nodeId = nodeId;
+    this.partitions = partitions;
   }
 
-  /** The next request, for exactly these partitions. */
-  request(entries: readonly FollowedEntry[], settings: FetcherSettings, brokerEpoch: number): Uint8Array {
-    if (this.epoch === 0) this.asked.clear();
-    this.round += 1;
-    const { round } = this;
-    const { partitionMaxBytes } = settings;
-    const wanted = new Map<TopicId, TopicPartitions<Init<FetchPartition>>>();
-    for (const entry of entries) {
-      const position = entry.followed.log.position();
-      const known = this.epoch === 0 ? undefined : this.asked.get(entry.key);
-      // The leader would not repeat the high watermark that it reported for the partition's earlier entry.
-      if (known !== undefined && known.entry !== entry) {
-        this.broke();
-        return this.request(entries, settings, brokerEpoch);
-      }
-      if (known !== undefined && isSame(known, position, partitionMaxBytes)) {
-        known.round = round;
+  /**
+   * The next request, given the changed entries that are to be fetched, and those that leave the session. Null: there is
+   * nothing to fetch.
+   */
+  request(
+    wanted: readonly FollowedEntry[],
+    leaving: readonly FollowedEntry[],
+    settings: FetcherSettings,
+    brokerEpoch: number,
+  ): Uint8Array | null {
+    const isRestarted = leaving.length === this.size;
+    if (isRestarted) this.restart();
+    if (isRestarted && wanted.length === 0) return null;
+    let { maxWaitMs } = settings;
+    const topics: TopicPartitions<Init<FetchPartition>>[] = [];
+    for (const entry of wanted) {
+      const { topicId, partition, leaderEpoch, log } = entry.followed;
+      if (entry.sent === undefined && !this.add(entry)) {
+        // The leader would not repeat the high watermark that it reported for the partition's earlier entry. So this
+        // request removes that entry without waiting, and the next one adds the new entry.
+        this.partitions.markChanged(entry);
+        maxWaitMs = 0;
         continue;
       }
-      const { endOffset, lastEpoch, logStartOffset } = position;
-      const { topicId, partition, leaderEpoch } = entry.followed;
-      this.asked.set(entry.key, { entry, endOffset, lastEpoch, logStartOffset, partitionMaxBytes, round });
-      topicOf(wanted, topicId).push({
+      const position = log.position();
+      if (entry.sent !== undefined && isSame(entry.sent, position)) continue;
+      entry.sent = position;
+      partitionsOf(topics, topicId).push({
         partition,
         currentLeaderEpoch: leaderEpoch,
-        fetchOffset: BigInt(endOffset),
-        lastFetchedEpoch: lastEpoch,
-        logStartOffset: BigInt(logStartOffset),
-        partitionMaxBytes,
+        fetchOffset: BigInt(position.endOffset),
+        lastFetchedEpoch: position.lastEpoch,
+        logStartOffset: BigInt(position.logStartOffset),
+        partitionMaxBytes: settings.partitionMaxBytes,
       });
     }
-    const forgotten = new Map<TopicId, TopicPartitions<number>>();
-    for (const known of this.asked.values()) {
-      if (known.round === round) continue;
-      const { key, followed } = known.entry;
-      this.asked.delete(key);
-      topicOf(forgotten, followed.topicId).push(followed.partition);
-    }
-    const writer = new Writer();
+    const writer = requests.next();
     encodeFetchRequest(
       writer,
       {
         replicaState: { replicaId: this.nodeId, replicaEpoch: BigInt(brokerEpoch) },
-        maxWaitMs: settings.maxWaitMs,
+        maxWaitMs,
         minBytes: settings.minBytes,
         maxBytes: settings.maxBytes,
         isolationLevel: 0,
         sessionId: this.id,
         sessionEpoch: this.epoch,
-        topics: [...wanted.values()],
-        forgottenTopicsData: [...forgotten.values()],
+        topics,
+        forgottenTopicsData: isRestarted ? [] : this.forget(leaving),
         rackId: '',
       },
       fetchVersion,
@@ -99,58 +96,70 @@ export class FetcherSession {
     return writer.toBytes();
   }
 
-  asksFor(entry: FollowedEntry): boolean {
-    return this.asked.get(entry.key)?.entry === entry;
-  }
-
   entryOf(topicId: TopicId, partition: number): FollowedEntry | undefined {
-    return this.asked.get(partitionKey(topicId, partition))?.entry;
+    return this.entries.get(topicId, partition);
   }
 
   /** Whether the log is still at the offset that was asked for. */
-  isAsAsked(entry: FollowedEntry): boolean {
-    const asked = this.asked.get(entry.key);
-    const { endOffset, lastEpoch } = entry.followed.log.position();
-    return asked?.entry === entry && asked.endOffset === endOffset && asked.lastEpoch === lastEpoch;
+  isAsAsked({ sent, followed }: FollowedEntry): boolean {
+    const { endOffset, lastEpoch } = followed.log.position();
+    return sent?.endOffset === endOffset && sent.lastEpoch === lastEpoch;
   }
 
   /** A leader that has no room for sessions responds with 0. Then each request names everything. */
   onResponse(sessionId: number): void {
     this.id = sessionId;
-    if (sessionId === 0) this.epoch = 0;
+    if (sessionId === 0) this.restart();
     else this.epoch = this.epoch === 0x7fffffff ? 1 : this.epoch + 1;
   }
 
-  /** The result of a request is unknown: the next one begins a new session, which replaces this one. */
-  broke(): void {
+  /** The next request begins a new session, which replaces this one. */
+  restart(): void {
     this.epoch = 0;
+    for (const entry of this.entries.values()) entry.sent = undefined;
+    this.partitions.markChangedFirst(this.entries.values());
+    this.entries.clear();
+    this.size = 0;
   }
 
   /** The whole request was rejected. True if the reason was the session, and a new one may be started. */
   refused(code: number): boolean {
-    this.epoch = 0;
+    this.restart();
     const isUnknown = code === errorCode.FETCH_SESSION_ID_NOT_FOUND;
     if (isUnknown) this.id = 0;
     return (
       isUnknown || code === errorCode.INVALID_FETCH_SESSION_EPOCH || code === errorCode.FETCH_SESSION_TOPIC_ID_ERROR
     );
   }
-}
 
-function topicOf<T>(topics: Map<TopicId, TopicPartitions<T>>, topicId: TopicId): T[] {
-  let topic = topics.get(topicId);
-  if (topic === undefined) {
-    topic = { topicId, partitions: [] };
-    topics.set(topicId, topic);
+  /** False: the session still has an earlier entry of the partition. */
+  private add(entry: FollowedEntry): boolean {
+    const { topicId, partition } = entry.followed;
+    if (this.entries.get(topicId, partition) !== undefined) return false;
+    this.entries.set(topicId, partition, entry);
+    this.size += 1;
+    return true;
   }
-  return topic.partitions;
+
+  private forget(leaving: readonly FollowedEntry[]): TopicPartitions<number>[] {
+    const topics: TopicPartitions<number>[] = [];
+    for (const entry of leaving) {
+      const { topicId, partition } = entry.followed;
+      entry.sent = undefined;
+      this.entries.delete(topicId, partition);
+      partitionsOf(topics, topicId).push(partition);
+    }
+    this.size -= leaving.length;
+    return topics;
+  }
 }
 
-function isSame(asked: Asked, position: FollowerPosition, partitionMaxBytes: number): boolean {
-  return (
-    asked.endOffset === position.endOffset &&
-    asked.lastEpoch === position.lastEpoch &&
-    asked.logStartOffset === position.logStartOffset &&
-    asked.partitionMaxBytes === partitionMaxBytes
-  );
+/** A topic may occur several times in a request, as it does in those of Java's client. */
+function partitionsOf<T>(topics: TopicPartitions<T>[], topicId: TopicId): T[] {
+  if (topics.at(-1)?.topicId !== topicId) topics.push({ topicId, partitions: [] });
+  return topics[topics.length - 1].partitions;
+}
+
+function isSame(a: FollowerPosition, b: FollowerPosition): boolean {
+  return a.endOffset === b.endOffset && a.lastEpoch === b.lastEpoch && a.logStartOffset === b.logStartOffset;
 }

@@ -1,7 +1,6 @@
-import type { NodeId, PartitionRow, TopicId } from '../base/brands.ts';
+import type { NodeId, PartitionRow } from '../base/brands.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
-import { partitionKey } from '../base/partition-key.ts';
 import { sleepLimits } from '../base/partition-limits.ts';
 import { PartitionLines } from '../base/partition-lines.ts';
 import type { RequestSender } from '../base/request-sender.ts';
@@ -11,11 +10,12 @@ import { decodeFetchResponse, type FetchResponse, type PartitionData } from '../
 import { nullWhereBroken } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import { emptyBytes } from '../protocol/types.ts';
+import { FetcherPartitions, type Followed, type FollowedEntry, type FollowedState } from './fetcher-partitions.ts';
 import { FetcherSession, fetchVersion } from './fetcher-session.ts';
-import type { FollowedLog, ReplicationOutcome } from './follower.ts';
+import type { ReplicationOutcome } from './follower.ts';
 import type { ReplicationQuota } from './host.ts';
 import { type LeaderOffset, leaderOffsetsRequest } from './leader-offsets.ts';
-import { onTierOffset, type ReportedStart, requestTierStart } from './tier-start.ts';
+import { onTierOffset, requestTierStart } from './tier-start.ts';
 
 /** The connection to the leader's broker. */
 export interface LeaderConnection extends RequestSender {
@@ -53,38 +53,8 @@ export interface FetcherOptions {
   readonly quota: ReplicationQuota;
 }
 
-/** One partition that is fetched, in one epoch of its leader. */
-export interface Followed {
-  readonly row: PartitionRow;
-  readonly topicId: TopicId;
-  readonly topic: string;
-  readonly partition: number;
-  readonly leaderEpoch: number;
-  readonly log: FollowedLog;
-}
-
-/**
- * If the follower's offset is outside the leader's log, the leader is asked where that log ends and, if needed, where
- * it begins. The other states lead to a start after the tiered segments (tier-start.ts).
- */
-type FollowedState = 'fetching' | 'needsEnd' | 'needsStart' | 'needsLocalStart' | 'needsTierEnd' | 'needsEpoch';
-
-export class FollowedEntry {
-  readonly followed: Followed;
-  /** Its name in the session, which every request looks up. */
-  readonly key: string;
-  state: FollowedState = 'fetching';
-  /** Monotonic: the partition is not fetched before this time. */
-  delayedUntilMs = Number.NEGATIVE_INFINITY;
-  /** Whether no committed record was missing when the leader last responded; false before the first response. */
-  isInSync = false;
-  tierStart: ReportedStart | undefined;
-
-  constructor(followed: Followed) {
-    this.followed = followed;
-    this.key = partitionKey(followed.topicId, followed.partition);
-  }
-}
+/** An interruption costs a request that names the whole session, so it needs one change for this many partitions. */
+const partitionsPerInterruptingChange = 64;
 
 /** A failed connection is tried again sooner than a partition: usually the broker is just starting. */
 export function failureDelayMs(earlierFailures: number, backoffMs: number): number {
@@ -97,7 +67,7 @@ export function failureDelayMs(earlierFailures: number, backoffMs: number): numb
  */
 export class Fetcher {
   private readonly options: FetcherOptions;
-  private readonly entries = new Map<PartitionRow, FollowedEntry>();
+  private readonly partitions = new FetcherPartitions();
   private readonly session: FetcherSession;
   /** Grows with each request; a response to any but the last one is ignored. */
   private requestNumber = 0;
@@ -107,25 +77,27 @@ export class Fetcher {
   private timer: Timer | undefined;
   /** A request has completed or failed since the last interruption. */
   private mayInterrupt = true;
+  /** How many of the changed entries `changed` has looked at since the last request. */
+  private checkedCount = 0;
   private isClosed = false;
   private readonly lines: PartitionLines;
 
   constructor(options: FetcherOptions) {
     this.options = options;
-    this.session = new FetcherSession(options.nodeId);
+    this.session = new FetcherSession(options.nodeId, this.partitions);
     this.lines = new PartitionLines(options.logger, options.clock);
   }
 
   get size(): number {
-    return this.entries.size;
+    return this.partitions.size;
   }
 
   add(followed: Followed): void {
-    this.entries.set(followed.row, new FollowedEntry(followed));
+    this.partitions.add(followed);
   }
 
   remove(row: PartitionRow): void {
-    this.entries.delete(row);
+    this.partitions.remove(row);
   }
 
   /**
@@ -135,9 +107,11 @@ export class Fetcher {
    * includes the new partitions in any case.
    */
   changed(): void {
-    if (this.inFlight === 'fetch' && this.hasUnasked()) {
-      const isHurried = this.options.connection.hurry?.() === true;
-      if (!isHurried && this.mayInterrupt) this.interrupt();
+    if (this.inFlight === 'fetch') {
+      const changed = this.partitions.changed(this.options.clock.monotonicMs());
+      const mustInterrupt = this.hasUnasked(changed) && this.options.connection.hurry?.() !== true;
+      const isWorthIt = changed.length * partitionsPerInterruptingChange >= this.session.size;
+      if (mustInterrupt && isWorthIt && this.mayInterrupt) this.interrupt();
     }
     this.pump();
   }
@@ -145,7 +119,7 @@ export class Fetcher {
   /** Connects a fetcher without partitions, and keeps the leader from closing the connection as idle. */
   keepAlive(): void {
     const nowMs = this.options.clock.monotonicMs();
-    if (this.entries.size > 0 || this.inFlight !== 'nothing' || nowMs < this.nextKeepAliveMs) return;
+    if (this.partitions.size > 0 || this.inFlight !== 'nothing' || nowMs < this.nextKeepAliveMs) return;
     this.nextKeepAliveMs = nowMs + sleepLimits.keepAliveMs;
     this.send('offsets', apiKey.ApiVersions, 0, emptyBytes, this.options.settings().timeoutMs, () => this.pump());
   }
@@ -154,31 +128,36 @@ export class Fetcher {
     this.isClosed = true;
     this.timer?.cancel();
     this.requestNumber += 1;
-    this.entries.clear();
+    this.partitions.clear();
     this.options.connection.interrupt();
   }
 
-  private hasUnasked(): boolean {
-    const nowMs = this.options.clock.monotonicMs();
-    for (const entry of this.entries.values()) {
-      if (entry.delayedUntilMs <= nowMs && !this.session.asksFor(entry) && !this.isHeldBack(entry)) return true;
+  private hasUnasked(changed: readonly FollowedEntry[]): boolean {
+    for (; this.checkedCount < changed.length; this.checkedCount++) {
+      const entry = changed[this.checkedCount];
+      if (entry.sent === undefined && this.isWanted(entry)) return true;
     }
     return false;
+  }
+
+  private isWanted(entry: FollowedEntry): boolean {
+    if (entry.isRemoved || entry.backoff !== undefined) return false;
+    return !this.obeysQuota(entry) || !this.options.quota.isExceeded();
   }
 
   /**
    * Replication throttling, as during a reassignment: out-of-sync replicas are left out of the fetch while the quota is
    * exceeded.
    */
-  private isHeldBack({ isInSync, state, followed }: FollowedEntry): boolean {
-    return !isInSync && state === 'fetching' && followed.log.isThrottled && this.options.quota.isExceeded();
+  private obeysQuota({ isInSync, state, followed }: FollowedEntry): boolean {
+    return !isInSync && state === 'fetching' && followed.log.isThrottled;
   }
 
   private interrupt(): void {
     this.mayInterrupt = false;
     this.requestNumber += 1;
     this.inFlight = 'nothing';
-    this.session.broke();
+    this.session.restart();
     this.options.connection.interrupt();
   }
 
@@ -188,31 +167,39 @@ export class Fetcher {
     this.timer?.cancel();
     this.timer = undefined;
     const nowMs = this.options.clock.monotonicMs();
-    const ready: FollowedEntry[] = [];
-    let wakeMs = Number.POSITIVE_INFINITY;
-    for (const entry of this.entries.values()) {
-      if (!entry.followed.log.isOnline) this.drop(entry);
-      else if (entry.delayedUntilMs > nowMs) wakeMs = Math.min(wakeMs, entry.delayedUntilMs);
-      else if (this.isHeldBack(entry)) wakeMs = Math.min(wakeMs, nowMs + this.options.settings().backoffMs);
-      else ready.push(entry);
-    }
-    for (const { state } of ready) {
-      if (state === 'fetching') continue;
+    const { partitions } = this;
+    const changed = partitions.changed(nowMs);
+    for (const entry of changed) if (!entry.followed.log.isOnline) partitions.drop(entry);
+    for (const entry of changed) {
+      const { state } = entry;
+      if (state === 'fetching' || !this.isWanted(entry)) continue;
       this.sendOffsets(
-        ready.filter((entry) => entry.state === state),
+        changed.filter((each) => each.state === state && this.isWanted(each)),
         state,
       );
       return;
     }
-    if (ready.length > 0) this.sendFetch(ready);
+    const settings = this.options.settings();
+    const wanted: FollowedEntry[] = [];
+    const leaving: FollowedEntry[] = [];
+    let wakeMs = partitions.nextResumeMs;
+    this.checkedCount = 0;
+    for (const entry of partitions.takeChanged(nowMs)) {
+      if (this.isWanted(entry)) wanted.push(entry);
+      else if (entry.sent !== undefined) leaving.push(entry);
+      if (entry.backoff !== undefined || !this.obeysQuota(entry)) continue;
+      // Nothing announces a change of the quota, so the next request looks again.
+      partitions.markChanged(entry);
+      wakeMs = Math.min(wakeMs, nowMs + settings.backoffMs);
+    }
+    const body = this.session.request(wanted, leaving, settings, this.options.brokerEpoch());
+    if (body !== null) this.sendFetch(body, settings);
     else if (wakeMs !== Number.POSITIVE_INFINITY) {
       this.timer = this.options.clock.schedule(Math.max(1, Math.ceil(wakeMs - nowMs)), () => this.pump());
     }
   }
 
-  private sendFetch(asked: readonly FollowedEntry[]): void {
-    const settings = this.options.settings();
-    const body = this.session.request(asked, settings, this.options.brokerEpoch());
+  private sendFetch(body: Uint8Array, settings: FetcherSettings): void {
     const { maxWaitMs, timeoutMs } = settings;
     this.send('fetch', apiKey.Fetch, fetchVersion, body, Math.max(timeoutMs, maxWaitMs + 1000), (result) => {
       const response =
@@ -243,14 +230,16 @@ export class Fetcher {
 
   /** There was no response, or a malformed one: the session's state at the leader is unknown. */
   private failed(): void {
-    this.session.broke();
+    this.session.restart();
     const { clock, logger, leader } = this.options;
     const { backoffMs } = this.options.settings();
     if (this.failures === 0) logger.info({ leader }, 'a replica fetch from a leader failed');
     const delayMs = failureDelayMs(this.failures, backoffMs);
     this.failures += 1;
-    const untilMs = clock.monotonicMs() + delayMs;
-    for (const entry of this.entries.values()) entry.delayedUntilMs = Math.max(entry.delayedUntilMs, untilMs);
+    const nowMs = clock.monotonicMs();
+    for (const entry of this.partitions.changed(nowMs)) {
+      if (entry.backoff === undefined) this.partitions.backOff(entry, nowMs + delayMs);
+    }
     this.pump();
   }
 
@@ -262,16 +251,17 @@ export class Fetcher {
       else this.pump();
       return;
     }
-    this.session.onResponse(response.sessionId);
     const appends = this.beginAppends();
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
         const entry = this.session.entryOf(topicId, data.partitionIndex);
-        if (entry === undefined || this.entries.get(entry.followed.row) !== entry) continue;
+        if (entry === undefined || entry.isRemoved) continue;
         appends.left += 1;
+        this.partitions.markChanged(entry);
         this.take(entry, data, appends.ended);
       }
     }
+    this.session.onResponse(response.sessionId);
     appends.ended();
   }
 
@@ -334,11 +324,7 @@ export class Fetcher {
   private replicated(entry: FollowedEntry, outcome: ReplicationOutcome): void {
     if (outcome === 'ok') return;
     if (outcome === 'corrupt' || outcome === 'later') this.delay(entry);
-    else this.drop(entry);
-  }
-
-  private drop(entry: FollowedEntry): void {
-    if (this.entries.get(entry.followed.row) === entry) this.entries.delete(entry.followed.row);
+    else this.partitions.drop(entry);
   }
 
   private partitionFailed(entry: FollowedEntry, code: number): void {
@@ -354,7 +340,7 @@ export class Fetcher {
   }
 
   private delay(entry: FollowedEntry): void {
-    entry.delayedUntilMs = this.options.clock.monotonicMs() + this.options.settings().backoffMs;
+    this.partitions.backOff(entry, this.options.clock.monotonicMs() + this.options.settings().backoffMs);
   }
 
   private sendOffsets(entries: readonly FollowedEntry[], state: Exclude<FollowedState, 'fetching'>): void {
@@ -371,7 +357,7 @@ export class Fetcher {
       const appends = this.beginAppends();
       for (const entry of entries) {
         const told = offsets.get(entry);
-        if (this.entries.get(entry.followed.row) !== entry) continue;
+        if (entry.isRemoved) continue;
         if (told === undefined || told.errorCode !== 0) {
           this.delay(entry);
           continue;
@@ -418,11 +404,11 @@ export class Fetcher {
   private onTierOffset(entry: FollowedEntry, told: LeaderOffset): void {
     const epoch = onTierOffset(entry, told);
     if (epoch === null) return;
-    const isWanted = (): boolean => this.entries.get(entry.followed.row) === entry;
+    const isWanted = (): boolean => !entry.isRemoved;
     entry.state = 'fetching';
-    entry.delayedUntilMs = Number.POSITIVE_INFINITY;
+    this.partitions.backOff(entry, Number.POSITIVE_INFINITY);
     entry.followed.log.beginAfterTier({ ...entry.tierStart!, epoch }, isWanted, (outcome) => {
-      entry.delayedUntilMs = Number.NEGATIVE_INFINITY;
+      this.partitions.resume(entry);
       this.replicated(entry, outcome);
       this.changed();
     });

@@ -5,6 +5,7 @@ import { batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
 import { hasDelayMark } from '../protocol/records/delay-marks.ts';
 import { isOldBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
+import type { FetchWaiter } from './fetch-waiters.ts';
 import type { Partition } from './partition.ts';
 import { beginsBefore, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
 import { restartLog } from './restart-log.ts';
@@ -35,6 +36,8 @@ export interface TierStart {
 /** The log of one partition as its fetcher sees it, in one epoch of the leader. */
 export interface FollowedLog {
   position(): FollowerPosition;
+  /** Calls `onChanged` when the position or a property changes without a call of the fetcher, as through retention. */
+  watch(onChanged: () => void): void;
   /** False if its directory has failed. It must then stop fetching, so that the leader does not consider it in sync. */
   readonly isOnline: boolean;
   /** Whether the topic's configuration throttles it (KIP-73). */
@@ -86,6 +89,7 @@ export class FollowedPartition implements FollowedLog {
   /** The leader lacks committed records that this replica has. */
   hasRefusedTruncation = false;
   private hasEnded = false;
+  private waiter: FetchWaiter | undefined;
 
   constructor(partition: Partition, leaderEpoch: number, checksum: Checksum, leader?: FollowedLeader) {
     this.leader = leader;
@@ -116,6 +120,11 @@ export class FollowedPartition implements FollowedLog {
   /** Another fetcher may take over in the same epoch. What this one has not begun is left to that one. */
   end(): void {
     this.hasEnded = true;
+    this.waiter?.end();
+  }
+
+  watch(onChanged: () => void): void {
+    this.waiter = this.partition.followerWaiters.begin(onChanged);
   }
 
   private get isCurrent(): boolean {

@@ -7,7 +7,7 @@ import { decodeOffsetForLeaderEpochResponse } from '../protocol/generated/offset
 import { nullWhereBroken } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import { Writer } from '../protocol/writer.ts';
-import type { FollowedEntry } from './fetcher.ts';
+import type { FollowedEntry } from './fetcher-partitions.ts';
 
 const place = { needsEnd: -1n, needsStart: -2n, needsLocalStart: -4n, needsTierEnd: -6n } as const;
 const epochEndVersion = 4;

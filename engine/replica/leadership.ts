@@ -191,10 +191,14 @@ export class Leadership {
    * from, and its lag time counts from then.
    */
   endSleep(heardMs: (id: NodeId) => number): void {
-    for (const follower of this.followers.values()) {
-      if (!this.maximalIsr.includes(follower.id)) continue;
-      follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, heardMs(follower.id));
-    }
+    for (const id of this.followers.keys()) this.wasCaughtUpAt(id, heardMs(id));
+  }
+
+  /** An in-sync follower had the whole log at that time, although no fetch named the partition. */
+  wasCaughtUpAt(id: NodeId, atMs: number): void {
+    const follower = this.followers.get(id);
+    if (follower === undefined || !this.maximalIsr.includes(id)) return;
+    follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, atMs);
   }
 
   private isCurrentEpoch(id: NodeId, brokerEpoch: number): boolean {
@@ -250,6 +254,12 @@ export class Leadership {
 
   effectiveMinIsr(minInsyncReplicas: number): number {
     return Math.min(minInsyncReplicas, this.followers.size + 1);
+  }
+
+  /** Whether the rack has a follower, but not the leader. */
+  hasOnlyFollowersIn(rack: number): boolean {
+    const { brokers } = this;
+    return brokers.rackOf(this.nodeId) !== rack && this.followers.keys().some((id) => brokers.rackOf(id) === rack);
   }
 
   /**

@@ -28,24 +28,22 @@ export class PartitionReads {
   isStarved = false;
   /** A read failed, and its entry has the error. */
   hasFailed = false;
-  isCancelled = false;
   private readonly words: Int32Array;
   private readonly reader: FetchReader;
   private readonly memory: FetchMemory;
   private readonly isOfFollower: boolean;
   /** The memory that was taken since `begin`. */
   private takenBytes = 0;
-  /** The file regions that are sent with sendfile, by entry; undefined if the connection does not support it. */
-  private readonly pinnedRegions: Map<number, FileRegion> | undefined;
-  private readonly sharesFiles: boolean;
+  /** The file regions that are sent with sendfile, by entry. */
+  private pinnedRegions: Map<number, FileRegion> | undefined;
+  private readonly sendsFiles: FileSender;
 
   constructor(words: Int32Array, reader: FetchReader, memory: FetchMemory, sendsFiles: FileSender) {
     this.words = words;
     this.reader = reader;
     this.memory = memory;
     this.isOfFollower = reader.replicaId >= 0;
-    this.pinnedRegions = sendsFiles === 'none' ? undefined : new Map();
-    this.sharesFiles = sendsFiles === 'otherThread';
+    this.sendsFiles = sendsFiles;
   }
 
   /** All entries are about to be read, perhaps for the second time. */
@@ -79,7 +77,7 @@ export class PartitionReads {
     // sendfile.
     const committed = Math.min(bound, log.highWatermark);
     const isCommitted = committed === bound || log.bytesBetween(fetchOffset, committed) >= Math.max(wanted, 1);
-    const maySendFile = this.pinnedRegions !== undefined && isCommitted && partition.delays === null;
+    const maySendFile = this.sendsFiles !== 'none' && isCommitted && partition.delays === null;
     log.locate(fetchOffset, wanted, maySendFile ? committed : bound, minOneBatch, (error, location) => {
       if (error !== null && tries > 1 && partition.hasLeft(log, error)) {
         this.readOne(at, partition, finished, tries - 1);
@@ -97,13 +95,14 @@ export class PartitionReads {
         if (!maySendFile) read();
         else
           log.pin(location, minOneBatch, (range, nextOffset) => {
-            const isUsable = range !== null && (!this.sharesFiles || range.share?.() === true);
+            const isUsable = range !== null && (this.sendsFiles === 'thisThread' || range.share?.() === true);
             if (!isUsable) {
               range?.release();
               read();
-            } else if (this.take(at, partition, range))
+            } else {
+              this.take(at, partition, range);
               this.addAbortedTransactions(at, partition, location, nextOffset, finished, again);
-            else finished();
+            }
           });
       }
     });
@@ -114,7 +113,7 @@ export class PartitionReads {
     const part = partOf(page, offset, max, minOne);
     const { length } = part.bytes;
     if (length > memory.largestBatchBytes) failEntry(words, at, errorCode.MESSAGE_TOO_LARGE);
-    if (length === 0 || length > memory.largestBatchBytes || this.isCancelled) return;
+    if (length === 0 || length > memory.largestBatchBytes) return;
     const chunk = this.allocate(length, minOne);
     if (chunk === -1) return;
     const target = memory.view(chunk, length);
@@ -139,17 +138,13 @@ export class PartitionReads {
   }
 
   /** The records stay in their file. */
-  private take(at: number, partition: Partition, range: FileRegion): boolean {
-    if (this.isCancelled) {
-      range.release();
-      return false;
-    }
+  private take(at: number, partition: Partition, range: FileRegion): void {
     const { words } = this;
     words[at + fetchEntry.chunk] = fileRegionChunk;
     words[at + fetchEntry.length] = range.lengthBytes;
-    this.pinnedRegions!.set(at, range);
+    this.pinnedRegions ??= new Map();
+    this.pinnedRegions.set(at, range);
     if (this.isOfFollower) partition.throttle.sent(range.lengthBytes);
-    return true;
   }
 
   /**
@@ -175,7 +170,7 @@ export class PartitionReads {
         return;
       }
       this.releaseEntry(at);
-      if (error instanceof LogError && error.reason === 'gone' && again !== undefined && !this.isCancelled) again();
+      if (error instanceof LogError && error.reason === 'gone' && again !== undefined) again();
       else if (error !== null) this.failRead(at, partition, error, finished);
       else finished();
     });
@@ -228,7 +223,7 @@ export class PartitionReads {
     }
     const target = memory.view(chunk, Math.min(bytes, memory.largestBatchBytes));
     partition.log.readInto(location, target, (error, result) => {
-      if (error === null && result.lengthBytes > 0 && !this.isCancelled) {
+      if (error === null && result.lengthBytes > 0) {
         words[at + fetchEntry.chunk] = chunk;
         const delays = partition.delays === null || readsStored(this.reader) ? null : partition.delays;
         const { lengthBytes } = result;
@@ -240,11 +235,11 @@ export class PartitionReads {
       }
       memory.release(chunk);
       const isGone = error instanceof LogError && error.reason === 'gone';
-      if (isGone && again !== undefined && !this.isCancelled) {
+      if (isGone && again !== undefined) {
         again();
       } else if (error !== null) {
         this.failRead(at, partition, error, finished);
-      } else if (result.requiredBytes > bytes && minOneBatch && !this.isCancelled) {
+      } else if (result.requiredBytes > bytes && minOneBatch) {
         const { requiredBytes } = result;
         if (requiredBytes > memory.largestBatchBytes) failEntry(this.words, at, errorCode.MESSAGE_TOO_LARGE);
         const larger = { ...location, lengthBytes: requiredBytes, endOffset: -1 };

@@ -126,7 +126,7 @@ export class PartitionReplication {
     const start = Math.min(logStartOffset, log.highWatermark);
     if (start > log.logStartOffset && log.deleteRecordsBefore(start)) partition.logChanged('start');
     partition.logChanged('end');
-    if (log.highWatermark > before) partition.waiters.notify();
+    if (log.highWatermark !== before) partition.waiters.notify();
   }
 
   /** A follower fetches from `offset` on. Returns 0, or the error code for its response. */
@@ -143,11 +143,22 @@ export class PartitionReplication {
     return 0;
   }
 
+  /** Whether further fetches of a caught-up follower can change nothing, so that they need not visit the partition. */
+  isSettledFor(id: NodeId): boolean {
+    const { log } = this.partition;
+    return (
+      log.highWatermark === log.logEndOffset &&
+      this.deletions.isEmpty &&
+      this.followers?.maximalIsr.includes(id) === true
+    );
+  }
+
   /** Removes replicas from the ISR that have lagged for too long. To be called periodically. */
   shrinkIsr(): void {
     const { followers, partition } = this;
     if (followers === null || !partition.isOnline || this.currentRole !== 'leader' || partition.sleepState.isAsleep)
       return;
+    partition.followerWaiters.watches.each((watch) => watch.creditFollower());
     if (followers.shrinking(partition.log.logEndOffset, partition.host.clock.monotonicMs()) !== null)
       this.submitAlterPartition();
   }
@@ -156,6 +167,7 @@ export class PartitionReplication {
   awaitDeletion(offset: number, timeoutMs: number, done: DeletionDone): void {
     if (this.currentRole !== 'leader') done(errorCode.NOT_LEADER_OR_FOLLOWER, -1);
     else this.deletions.add(offset, timeoutMs, done);
+    this.partition.followerWaiters.fireWatches();
   }
 
   /** The batches are in the log. `offlineCode` is 0 unless the partition has gone offline meanwhile. */
@@ -209,6 +221,10 @@ export class PartitionReplication {
   }
 
   private submitAlterPartition(): void {
-    submitAlterPartition(this.partition, this.partition.host, () => this.advanceHighWatermark());
+    submitAlterPartition(this.partition, this.partition.host, () => {
+      this.advanceHighWatermark();
+      // A follower that is now outside the ISR asks to join with its next fetch.
+      this.partition.followerWaiters.fireWatches();
+    });
   }
 }

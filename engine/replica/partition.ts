@@ -48,7 +48,7 @@ export class Partition implements AppendTarget {
   readonly identity: PartitionIdentity;
   readonly host: ReplicaHost;
   readonly replication: PartitionReplication;
-  /** Fetches that wait for records: consumers for those below the high watermark, followers for any. */
+  /** Consumers wait for records below the high watermark. Followers, and this replica's own fetcher, wait for any. */
   readonly waiters = new FetchWaiters();
   readonly followerWaiters = new FetchWaiters();
   readonly sleepState: SleepState = new SleepState(this);
@@ -271,9 +271,10 @@ export class Partition implements AppendTarget {
     return hasStartMoved ? 'start' : 'config';
   }
 
-  /** Announces a change of the log to the other threads, to the delayed records and to the followers, if they sleep. */
+  /** Announces a change of the log to the other threads, fetch sessions, delayed records and sleeping followers. */
   logChanged(reason: LogChange): void {
     this.publisher.changed(reason);
+    if (reason !== 'end') this.fireWatches();
     if (reason === 'truncated') {
       this.futureLog?.onTruncated();
       this.delayedRecords?.logTruncated();
@@ -395,6 +396,7 @@ export class Partition implements AppendTarget {
     if (this.openLog === undefined) return;
     this.replication.beginLeaderEpoch();
     if (isNew) this.wakeWaiters();
+    else this.fireWatches();
   }
 
   /** Another node leads. Waiting requests fail, and staged batches are written, to be kept or truncated later. */
@@ -460,6 +462,11 @@ export class Partition implements AppendTarget {
   endAppends(code: number): void {
     this.queue.submit();
     this.goOffline(code);
+  }
+
+  private fireWatches(): void {
+    this.waiters.fireWatches();
+    this.followerWaiters.notify();
   }
 
   private wakeWaiters(): void {

@@ -2,7 +2,7 @@
  * A follower whose next record lies only in the tier does not replicate it. It asks its leader where to begin, and
  * takes epochs and producers from the segment before that (KIP-405, KIP-1023).
  */
-import type { FollowedEntry } from './fetcher.ts';
+import type { FollowedEntry } from './fetcher-partitions.ts';
 import type { LeaderOffset } from './leader-offsets.ts';
 
 /** What the leader has reported so far. */

@@ -29,6 +29,8 @@ export interface AuditedDecision {
  */
 export class Authorizer {
   readonly settings: AuthorizerSettings;
+  /** Grows whenever the ACLs change. */
+  version = 0;
   private readonly acls = new AclIndex();
   private readonly audit: ((decision: AuditedDecision) => void) | undefined;
   /** By address and principal, and by the identity object of each connection. */
@@ -62,6 +64,7 @@ export class Authorizer {
     for (const id of removed) this.acls.delete(id);
     for (const acl of set) this.acls.set(acl);
     this.loaded = true;
+    this.version += 1;
     this.forget();
   }
 

@@ -22,7 +22,7 @@ import type { BrokerCalls } from './broker-calls.ts';
 import type { Forwarder } from './controller/forwarder.ts';
 import { requestProducerIdBlock } from './controller/producer-id-blocks.ts';
 import { createInternalTopic, createTopicsAs, createTopicsFor } from './controller/topic-creation.ts';
-import type { FetchRouter } from './fetch/fetch-router.ts';
+import type { DelayedFetches } from './fetch/delayed-fetches.ts';
 import type { ShardRequests } from './partitions/cross-shard-requests.ts';
 import { viewLogDirectories } from './partitions/log-directory-views.ts';
 import type { ResourceConfigTable } from './resource-configs.ts';
@@ -39,7 +39,7 @@ export interface ServiceParts {
   readonly config: ShardConfig;
   readonly produce: ProducePort;
   readonly trafficSample: TrafficSample;
-  readonly fetch: FetchRouter;
+  readonly fetch: DelayedFetches;
   readonly fetchSessions: FetchSessionCache;
   readonly shares: ShareServices;
   readonly metrics: Metrics;

@@ -4,7 +4,7 @@ import type { ShardReplicas } from '../replica/shard-replicas.ts';
 import type { ArenaStats } from '../ring/arena.ts';
 import type { Mesh } from '../threads/mesh.ts';
 import type { Waiters } from '../threads/waiters.ts';
-import type { FetchRouter } from './fetch/fetch-router.ts';
+import type { DelayedFetches } from './fetch/delayed-fetches.ts';
 import type { HeapBudget } from './shard-ingress.ts';
 
 /** What a shard holds and waits for at one moment. When it is idle, every number returns to its value at the start. */
@@ -39,7 +39,7 @@ export interface LinkStats {
 
 export interface CountedParts {
   readonly mesh: Mesh;
-  readonly fetch: FetchRouter;
+  readonly fetch: DelayedFetches;
   readonly connections: Connections;
   readonly waiters: Waiters;
   readonly heapBudget: HeapBudget;

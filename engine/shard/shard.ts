@@ -24,6 +24,7 @@ import { Turn } from '../threads/turn.ts';
 import { Waiters } from '../threads/waiters.ts';
 import { Forwarder } from './controller/forwarder.ts';
 import { type CoordinatorParts, createGroups, createShareState, createTransactions } from './coordinator-wiring.ts';
+import { DelayedFetches } from './fetch/delayed-fetches.ts';
 import { FetchRouter } from './fetch/fetch-router.ts';
 import { ShardFetchMemory } from './fetch/shard-fetch-memory.ts';
 import { countGroups, type GroupMachines } from './groups/group-machines.ts';
@@ -76,7 +77,7 @@ export class Shard {
   private readonly produceRouter: ProduceRouter;
   private readonly produce: PlacedProduce;
   readonly handoffs: ShardHandoffs;
-  private readonly fetch: FetchRouter;
+  private readonly fetch: DelayedFetches;
   readonly maintenance: PartitionMaintenance;
   readonly cleaner: LogCleaner;
   readonly groups: GroupMachines;
@@ -152,7 +153,7 @@ export class Shard {
     this.produceRouter = new ProduceRouter(this.mesh, this.replicas, waiters);
     const { placement } = this.metadata;
     this.produce = new PlacedProduce(this.produceRouter, placement, clock);
-    this.fetch = new FetchRouter(this.mesh, replicas, fetchMemory, clock, this.metadata, waiters);
+    this.fetch = this.createFetches(fetchMemory);
     const slots = Math.ceil(this.config.number('max.incremental.fetch.session.cache.slots') / placement.homeShards);
     const { self } = memory.mesh;
     const sessionLimits = { slots, bytes: limits.fetchSessionBytes, evictionMs: 120_000 };
@@ -234,6 +235,8 @@ export class Shard {
   tick(): void {
     this.shortage.look();
     this.connections.tick();
+    const unusedMs = Math.min(this.replicas.idleMs, limits.unusedWatchMs);
+    this.fetchSessions.suspendUnused(this.environment.clock.monotonicMs() - unusedMs);
     this.maintenance.tick();
     this.cleaner.tick();
     this.replication.tick(this.replicas, this.slices);
@@ -300,12 +303,21 @@ export class Shard {
   /** See `TurnWork`. */
   private work(): boolean {
     this.submit();
+    this.fetch.serveQueued();
     this.connections.flush();
     this.waiters.retry();
     this.submit();
+    this.fetch.serveQueued();
     this.connections.flush();
-    this.fetch.notifyPeers();
-    return this.dirty.length > 0 || this.connections.hasResponses;
+    return this.dirty.length > 0 || this.fetch.hasQueued || this.connections.hasResponses;
+  }
+
+  private createFetches(memory: ShardFetchMemory): DelayedFetches {
+    const { mesh, waiters } = this;
+    const { clock } = this.environment;
+    const router = new FetchRouter(mesh, this.replicas, memory, clock, this.metadata, waiters);
+    const lagTimeMaxMs = this.config.number('replica.lag.time.max.ms');
+    return new DelayedFetches({ router, mesh, clock, waiters, lagTimeMaxMs, ensureTurn: () => this.ensureTurn() });
   }
 
   private createReplication(): ShardReplication {

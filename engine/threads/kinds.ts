@@ -16,18 +16,21 @@ export const kind = {
   produceDone: 18,
   /** A wait that has a name is over. */
   produceCompleted: 19,
-  /** Probe partitions for a fetch and keep waiting for them; the entries lie in a list chunk. */
+  /** Report what a fetch can read in its partitions, and watch them. The entries lie in a list chunk. */
   fetchProbe: 20,
-  /** Read what a probe found, each entry up to its budget. */
+  /** Probe, and read each entry up to its budget. */
   fetchRead: 21,
-  /** Tell the size of the first batch in each partition in which a probe found records. */
+  /** Probe, and report the size of the first batch in each partition with records. */
   fetchSizes: 27,
-  /** Probe and read in one step. */
-  fetchAtOnce: 25,
   fetchDone: 22,
-  /** A partition with a waiter has more to read than the last message said. */
-  fetchMore: 23,
-  fetchCancel: 24,
+  /** A watch of the receiver's fetch session has fired. */
+  fetchReady: 23,
+  /** A partition has left the sender's fetch session. */
+  fetchUnwatch: 24,
+  /** The sender's fetch session gives up all its watches. */
+  fetchUnsubscribe: 25,
+  /** A follower still fetches with the sender's session. */
+  fetchHeartbeat: 30,
   /** The sender has sent a range of the receiver's file, or no longer needs it. */
   fileRegionReleased: 28,
   /** The file of a region that is pinned for the receiver is being truncated. */

@@ -12,6 +12,7 @@ const quick = [
   'a minority is enough to commit',
   'a follower takes the leader’s high watermark for its own',
   'a change is acknowledged before it is committed',
+  'a fetch session is not woken by an append',
 ];
 
 test('what each mutation replaces is in its module, once', () => {

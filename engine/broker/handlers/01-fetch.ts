@@ -4,11 +4,10 @@ import { errorCode } from '../../protocol/errors.ts';
 import { clusterName } from '../../security/acl-codes.ts';
 import type { ApiHandler, ListenerContext } from '../api.ts';
 import { notLeaderError } from '../ask-owners.ts';
-import type { FetchPartition } from '../fetch-sessions.ts';
-import { FetchTarget } from '../ports.ts';
+import type { FetchPartition, FetchTopic } from '../fetch-partition.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { type FetchContext, openContext, topicIdsSince, useSession, view } from './fetch-context.ts';
+import { type FetchContext, openContext, view } from './fetch-context.ts';
 import { sendErrorResponse, sendResponse } from './fetch-response.ts';
 
 const topicRefused = errorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -19,8 +18,8 @@ const topicRefused = errorCode.TOPIC_AUTHORIZATION_FAILED;
  * high watermark, from version 11 on also from a follower (KIP-392). Tools that compare replicas (replica id -2) fetch
  * from any replica up to its end.
  *
- * The partitions' owners report how much is available. When that reaches min_bytes, or there is an error, or the wait
- * ends, max_bytes is divided in the order of the request. The records are then read into memory that is sent as it is,
+ * The owners of the ready partitions report how much is available. When that reaches min_bytes, or there is an error,
+ * or the wait ends, max_bytes is divided in order. The records are then read into memory that is sent as it is,
  * or they stay in their files and are sent with sendfile.
  */
 export function fetchHandler(api: ApiRow, { services }: ListenerContext<BrokerServices>): ApiHandler {
@@ -66,95 +65,108 @@ function serve(
   maxBytes: number,
   resume: () => void,
 ): boolean {
-  const targets: (FetchTarget | undefined)[] = [];
-  const known: FetchTarget[] = [];
-  const errors: number[] = [];
-  const { access } = request;
-  const mayFetch = !request.exchange.isOfReplica || access.allows('ClusterAction', 'Cluster', clusterName);
-  for (const partition of context.partitions) {
-    const target = mayFetch ? targetOf(request, services, partition, context.reader) : topicRefused;
-    errors.push(typeof target === 'number' ? target : 0);
-    targets.push(typeof target === 'number' ? undefined : target);
-    if (typeof target !== 'number') known.push(target);
-  }
+  const { session, reader } = context;
+  const { peer, exchange } = request;
+  const sessions = services.fetchSessions;
+  const failedCount = resolveReady(request, services, context);
+  sessions.acquire(session, services.clock.monotonicMs());
   let isDone = false;
   const finish = (): void => {
+    peer.onClose = undefined;
+    peer.hurry = undefined;
+    // After 2^31 - 1 requests the epochs start again at 1, because 0 and -1 have other meanings.
+    if (context.allPartitions === undefined) session.nextEpoch = (session.nextEpoch % 0x7fffffff) + 1;
+    sessions.release(session, exchange.isGone);
     isDone = true;
-    request.peer.onClose = undefined;
-    request.peer.hurry = undefined;
     try {
-      sendResponse(request, services, context, targets, errors);
+      sendResponse(request, services, context);
     } catch (error) {
       // Records that were read but not sent must be released here.
-      for (const target of known) target.records?.release();
+      for (const partition of session.ready()) partition.resetResult(0);
       services.fail(request, error);
     }
   };
-  const failed = errors.some((code) => code !== 0);
   // If no partition has to be asked, there is nothing to wait for. One example is the request that closes a session.
-  if (known.length === 0) {
-    useSession(services, context);
+  if (failedCount === session.size) {
     finish();
     return true;
   }
+  const minBytes = Math.min(view.minBytes, maxBytes);
+  const maxWaitMs = failedCount > 0 ? 0 : Math.max(view.maxWaitMs, 0);
+  const { takesFiles } = exchange;
   const started = services.fetch.start(
-    {
-      targets: known,
-      reader: context.reader,
-      minBytes: failed ? 0 : Math.min(view.minBytes, maxBytes),
-      maxBytes,
-      maxWaitMs: failed ? 0 : Math.max(view.maxWaitMs, 0),
-      takesFiles: request.exchange.takesFiles,
-      done: finish,
-    },
+    { session, reader, minBytes, maxBytes, maxWaitMs, takesFiles, done: finish },
     resume,
   );
   if (started === false) {
+    sessions.release(session);
     // The request will be started again unchanged: a session made for it now would be made twice.
-    if (context.session !== undefined && !context.isIncremental) services.fetchSessions.remove(context.session.id);
+    if (context.allPartitions !== undefined) sessions.remove(context.sessionId);
     return false;
   }
-  useSession(services, context);
-  request.exchange.releaseRequest();
+  exchange.releaseRequest();
   // Do not create a closure here: V8 would keep each one, with everything that the request references, until the next
   // major GC, and every minor GC would copy them.
-  if (!isDone) request.peer.onClose = started.cancel;
-  if (!isDone) request.peer.hurry = started.hurry;
+  if (!isDone) peer.onClose = started.cancel;
+  if (!isDone) peer.hurry = started.hurry;
   return true;
 }
 
-/** The partition's owner and the request for it, or an error code. */
-function targetOf(
-  request: Request,
-  services: BrokerServices,
-  partition: FetchPartition,
-  reader: FetchReader,
-): FetchTarget | number {
-  const { topics, partitions } = services;
-  const byId = request.version >= topicIdsSince;
-  const topicRow = byId ? topics.findById(partition.topicBytes, 0) : topics.findByNameString(partition.topic);
-  const { access } = request;
-  if (!access.isFree && !request.exchange.isOfReplica && !(byId && topicRow < 0)) {
-    const name = byId ? topics.nameOf(topicRow) : partition.topic;
-    if (!access.allows('Read', 'Topic', name)) return topicRefused;
+/** Authorizes the ready partitions and finds their owners. Returns the number of those that have failed. */
+function resolveReady(request: Request, services: BrokerServices, context: FetchContext): number {
+  const { session, reader, allPartitions } = context;
+  const { access, exchange, peer } = request;
+  session.useAs(reader, access, peer.authorizer?.version ?? 0);
+  if (allPartitions !== undefined && services.placement.runningShards > 1) {
+    // A full response must show every acknowledged record, even if the wake-up from another shard is still in its ring.
+    for (const partition of allPartitions) {
+      if (partition.needsVisit || partition.shard === services.shard) continue;
+      if (services.runtime.highWatermark(partition.row) !== partition.highWatermark) session.markChanged(partition);
+    }
   }
-  if (topicRow < 0) return byId ? errorCode.UNKNOWN_TOPIC_ID : errorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  const row = topics.partitionRow(topicRow, partition.partition);
-  if (row < 0) return errorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  const mayServe =
-    partitions.leader(row) === services.nodeId ||
-    (!reader.onlyOfLeaders && partitions.replicas(row).includes(services.nodeId));
+  const mayFetch = !exchange.isOfReplica || access.allows('ClusterAction', 'Cluster', clusterName);
+  let failedCount = 0;
+  for (const partition of session.ready()) {
+    const code = mayFetch
+      ? resolveTopic(request, services, partition.sessionTopic, session.usesTopicIds) ||
+        resolve(services, partition, reader)
+      : topicRefused;
+    partition.resetResult(code);
+    if (code === 0) continue;
+    partition.row = -1;
+    failedCount += 1;
+  }
+  return failedCount;
+}
+
+/** Returns 0 or an error code. The session keeps a success until the topic is deleted or the ACLs change. */
+function resolveTopic(request: Request, { topics }: BrokerServices, topic: FetchTopic, byId: boolean): number {
+  if (topic.row >= 0 && topics.isLive(topic.row) && topics.generationOf(topic.row) === topic.generation) return 0;
+  const row = byId ? topics.findById(topic.bytes, 0) : topics.findByNameString(topic.key);
+  const { access } = request;
+  if (!access.isFree && !request.exchange.isOfReplica && !(byId && row < 0)) {
+    if (!access.allows('Read', 'Topic', byId ? topics.nameOf(row) : topic.key)) return topicRefused;
+  }
+  if (row < 0) return byId ? errorCode.UNKNOWN_TOPIC_ID : errorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  topic.row = row;
+  topic.generation = topics.generationOf(row);
+  return 0;
+}
+
+/** Finds the row and the owner of a partition whose topic is resolved. Returns 0 or an error code. */
+function resolve(services: BrokerServices, partition: FetchPartition, reader: FetchReader): number {
+  const { topics, partitions, nodeId } = services;
+  const topic = partition.sessionTopic;
+  if (partition.row < 0 || partition.topicRow !== topic.row || partition.topicGeneration !== topic.generation) {
+    partition.row = topics.partitionRow(topic.row, partition.partition);
+    if (partition.row < 0) return errorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    partition.topicRow = topic.row;
+    partition.topicGeneration = topic.generation;
+    partition.shard = services.placement.shardOf(topics.nameHashOf(topic.row), partition.partition);
+  }
+  const { row } = partition;
+  const mayServe = partitions.leader(row) === nodeId || (!reader.onlyOfLeaders && partitions.hasReplica(row, nodeId));
   if (!mayServe) return notLeaderError(services, row, partition.currentLeaderEpoch);
-  const target = new FetchTarget(
-    services.placement.shardOf(topics.nameHashOf(topicRow), partition.partition),
-    row,
-    topics.generationOf(topicRow),
-    partition.currentLeaderEpoch,
-    partition.lastFetchedEpoch,
-    partition.fetchOffset,
-    Math.max(partition.maxBytes, 0),
-  );
-  target.topicRow = topicRow;
-  target.followerLogStartOffset = partition.logStartOffset;
-  return target;
+  partition.readOffset = partition.fetchOffset;
+  return 0;
 }

@@ -1,26 +1,26 @@
 /** Reads a Fetch request into the partitions to fetch, and maintains its fetch session (KIP-227). */
 import { type FetchReader, readerId } from '../../base/fetch-reader.ts';
-import { partitionKey } from '../../base/partition-key.ts';
 import { rackHash } from '../../metadata/queries/rack-hash.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { decodeUtf8 } from '../../protocol/utf8.ts';
 import { uuidFromBytes } from '../../protocol/uuid.ts';
 import { FetchRequestView } from '../../protocol/views/fetch-request-view.ts';
-import { FetchPartition, type FetchSession, sessionEpoch } from '../fetch-sessions.ts';
+import type { FetchPartition } from '../fetch-partition.ts';
+import { type FetchSession, sessionEpoch } from '../fetch-session.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
-const sessionsSince = 7;
-export const topicIdsSince = 13;
+const topicIdsSince = 13;
 /** From this version on, consumers can read from followers. */
 const followersSince = 11;
 
 /** What one request fetches, and its session. */
 export interface FetchContext {
-  readonly partitions: readonly FetchPartition[];
-  readonly session: FetchSession | undefined;
-  /** An incremental response leaves out partitions that have not changed. */
-  readonly isIncremental: boolean;
+  readonly session: FetchSession;
+  /** The ID for the response; 0 if the client has no session. */
+  readonly sessionId: number;
+  /** The partitions of a full response. An incremental one has only those that have changed. */
+  readonly allPartitions: readonly FetchPartition[] | undefined;
   readonly reader: FetchReader;
 }
 
@@ -32,88 +32,53 @@ export function openContext(request: Request, services: BrokerServices): FetchCo
   const sessions = services.fetchSessions;
   const { sessionId, sessionEpoch: epoch } = view;
   const reader = readerOf(request, services);
-  if (request.version < sessionsSince) {
-    return { partitions: requestedPartitions(request), session: undefined, isIncremental: false, reader };
-  }
+  const usesTopicIds = request.version >= topicIdsSince;
   if (epoch === sessionEpoch.final || epoch === sessionEpoch.initial) {
     if (sessionId !== 0) sessions.remove(sessionId);
-    const partitions = requestedPartitions(request);
-    const wantsSession = epoch === sessionEpoch.initial;
-    const usesTopicIds = request.version >= topicIdsSince;
-    const nowMs = services.clock.monotonicMs();
-    const session = wantsSession ? sessions.create(usesTopicIds, view.replicaId >= 0, nowMs, partitions) : undefined;
-    return { partitions, session, isIncremental: false, reader };
+    const session = sessions.ofConnection(request.peer.id, usesTopicIds);
+    session.beginFullRequest();
+    readPartitions(request, session, true);
+    session.endFullRequest();
+    if (epoch === sessionEpoch.initial) sessions.register(session, view.replicaId >= 0, services.clock.monotonicMs());
+    return { session, sessionId: session.id, allPartitions: session.requested, reader };
   }
   const session = sessions.get(sessionId);
   if (session === undefined) return errorCode.FETCH_SESSION_ID_NOT_FOUND;
-  if (session.nextEpoch !== epoch) return errorCode.INVALID_FETCH_SESSION_EPOCH;
-  if (session.usesTopicIds !== request.version >= topicIdsSince) return errorCode.FETCH_SESSION_TOPIC_ID_ERROR;
+  // A client learns the next epoch only from a response, so it cannot use it while the previous fetch waits.
+  if (session.nextEpoch !== epoch || session.isFetching) return errorCode.INVALID_FETCH_SESSION_EPOCH;
+  if (session.usesTopicIds !== usesTopicIds) return errorCode.FETCH_SESSION_TOPIC_ID_ERROR;
   const bytesBefore = session.bytes;
-  updateSession(request, session);
-  const partitions = [...session.partitions.values()];
-  if (partitions.length === 0 || (session.bytes > bytesBefore && sessions.isOverfull)) {
+  readPartitions(request, session, false);
+  if (view.forgottenPartitionCount > 0) forgetPartitions(request, session);
+  if (session.size === 0 || (session.bytes > bytesBefore && sessions.isOverfull)) {
     // Nothing is left to fetch, or there is no room for more: the session ends, and its id is no longer accepted.
     sessions.remove(sessionId);
-    return { partitions, session: undefined, isIncremental: false, reader };
+    return { session, sessionId: 0, allPartitions: session.partitions, reader };
   }
-  return { partitions, session, isIncremental: true, reader };
+  return { session, sessionId, allPartitions: undefined, reader };
 }
 
-export function useSession(services: BrokerServices, { session, isIncremental }: FetchContext): void {
-  if (session === undefined) return;
-  services.fetchSessions.touch(session, services.clock.monotonicMs());
-  // After 2^31 - 1 requests the epochs start again at 1, because 0 and -1 have other meanings.
-  if (isIncremental) session.nextEpoch = session.nextEpoch === 0x7fffffff ? 1 : session.nextEpoch + 1;
-}
-
-function updateSession(request: Request, session: FetchSession): void {
-  for (const partition of requestedPartitions(request)) {
-    const key = partitionKey(partition.topic, partition.partition);
-    const known = session.partitions.get(key);
-    if (known === undefined) {
-      session.add(partition);
-      continue;
+function readPartitions(request: Request, session: FetchSession, isFull: boolean): void {
+  while (view.nextTopic()) {
+    if (view.topicPartitionCount === 0) continue;
+    const key = currentTopic(request);
+    const topic = session.topic(key) ?? session.addTopic(key, currentTopicBytes(request));
+    while (view.nextPartition()) {
+      if (isFull) session.request(topic, view.partition, view);
+      else session.update(topic, view.partition, view);
     }
-    known.maxBytes = partition.maxBytes;
-    known.fetchOffset = partition.fetchOffset;
-    known.currentLeaderEpoch = partition.currentLeaderEpoch;
-    known.lastFetchedEpoch = partition.lastFetchedEpoch;
-    known.logStartOffset = partition.logStartOffset;
   }
+}
+
+function forgetPartitions(request: Request, session: FetchSession): void {
   view.beginForgotten();
   while (view.nextForgottenTopic()) {
-    const topic = currentTopic(request);
-    while (view.nextForgottenPartition()) session.forget(topic, view.partition);
-  }
-}
-
-/** The partitions in the request, each once. If one is named twice, the last entry counts. */
-function requestedPartitions(request: Request): FetchPartition[] {
-  const partitions: FetchPartition[] = [];
-  const seen = new Map<string, number>();
-  view.rewind();
-  while (view.nextTopic()) {
-    const topic = currentTopic(request);
-    const topicBytes = currentTopicBytes(request);
-    while (view.nextPartition()) {
-      const partition = new FetchPartition(topic, topicBytes, view.partition);
-      partition.maxBytes = view.partitionMaxBytes;
-      partition.fetchOffset = view.fetchOffset;
-      partition.currentLeaderEpoch = view.currentLeaderEpoch;
-      partition.lastFetchedEpoch = view.lastFetchedEpoch;
-      partition.logStartOffset = view.logStartOffset;
-      if (view.partitionCount === 1) return [partition];
-      const key = partitionKey(topic, view.partition);
-      const before = seen.get(key);
-      if (before !== undefined) {
-        partitions[before] = partition;
-        continue;
-      }
-      seen.set(key, partitions.length);
-      partitions.push(partition);
+    const topic = session.topic(currentTopic(request));
+    while (view.nextForgottenPartition()) {
+      const partition = topic?.partitions.get(view.partition);
+      if (partition !== undefined) session.forget(partition);
     }
   }
-  return partitions;
 }
 
 function currentTopic(request: Request): string {

@@ -1,12 +1,11 @@
 /** Writes the response to a Fetch, and counts what it contains. */
 import type { FetchReader } from '../../base/fetch-reader.ts';
-import type { Releases, Sendable } from '../../base/transport.ts';
+import { type Releases, type Sendable, sendableBytes } from '../../base/transport.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { FetchResponseWriter } from '../../protocol/views/fetch-response-writer.ts';
 import { splicedFromBytes, Writer } from '../../protocol/writer.ts';
-import type { FetchPartition } from '../fetch-sessions.ts';
+import type { FetchPartition } from '../fetch-partition.ts';
 import { LeaderHints } from '../leader-hints.ts';
-import type { FetchTarget } from '../ports.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { throttle } from '../throttle.ts';
@@ -16,6 +15,8 @@ import type { FetchContext } from './fetch-context.ts';
 const leadersSince = 16;
 
 const responseWriter = new FetchResponseWriter();
+/** All responses of a thread share its memory. */
+const responses = new Writer();
 
 export function sendErrorResponse(request: Request, code: number): void {
   request.respondEncoded((writer) => {
@@ -24,67 +25,79 @@ export function sendErrorResponse(request: Request, code: number): void {
   });
 }
 
-export function sendResponse(
+export function sendResponse(request: Request, services: BrokerServices, context: FetchContext): void {
+  const { session, reader, allPartitions } = context;
+  const ready = session.ready();
+  const fetched = ready.filter(hasRecords);
+  const parts = writeResponse(request, services, context, allPartitions ?? ready.filter(mustBeSent), bytesOf(fetched));
+  for (const partition of allPartitions ?? ready) if (partition.row >= 0) count(services, partition, reader);
+  services.monitoring?.traffic?.countFetch(request, fetched);
+  if (services.trafficSample.isRecording) services.trafficSample.noteFetch(request.peer.id, fetched);
+  session.peerId = request.peer.id;
+  for (const { records, shard } of fetched) {
+    const { lengthBytes, fileRegion } = records!;
+    request.peer.home?.note(shard, lengthBytes);
+    if (lengthBytes < splicedFromBytes) services.metrics.add('copiedFetchBytes', lengthBytes);
+    fileRegion?.whenTruncated(() => request.exchange.abort('the log was truncated while its records were being sent'));
+  }
+  const releases = releasesOf(parts, fetched);
+  session.markSent();
+  request.exchange.respond(parts, releases);
+}
+
+const hasRecords = (partition: FetchPartition): boolean => partition.records !== undefined;
+const mustBeSent = (partition: FetchPartition): boolean => partition.mustBeSent;
+
+function writeResponse(
   request: Request,
   services: BrokerServices,
-  context: FetchContext,
-  targets: readonly (FetchTarget | undefined)[],
-  errors: readonly number[],
-): void {
-  const included: number[] = [];
-  context.partitions.forEach((partition, index) => {
-    const target = targets[index];
-    if (noteResponse(context, partition, target, target?.errorCode ?? errors[index]!)) included.push(index);
-  });
-  const writer = new Writer();
-  const throttleMs = request.exchange.isOfReplica
-    ? 0
-    : throttle(services.quotas, request, 'consumer_byte_rate', bytesOf(targets));
-  const topicCount = countTopics(context, included);
-  responseWriter.begin(writer, request.version, throttleMs, 0, context.session?.id ?? 0, topicCount);
-  const hints = request.version >= leadersSince ? new LeaderHints(services, request.identity.listenerName) : undefined;
+  { sessionId, reader }: FetchContext,
+  included: readonly FetchPartition[],
+  recordBytes: number,
+): readonly Sendable[] {
+  const { version, exchange, replyHeaderBytes } = request;
+  const throttleMs = exchange.isOfReplica ? 0 : throttle(services.quotas, request, 'consumer_byte_rate', recordBytes);
+  const writer = responses.next();
+  writer.skip(replyHeaderBytes);
+  responseWriter.begin(writer, version, throttleMs, 0, sessionId, countTopics(included));
+  let hints: LeaderHints | undefined;
   for (let from = 0; from < included.length; ) {
-    const { topic, topicBytes } = context.partitions[included[from]!]!;
+    const topic = included[from].sessionTopic;
     let end = from;
-    while (end < included.length && context.partitions[included[end]!]!.topic === topic) end += 1;
-    responseWriter.topic(topicBytes, 0, topicBytes.length, end - from);
+    while (end < included.length && included[end].sessionTopic === topic) end += 1;
+    responseWriter.topic(topic.bytes, 0, topic.bytes.length, end - from);
     for (; from < end; from++) {
-      const index = included[from]!;
-      writePartition(context, context.partitions[index]!, targets[index], errors[index]!, hints);
-      services.metrics.countError(request.api.key, targets[index]?.errorCode ?? errors[index]!);
+      const partition = included[from];
+      if (partition.errorCode !== 0 && version >= leadersSince) {
+        hints ??= new LeaderHints(services, request.identity.listenerName);
+      }
+      writePartition(partition, reader, hints);
+      services.metrics.countError(request.api.key, partition.errorCode);
     }
   }
   responseWriter.end(hints?.endpoints ?? []);
   services.metrics.countError(request.api.key, 0);
-  for (const target of targets) if (target !== undefined) count(services, target, context.reader);
-  services.monitoring?.traffic?.countFetch(request, targets);
-  noteHome(request, context, targets);
-  if (services.trafficSample.isRecording) services.trafficSample.noteFetch(request.peer.id, targets);
-  const fetched = targets.filter((target): target is FetchTarget => target?.records !== undefined);
-  for (const target of fetched) {
-    const { lengthBytes, fileRegion } = target.records!;
-    if (lengthBytes < splicedFromBytes) services.metrics.add('copiedFetchBytes', lengthBytes);
-    fileRegion?.whenTruncated(() => request.exchange.abort('the log was truncated while its records were being sent'));
-  }
   const parts = responseWriter.parts();
-  request.respondToBody(parts, releasesOf(parts, fetched));
+  let bodyBytes = -replyHeaderBytes;
+  for (const part of parts) bodyBytes += sendableBytes(part);
+  request.writeReplyHeader(parts[0] as Uint8Array, bodyBytes);
+  return parts;
 }
 
-function bytesOf(targets: readonly (FetchTarget | undefined)[]): number {
+function bytesOf(fetched: readonly FetchPartition[]): number {
   let bytes = 0;
-  for (const target of targets) bytes += target?.records?.lengthBytes ?? 0;
+  for (const { records } of fetched) bytes += records!.lengthBytes;
   return bytes;
 }
 
 /** Each partition's records are released when they have been sent; small ones were copied, and are released at once. */
-function releasesOf(parts: readonly Sendable[], fetched: readonly FetchTarget[]): Releases | undefined {
+function releasesOf(parts: readonly Sendable[], fetched: readonly FetchPartition[]): Releases | undefined {
   let releases: Releases[number][] | undefined;
   let next = 0;
-  for (const target of fetched) {
-    const { lengthBytes, where, release } = target.records!;
+  for (const { records } of fetched) {
+    const { lengthBytes, where, release } = records!;
     const at = lengthBytes < splicedFromBytes ? -1 : parts.indexOf(where, next);
     if (at === -1) {
-      target.records = undefined;
       release();
       continue;
     }
@@ -107,7 +120,7 @@ const expectedErrors: ReadonlySet<number> = new Set([
   errorCode.INCONSISTENT_TOPIC_ID,
 ]);
 
-function count({ metrics }: BrokerServices, target: FetchTarget, { replicaId }: FetchReader): void {
+function count({ metrics }: BrokerServices, target: FetchPartition, { replicaId }: FetchReader): void {
   const { topicRow, topicGeneration, errorCode: code, records } = target;
   const hasFailed = code !== 0 && !expectedErrors.has(code);
   const bytes = records?.lengthBytes ?? 0;
@@ -115,78 +128,36 @@ function count({ metrics }: BrokerServices, target: FetchTarget, { replicaId }: 
   metrics.countFetch(topicRow, topicGeneration, replicaId >= 0 ? 0 : bytes, hasFailed);
 }
 
-function noteHome(request: Request, { session }: FetchContext, targets: readonly (FetchTarget | undefined)[]): void {
-  const { home } = request.peer;
-  if (home === undefined) return;
-  if (session !== undefined) session.peerId = request.peer.id;
-  for (const target of targets) if (target?.records !== undefined) home.note(target.shard, target.records.lengthBytes);
-}
-
 /**
  * The number of topics in the response. It lists partitions in the session's order, so a topic may occur more than
  * once.
  */
-function countTopics(context: FetchContext, included: readonly number[]): number {
+function countTopics(included: readonly FetchPartition[]): number {
   let count = 0;
-  let last: string | undefined;
-  for (const index of included) {
-    const { topic } = context.partitions[index]!;
-    if (topic !== last) count += 1;
-    last = topic;
+  for (let index = 0; index < included.length; index++) {
+    if (index === 0 || included[index].sessionTopic !== included[index - 1].sessionTopic) count += 1;
   }
   return count;
 }
 
-function writePartition(
-  context: FetchContext,
-  partition: FetchPartition,
-  target: FetchTarget | undefined,
-  error: number,
-  hints: LeaderHints | undefined,
-): void {
-  const code = target?.errorCode ?? error;
-  const records = code === 0 ? target?.records : undefined;
+function writePartition(partition: FetchPartition, reader: FetchReader, hints: LeaderHints | undefined): void {
+  const code = partition.errorCode;
+  const records = code === 0 ? partition.records : undefined;
   responseWriter.partition(
     partition.partition,
     code,
-    target?.highWatermark ?? -1,
-    target?.lastStableOffset ?? -1,
-    target?.logStartOffset ?? -1,
-    context.reader.readCommitted ? (target?.abortedTransactions ?? []) : null,
-    code === 0 ? (target?.preferredReplica ?? -1) : -1,
+    partition.highWatermark,
+    partition.lastStableOffset,
+    partition.logStartOffset,
+    reader.readCommitted ? partition.abortedTransactions : null,
+    code === 0 ? partition.preferredReplica : -1,
     records?.lengthBytes ?? 0,
   );
-  if (target !== undefined && target.divergingEpoch !== -1) {
-    responseWriter.divergingEpoch(target.divergingEpoch, target.divergingEndOffset);
-  }
+  if (partition.divergingEpoch !== -1)
+    responseWriter.divergingEpoch(partition.divergingEpoch, partition.divergingEndOffset);
   if (code === errorCode.NOT_LEADER_OR_FOLLOWER || code === errorCode.FENCED_LEADER_EPOCH) {
     const leader = hints?.leaderOfId(partition.topic, partition.partition);
     if (leader !== undefined) responseWriter.currentLeader(leader.id, leader.epoch);
   }
   if (records !== undefined) responseWriter.records(records.where);
-}
-
-/** Whether the partition belongs in the response. The session remembers what was sent. */
-function noteResponse(
-  context: FetchContext,
-  partition: FetchPartition,
-  target: FetchTarget | undefined,
-  code: number,
-): boolean {
-  const highWatermark = target?.highWatermark ?? -1;
-  const logStartOffset = target?.logStartOffset ?? -1;
-  const hasRecords = target?.records !== undefined;
-  const isDiverging = target !== undefined && target.divergingEpoch !== -1;
-  const changed =
-    hasRecords ||
-    code !== 0 ||
-    isDiverging ||
-    (target?.preferredReplica ?? -1) !== -1 ||
-    highWatermark !== partition.sentHighWatermark ||
-    logStartOffset !== partition.sentLogStartOffset;
-  // A follower that must truncate its log ignores the rest of the response, so the values are sent again.
-  partition.sentHighWatermark = isDiverging ? -2 : highWatermark;
-  partition.sentLogStartOffset = logStartOffset;
-  if (hasRecords && context.session !== undefined) context.session.moveToEnd(partition);
-  return changed || !context.isIncremental;
 }

@@ -1,6 +1,5 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
-import { sleepLimits } from '../../base/partition-limits.ts';
 import type { WakeListCursor } from '../../protocol/wake-list.ts';
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
@@ -13,7 +12,7 @@ import { SleepingFollowers } from './sleeping-followers.ts';
 import { WakeList } from './wake-list.ts';
 
 /**
- * Lets the idle partitions of a shard sleep although they have other replicas (docs/decisions/0048); `Rest` has the
+ * Lets the idle partitions of a shard sleep although they have other replicas (docs/decisions/0048); `SleepState` has the
  * states. Sleeping never decides what is committed: like a newly elected leader, a reopened one knows nothing about its
  * followers until they fetch.
  */
@@ -33,9 +32,6 @@ export class SleepManager implements SleepStateHost {
    */
   lastMarkerMs = 0;
   private isChecking = false;
-  /** Partitions that were awake when they were last seen. */
-  private readonly awake = new Set<PartitionRow>();
-  private isAwakeCheckPlanned = false;
 
   constructor(replicas: ShardReplicas, parts: ShardReplicasOptions, options: SleepOptions) {
     this.replicas = replicas;
@@ -72,16 +68,12 @@ export class SleepManager implements SleepStateHost {
     const { identity, sleepState } = partition;
     this.followers.opened(identity.row);
     if (sleepState.isAsleep || replicas.length === 1) this.wakeList.remove(identity.row);
-    else {
-      this.wakeList.add(identity.row, identity, replicas);
-      this.noteAwake(identity.row);
-    }
+    else this.wakeList.add(identity.row, identity, replicas);
   }
 
   /** The partition fetches, at least until it has heard from its present leader. */
   follows({ identity, sleepState }: Partition): void {
     sleepState.wakeAsFollower();
-    this.noteAwake(identity.row);
     this.wakeList.remove(identity.row);
     this.followers.opened(identity.row);
   }
@@ -109,7 +101,6 @@ export class SleepManager implements SleepStateHost {
     if (leadership === null || this.replicas.peek(identity.row) !== partition) return;
     leadership.endSleep((id) => this.heardMs.get(id) ?? Number.NEGATIVE_INFINITY);
     this.wakeList.add(identity.row, identity, [leadership.nodeId, ...leadership.followers.keys()]);
-    this.noteAwake(identity.row);
   }
 
   isIsrPublished({ identity, leadership }: Partition): boolean {
@@ -154,37 +145,6 @@ export class SleepManager implements SleepStateHost {
     }
   }
 
-  private get isCrowded(): boolean {
-    return this.replicas.liveCount > sleepLimits.crowdedReplicas;
-  }
-
-  /** Every fetch of a follower visits all partitions that are awake, so a crowded shard keeps them few. */
-  private noteAwake(row: PartitionRow): void {
-    if (!this.isCrowded) return;
-    this.awake.add(row);
-    this.planAwakeCheck();
-  }
-
-  private planAwakeCheck(): void {
-    if (this.isAwakeCheckPlanned || this.awake.size === 0) return;
-    this.isAwakeCheckPlanned = true;
-    this.host.clock.schedule(sleepLimits.crowdedCheckMs, () => {
-      this.options.slices().run(this.checkAwake(), () => {
-        this.isAwakeCheckPlanned = false;
-        this.planAwakeCheck();
-      });
-    });
-  }
-
-  private *checkAwake(): Generator<void> {
-    for (const row of this.awake) {
-      const partition = this.isCrowded && this.replicas.hasStarted(row) ? this.replicas.peek(row) : undefined;
-      if (partition !== undefined) this.check(partition);
-      if (partition?.isOnline !== true || partition.sleepState.isAsleep) this.awake.delete(row);
-      yield;
-    }
-  }
-
   private check(partition: Partition): void {
     const { identity, sleepState, hasOtherReplicas, isOnline, isOpen, isToLead } = partition;
     if (!hasOtherReplicas || !isOnline || !isOpen || isToLead) return;
@@ -201,7 +161,6 @@ export class SleepManager implements SleepStateHost {
   private maySleep(partition: Partition): boolean {
     if (partition.role === 'follower') return this.followers.maySleep(partition);
     const { sleepState } = partition;
-    const restMs = this.isCrowded ? Math.min(this.idleMs(), sleepLimits.crowdedSleepMs) : this.idleMs();
-    return this.host.sharedMs() - sleepState.neededMs >= restMs && sleepState.areFollowersCaughtUp;
+    return this.host.sharedMs() - sleepState.neededMs >= this.idleMs() && sleepState.areFollowersCaughtUp;
   }
 }

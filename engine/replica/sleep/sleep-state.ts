@@ -128,8 +128,8 @@ export class SleepState {
     const { partition, keeper } = this;
     if (!this.asleep || keeper === undefined || !partition.hasLog) return false;
     if (partition.isToLead || !partition.isQuiescent) return false;
-    // On a crowded shard it may have fallen asleep early. It still stays open for the idle time, because closing costs
-    // a flush.
+    // A follower falls asleep when its leader does, which may be earlier. It still stays open for the idle time,
+    // because closing costs a flush.
     if (partition.host.sharedMs() - this.lastNeededMs < keeper.idleMs()) return false;
     if (partition.leadership === null) return true;
     const lingerMs = Math.min(keeper.idleMs(), sleepLimits.lingerMs);

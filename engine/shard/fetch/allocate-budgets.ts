@@ -1,20 +1,18 @@
 import { atLeastOneBatch, fetchEntry, fetchEntryWords } from '../../base/fetch-entry.ts';
 import { limits } from '../../base/limits.ts';
-import type { FetchCall, FetchTarget } from '../../broker/ports.ts';
-import type { FetchPart } from './routed-fetch.ts';
+import type { FetchPartition } from '../../broker/fetch-partition.ts';
+import type { FetchRound } from './fetch-round.ts';
 
-type HasRecords = (target: FetchTarget, readable: number) => boolean;
-
-export const isReadable: HasRecords = (_target, readable) => readable > 0;
-
-/** Visits the targets in the order of the request, with the words of each. */
-function eachTarget(
-  call: FetchCall,
-  parts: readonly FetchPart[],
-  visit: (target: FetchTarget, words: Int32Array, at: number) => void,
-): void {
+/** Visits the targets in the session's order, with the words of each. */
+function eachTarget(round: FetchRound, visit: (target: FetchPartition, words: Int32Array, at: number) => void): void {
+  const { parts } = round;
+  if (parts.length === 1) {
+    const { targets, words, base } = parts[0];
+    for (let index = 0; index < targets.length; index++) visit(targets[index], words, base + index * fetchEntryWords);
+    return;
+  }
   const visited = parts.map(() => 0);
-  for (const target of call.targets) {
+  for (const target of round.targets) {
     const index = parts.findIndex(({ thread, targets }, i) => thread === target.shard && visited[i]! < targets.length);
     const part = parts[index]!;
     visit(target, part.words, part.base + visited[index]! * fetchEntryWords);
@@ -23,18 +21,18 @@ function eachTarget(
 }
 
 /**
- * Divides max_bytes among the partitions in the order of the request. The first partition with records gets a batch,
+ * Divides max_bytes among the partitions in the session's order. The first partition with records gets a batch,
  * whatever its size; others get nothing if not even their first batch fits, as far as its size is known. Returns the
- * number of bytes given out.
+ * number of bytes given out. Before a probe, the caller names the `firstWithRecords`.
  */
-export function allocateBudgets(call: FetchCall, parts: readonly FetchPart[], hasRecords: HasRecords): number {
-  let left = call.maxBytes;
+export function allocateBudgets(round: FetchRound, firstWithRecords?: FetchPartition): number {
+  let left = round.call.maxBytes;
   let first = true;
   let dealt = 0;
-  eachTarget(call, parts, (target, words, at) => {
+  eachTarget(round, (target, words, at) => {
     const readable = words[at + fetchEntry.readable]!;
     const firstBatch = words[at + fetchEntry.firstBatch]!;
-    const alwaysOne = first && hasRecords(target, readable);
+    const alwaysOne = first && (readable > 0 || target === firstWithRecords);
     if (alwaysOne) first = false;
     let budget = Math.max(Math.min(left, target.maxBytes), 0);
     if (firstBatch > budget && !alwaysOne) budget = 0;
@@ -51,15 +49,16 @@ export function allocateBudgets(call: FetchCall, parts: readonly FetchPart[], ha
  * read, or a first batch may be larger than its partition's limit and use up the rest. Followers' limits are far above
  * the size of a batch.
  */
-export function isTight(call: FetchCall, parts: readonly FetchPart[]): boolean {
-  if (call.targets.length === 1 || call.reader.replicaId >= 0) return false;
+export function isTight(round: FetchRound): boolean {
+  const { call } = round;
+  if (round.targets.length === 1 || call.reader.replicaId >= 0) return false;
   // Most fetches have room for everything that they ask for.
   let asked: number = limits.usualBatchBytes;
-  for (const { maxBytes } of call.targets) asked += maxBytes;
+  for (const { maxBytes } of round.targets) asked += maxBytes;
   if (asked <= call.maxBytes) return false;
   let left = call.maxBytes;
   let count = 0;
-  eachTarget(call, parts, (target, words, at) => {
+  eachTarget(round, (target, words, at) => {
     const readable = words[at + fetchEntry.readable]!;
     if (readable === 0) return;
     left -= readable;
@@ -70,12 +69,13 @@ export function isTight(call: FetchCall, parts: readonly FetchPart[]): boolean {
 }
 
 /** Whether the first batch may be larger than its partition's limit, and so count for more than that limit. */
-export function mayExceed(call: FetchCall, parts: readonly FetchPart[]): boolean {
+export function mayExceed(round: FetchRound): boolean {
+  const { call } = round;
   // One byte is enough, and there is always one.
   if (call.minBytes <= 1) return false;
   let first = true;
   let exceeds = false;
-  eachTarget(call, parts, (target, words, at) => {
+  eachTarget(round, (target, words, at) => {
     const readable = words[at + fetchEntry.readable]!;
     if (readable === 0 || !first) return;
     first = false;

@@ -3,7 +3,7 @@ import { getWide, putWide } from '../../base/words.ts';
 
 /** Words of a fetch descriptor after the shared ones. */
 export const fetchArgument = {
-  part: 7,
+  subscription: 7,
   /** Bits: see `putReader`. */
   reader: 8,
   replicaId: 9,
@@ -11,6 +11,8 @@ export const fetchArgument = {
   brokerEpoch: 10,
   rack: 12,
   takesFiles: 13,
+  /** See `FetchGroup.probe`. */
+  isNewRequest: 14,
   readable: 7,
   mustRespond: 8,
   isStarved: 9,

@@ -1,48 +1,39 @@
-import { assert } from '../../base/assert.ts';
+import type { Clock } from '../../base/clock.ts';
 import { fetchEntry, fetchEntryWords } from '../../base/fetch-entry.ts';
-import { FreshMap } from '../../base/fresh-map.ts';
-import { limits } from '../../base/limits.ts';
-import { type Listed, Roster } from '../../base/roster.ts';
 import { FetchGroup, type PartitionSource } from '../../replica/fetch-group.ts';
+import { SessionWatches } from '../../replica/fetch-watches.ts';
 import { fileRegionChunk } from '../../replica/partition-read.ts';
-import type { ChunkRef } from '../../ring/arena.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
 import type { Link, Mesh } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { fetchArgument, readerIn } from './fetch-descriptor.ts';
+import { noChunk } from './fetch-round.ts';
 import type { ShardFetchMemory } from './shard-fetch-memory.ts';
 import type { SharedFileRegions } from './shared-file-regions.ts';
 
-const noChunk = -1;
-
-/** A part of another thread's fetch that waits here. */
-interface PeerFetch extends Listed {
-  readonly link: Link;
-  /** The part's number on that thread. */
-  readonly part: number;
-  readonly group: FetchGroup;
-  /** The asking thread's list chunk, of which one count is held for this thread until the read, or the cancel. */
-  readonly list: ChunkRef;
-}
-
-/** The owner's side of fetches that other threads coordinate: it probes, waits and reads for them. */
+/**
+ * The owner's side of fetches that other threads coordinate. Between their requests it keeps nothing but the watches of
+ * their sessions.
+ */
 export class PeerFetches {
+  /** The number of requests without a response. */
+  size = 0;
   private readonly mesh: Mesh;
   private readonly source: PartitionSource;
   private readonly memory: ShardFetchMemory;
+  private readonly clock: Clock;
   private readonly waiters: Waiters;
   private readonly fileRegions: SharedFileRegions;
-  /** Peer fetches by thread and number of the part. */
-  private readonly peerFetches = new FreshMap<string, PeerFetch>();
-  /** Peer fetches whose partitions have changed since their threads were last notified. */
-  private readonly changedPeerFetches = new Roster<PeerFetch>();
+  /** By thread and subscription. */
+  private readonly sessions: (Map<number, SessionWatches> | undefined)[] = [];
 
   constructor(
     mesh: Mesh,
     source: PartitionSource,
     memory: ShardFetchMemory,
+    clock: Clock,
     waiters: Waiters,
     fileRegions: SharedFileRegions,
   ) {
@@ -50,70 +41,64 @@ export class PeerFetches {
     this.mesh = mesh;
     this.source = source;
     this.memory = memory;
+    this.clock = clock;
     this.waiters = waiters;
-    mesh.handle(kind.fetchProbe, (link, words, position) => this.probeForPeer(link, words, position));
-    mesh.handle(kind.fetchAtOnce, (link, words, position) => this.readAtOnceForPeer(link, words, position));
-    mesh.handle(kind.fetchSizes, (link, words, position) => this.lookUpSizesForPeer(link, words, position));
-    mesh.handle(kind.fetchRead, (link, words, position) => this.readForPeer(link, words, position));
-    mesh.handle(kind.fetchCancel, (link, words, position) => this.cancelPeerFetch(link, words, position));
-  }
-
-  get size(): number {
-    return this.peerFetches.size;
-  }
-
-  /** A thread died: drops what it had asked. */
-  failPeer(link: Link): void {
-    for (const [key, peerFetch] of this.peerFetches.entries()) {
-      if (peerFetch.link !== link) continue;
-      peerFetch.group.cancel();
-      this.peerFetches.delete(key);
-      this.changedPeerFetches.delete(peerFetch);
+    for (const what of [kind.fetchProbe, kind.fetchSizes, kind.fetchRead]) {
+      mesh.handle(what, (link, words, position) => this.serve(what, link, words, position));
+    }
+    for (const what of [kind.fetchUnwatch, kind.fetchHeartbeat, kind.fetchUnsubscribe]) {
+      mesh.handle(what, (link, words, position) => this.updateSession(what, link, words, position));
     }
   }
 
-  /**
-   * A step of every turn: notifies other threads once of what has changed since the last turn, however often it
-   * changed.
-   */
-  notifyPeers(): void {
-    this.changedPeerFetches.each((peerFetch) => {
-      const { link, part, group } = peerFetch;
-      // A thread that does not take its messages hears the rest when it does.
-      if (link.smallQueue.length >= limits.untoldWordsPerPeer) return;
-      this.changedPeerFetches.delete(peerFetch);
-      group.evaluate();
-      this.mesh.sendSmall(link, kind.fetchMore, part, group.readable, group.mustRespond ? 1 : 0);
-    });
+  /** A thread died, and its sessions with it. */
+  failPeer({ thread }: Link): void {
+    for (const watches of this.sessions[thread]?.values() ?? []) watches.close();
+    this.sessions[thread] = undefined;
   }
 
-  private probeForPeer(link: Link, words: Int32Array, position: number): void {
-    const token = words[position + descriptorWord.token]!;
-    const list = words[position + descriptorWord.chunk]!;
-    const part = words[position + fetchArgument.part]!;
-    const base = link.arena.offsetOf(list) >> 2;
-    const group = this.groupOf(link, base, words, position);
-    const key = `${link.thread}/${part}`;
-    const peerFetch: PeerFetch = { place: -1, link, part, group, list };
-    this.peerFetches.set(key, peerFetch);
-    group.probe(() => {
-      if (this.peerFetches.get(key) === peerFetch) group.addWaiters(() => this.onPeerFetchChanged(peerFetch));
-      this.respondToPeer(link, token, group);
-    });
-  }
-
-  private groupOf(link: Link, base: number, words: Int32Array, position: number): FetchGroup {
-    const count = words[position + descriptorWord.length]!;
+  private serve(what: number, link: Link, words: Int32Array, position: number): void {
+    const token = words[position + descriptorWord.token];
+    const base = link.arena.offsetOf(words[position + descriptorWord.chunk]) >> 2;
+    const count = words[position + descriptorWord.length];
     const files = words[position + fetchArgument.takesFiles] === 1 ? 'otherThread' : 'none';
-    return new FetchGroup(link.arenaWords, base, count, readerIn(words, position), this.source, this.memory, files);
+    const reader = readerIn(words, position);
+    const watches = this.watchesOf(link, words[position + fetchArgument.subscription], reader.replicaId);
+    const group = new FetchGroup(link.arenaWords, base, count, reader, watches, this.source, this.memory, files);
+    this.size += 1;
+    group.probe(words[position + fetchArgument.isNewRequest] === 1, () => {
+      if (what === kind.fetchProbe || link.isDead) this.respondToPeer(link, token, group);
+      else if (what === kind.fetchRead) this.readGroup(link, token, group, base);
+      else group.lookUpSizes(() => this.respondToPeer(link, token, group));
+    });
   }
 
-  private onPeerFetchChanged(peerFetch: PeerFetch): void {
-    if (peerFetch.place === -1) this.changedPeerFetches.add(peerFetch);
-    this.mesh.onWrote();
+  /** A watch fires once for each probe, which limits the descriptors that wait for a stalled thread. */
+  private watchesOf(link: Link, subscription: number, replicaId: number): SessionWatches {
+    this.sessions[link.thread] ??= new Map();
+    const sessions = this.sessions[link.thread]!;
+    const known = sessions.get(subscription);
+    if (known !== undefined) return known;
+    const watches = new SessionWatches(replicaId, (id) => this.mesh.sendSmall(link, kind.fetchReady, subscription, id));
+    sessions.set(subscription, watches);
+    return watches;
+  }
+
+  private updateSession(what: number, { thread }: Link, words: Int32Array, position: number): void {
+    const at = position + descriptorWord.argument;
+    // This thread may be the successor of the one that the session knew.
+    const watches = this.sessions[thread]?.get(words[at]);
+    if (watches === undefined) return;
+    if (what === kind.fetchUnwatch) watches.unwatch(words[at + 1]);
+    else if (what === kind.fetchHeartbeat) watches.lastFetchMs = this.clock.monotonicMs();
+    else {
+      watches.close();
+      this.sessions[thread]!.delete(words[at]);
+    }
   }
 
   private respondToPeer(link: Link, token: number, group: FetchGroup, oversizeBytes = 0): void {
+    this.size -= 1;
     const position = this.mesh.reserveCompletion(link, token);
     const { words } = link.sender;
     words[position + descriptorWord.kind] = kind.fetchDone;
@@ -121,31 +106,6 @@ export class PeerFetches {
     words[position + fetchArgument.readable] = group.readable;
     words[position + fetchArgument.mustRespond] = group.mustRespond ? 1 : 0;
     words[position + fetchArgument.isStarved] = group.isStarved ? 1 : 0;
-  }
-
-  private lookUpSizesForPeer(link: Link, words: Int32Array, position: number): void {
-    const token = words[position + descriptorWord.token]!;
-    const peerFetch = this.peerFetches.get(`${link.thread}/${words[position + fetchArgument.part]!}`);
-    assert(peerFetch !== undefined, 'fetch: sizes are requested without a probe');
-    peerFetch.group.lookUpSizes(() => this.respondToPeer(link, token, peerFetch.group));
-  }
-
-  private readForPeer(link: Link, words: Int32Array, position: number): void {
-    const token = words[position + descriptorWord.token]!;
-    const list = words[position + descriptorWord.chunk]!;
-    const key = `${link.thread}/${words[position + fetchArgument.part]!}`;
-    const peerFetch = this.peerFetches.get(key);
-    assert(peerFetch !== undefined, 'fetch: a read of nothing that was probed');
-    this.peerFetches.delete(key);
-    this.changedPeerFetches.delete(peerFetch);
-    this.readGroup(link, token, peerFetch.group, link.arena.offsetOf(list) >> 2);
-  }
-
-  private readAtOnceForPeer(link: Link, words: Int32Array, position: number): void {
-    const token = words[position + descriptorWord.token]!;
-    const base = link.arena.offsetOf(words[position + descriptorWord.chunk]!) >> 2;
-    const group = this.groupOf(link, base, words, position);
-    group.probe(() => this.readGroup(link, token, group, base));
   }
 
   /** Reads, and hands the records to the thread that asked. */
@@ -180,15 +140,5 @@ export class PeerFetches {
     this.memory.release(block);
     arenaWords[at + fetchEntry.chunk] = oversizeChunk;
     this.respondToPeer(link, token, group, length);
-  }
-
-  private cancelPeerFetch(link: Link, words: Int32Array, position: number): void {
-    const key = `${link.thread}/${words[position + descriptorWord.argument]!}`;
-    const peerFetch = this.peerFetches.get(key);
-    if (peerFetch === undefined) return;
-    peerFetch.group.cancel();
-    this.peerFetches.delete(key);
-    this.changedPeerFetches.delete(peerFetch);
-    this.mesh.giveBack(link, peerFetch.list);
   }
 }

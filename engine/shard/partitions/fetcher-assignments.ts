@@ -1,6 +1,6 @@
 /**
- * The maximum number of partitions of one fetcher. Each of its requests iterates over all of them, and so does the
- * leader: with many more, one request would hold a thread for too long.
+ * The maximum number of partitions of one fetcher. The first request of a session names them all, and with many more it
+ * would hold a thread of each broker for too long.
  */
 const partitionsPerFetcher = 2000;
 

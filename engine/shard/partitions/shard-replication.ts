@@ -114,7 +114,9 @@ export class ShardReplication {
       lines: new PartitionLines(loggerOf(logger, 'state.change.logger'), clock),
     };
     if (connect === undefined) return;
-    const settings = () => fetcherSettings(config);
+    // None of these properties is dynamic.
+    const fixedSettings = fetcherSettings(config);
+    const settings = () => fixedSettings;
     const route = {
       nodeId,
       clock,

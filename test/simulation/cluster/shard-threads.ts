@@ -12,6 +12,7 @@ import type { CheckpointFiles } from '../../../engine/replica/host.ts';
 import { Shard } from '../../../engine/shard/shard.ts';
 import { ProcessMemory } from '../../../engine/threads/thread-memory.ts';
 import { jobsOver } from '../../support/worlds/cleaning-jobs.ts';
+import { FullScan } from '../../support/worlds/full-scan.ts';
 import { codecsOfShard, sharedByShards, startCoordinatorEnd } from '../../support/worlds/shard-surroundings.ts';
 import { startTier } from '../tier/tier-part.ts';
 import type { NodeClock } from '../world/node-clock.ts';
@@ -62,6 +63,7 @@ export class ShardFactory {
   readonly coordinatorEnd: ReturnType<typeof startCoordinatorEnd>;
   readonly #coordinator: Coordinator;
   readonly #count: number;
+  readonly #fullScan: FullScan;
   readonly #properties: ReadonlyMap<string, string>;
   readonly #tier: ReturnType<typeof startTier> | undefined;
 
@@ -69,6 +71,7 @@ export class ShardFactory {
     this.#coordinator = coordinator;
     this.#count = count;
     const { nodeId, clock, properties, forward, failed, tier } = coordinator.environment;
+    this.#fullScan = new FullScan(failed);
     const arena = {
       ...arenaLimitsFor(1, 2 ** 30),
       largestBytes: 1 << 20,
@@ -96,7 +99,7 @@ export class ShardFactory {
       properties: this.#properties,
       cluster: { clusterId, brokers: [], features: [], featuresEpoch: -1 },
     };
-    return new Shard(start, {
+    const shard = new Shard(start, {
       clock,
       sharedMs: () => environment.clock.monotonicMs(),
       random,
@@ -111,6 +114,7 @@ export class ShardFactory {
       fatal: failed,
       ...(this.#tier && { tier: this.#tier(index, clock) }),
     });
+    return this.#fullScan.add(shard);
   }
 }
 

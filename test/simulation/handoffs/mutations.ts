@@ -20,8 +20,8 @@ export const handoffMutations: readonly Mutation[] = [
   {
     name: 'a fetch that meets a handoff is not repeated',
     file: 'engine/shard/fetch/fetch-router.ts',
-    from: 'this.placement.version === 0 || !this.hasMetHandoff(fetch)',
-    to: 'fetch !== undefined',
+    from: 'this.placement.version !== 0 && this.hasMetHandoff(round)',
+    to: 'false',
     seeds: 50,
     withHandoffs: true,
   },

@@ -1,6 +1,8 @@
 import { damageMutations } from '../faults/damage-mutations.ts';
 import { handoffMutations } from '../handoffs/mutations.ts';
 import { hostMutations } from '../hosts/mutations.ts';
+import { fetchSessionMutations } from './fetch-sessions.ts';
+import { sleepMutations } from './sleep.ts';
 
 /** A deliberate fault in the code: text of a module that is replaced when the module is loaded. */
 export interface Mutation {
@@ -151,30 +153,7 @@ export const mutations: readonly Mutation[] = [
     seeds: 200,
     withData: true,
   },
-  {
-    name: 'a leader that wakes commits without its sleeping followers',
-    file: 'engine/replica/leadership.ts',
-    from: 'follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, heardMs(follower.id));',
-    to: 'follower.endOffset = Number.MAX_SAFE_INTEGER;',
-    seeds: 50,
-    withData: true,
-  },
-  {
-    name: 'a leader that wakes does not call its followers',
-    file: 'engine/replica/sleep/sleep-manager.ts',
-    from: 'this.wakeList.add(identity.row, identity, [leadership.nodeId, ...leadership.followers.keys()]);',
-    to: '',
-    seeds: 50,
-    withData: true,
-  },
-  {
-    name: 'a follower outside the ISR sleeps on',
-    file: 'engine/replica/sleep/sleeping-followers.ts',
-    from: 'const isOut = listener !== undefined &&',
-    to: 'const isOut = false &&',
-    seeds: 50,
-    withData: true,
-  },
+  ...sleepMutations,
   {
     name: 'a follower keeps what its leader does not have',
     file: 'engine/replica/follower.ts',
@@ -495,6 +474,7 @@ export const mutations: readonly Mutation[] = [
     withTier: true,
   },
   ...hostMutations,
+  ...fetchSessionMutations,
   ...damageMutations,
   ...handoffMutations,
 ];

@@ -2,8 +2,9 @@ import type { Clock } from '../../../engine/base/clock.ts';
 import type { Logger } from '../../../engine/base/logger.ts';
 import { produceEntry, produceEntryWords } from '../../../engine/base/produce-entry.ts';
 import { getTime } from '../../../engine/base/words.ts';
+import type { FetchPartition } from '../../../engine/broker/fetch-partition.ts';
 import { LongResponses } from '../../../engine/broker/long-responses.ts';
-import type { FetchCall, FetchTarget, ProduceCall } from '../../../engine/broker/ports.ts';
+import type { FetchCall, ProduceCall } from '../../../engine/broker/ports.ts';
 import { ProducerIds } from '../../../engine/broker/producer-ids.ts';
 import type { BrokerServices, CallCodecs } from '../../../engine/broker/services.ts';
 import type { SharedMetadata } from '../../../engine/metadata/columns/shared-metadata.ts';
@@ -97,22 +98,23 @@ function appendAll(call: ProduceCall, replicas: ShardReplicas): boolean {
 
 /** Responds as soon as there are records, or when the time is over. */
 function fetchAll(call: FetchCall, { clock, led }: ScenarioServicesOptions): { readonly cancel: () => void } {
+  const targets = call.session.ready().filter(({ row }) => row >= 0);
   let isOver = false;
   const finish = (): void => {
     if (isOver) return;
     isOver = true;
     for (const waiter of waiters) waiter?.end();
-    for (const target of call.targets) fill(target, led(target.row), call);
+    for (const target of targets) fill(target, led(target.row), call);
     call.done();
   };
-  const hasNews = (target: FetchTarget): boolean => {
+  const hasNews = (target: FetchPartition): boolean => {
     const partition = led(target.row);
     return partition === undefined || partition.isOver || endFor(partition, call) > target.fetchOffset;
   };
   const look = (): void => {
-    if (call.targets.some(hasNews)) finish();
+    if (targets.some(hasNews)) finish();
   };
-  const waiters = call.targets.map(({ row }) => led(row)?.waiters.begin(look));
+  const waiters = targets.map(({ row }) => led(row)?.waiters.begin(look));
   look();
   if (!isOver) clock.schedule(call.maxWaitMs, finish);
   return { cancel: finish };
@@ -122,7 +124,7 @@ function endFor({ log }: LedPartition, { reader }: FetchCall): number {
   return reader.readCommitted ? log.lastStableOffset : log.highWatermark;
 }
 
-function fill(target: FetchTarget, partition: LedPartition | undefined, call: FetchCall): void {
+function fill(target: FetchPartition, partition: LedPartition | undefined, call: FetchCall): void {
   if (partition === undefined || partition.isOver) {
     target.errorCode = errorCode.NOT_LEADER_OR_FOLLOWER;
     return;

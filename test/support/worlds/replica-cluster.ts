@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { StandardAcl } from '../../../engine/metadata/acls.ts';
 import type { ClusterView } from '../../../engine/metadata/delta.ts';
 import type { PartitionState } from '../../../engine/metadata/image/partition-state.ts';
 import { encodeFetchRequest } from '../../../engine/protocol/generated/fetch-request.js';
@@ -25,6 +26,12 @@ export interface ReplicaClusterOptions {
   readonly nodes?: number;
   readonly shards?: number;
   readonly partitions?: number;
+  /** The node that leads all partitions at first. By default the nodes take turns. */
+  readonly leader?: number;
+  /** They take effect with the properties `withAcls`. */
+  readonly acls?: readonly StandardAcl[];
+  /** Whether each Fetch response is compared with a full scan of its session, as it is by default. */
+  readonly checksFetches?: boolean;
   readonly topicConfigs?: ReadonlyMap<string, string>;
   readonly properties?: ReadonlyMap<string, string>;
   /** Dynamic, of all brokers. */
@@ -47,6 +54,21 @@ export interface ProduceChoices {
   readonly acks?: number;
   readonly timeoutMs?: number;
   readonly client?: RpcClient;
+}
+
+export const withAcls = new Map([['authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer']]);
+
+/** An ACL that allows every user the operation on every resource of the type. */
+export function allowAll(resourceType: number, operation: number): StandardAcl {
+  const everyone = { principal: 'User:*', host: '*', permissionType: 3 };
+  return {
+    id: `${resourceType}/${operation}`,
+    resourceType,
+    resourceName: '*',
+    patternType: 3,
+    operation,
+    ...everyone,
+  };
 }
 
 export const clusterTopic = 'orders';
@@ -74,7 +96,14 @@ export class ReplicaCluster {
 
   private constructor(options: ReplicaClusterOptions) {
     const none: ReadonlyMap<string, string> = new Map();
-    const plain = { topicConfigs: none, properties: none, brokerConfigs: none };
+    const plain = {
+      topicConfigs: none,
+      properties: none,
+      brokerConfigs: none,
+      leader: 0,
+      acls: [],
+      checksFetches: true,
+    };
     this.#options = { seed: 1, nodes: 3, shards: 2, partitions: 2, directories: 1, diskMs: 0, ...plain, ...options };
     this.random = new SeededRandom(this.#options.seed);
     this.#diskRandom = new SeededRandom(~this.#options.seed);
@@ -83,7 +112,7 @@ export class ReplicaCluster {
 
   static async start(options: ReplicaClusterOptions = {}): Promise<ReplicaCluster> {
     const cluster = new ReplicaCluster(options);
-    const { nodes, partitions } = cluster.#options;
+    const { nodes, partitions, leader } = cluster.#options;
     const ids = Array.from({ length: nodes }, (_, index) => index + 1);
     for (const id of ids) {
       cluster.controller.register(id);
@@ -92,7 +121,7 @@ export class ReplicaCluster {
       cluster.#attach(id, (options) => new SimulatedDisk({ ...files, ...options }));
     }
     const states = Array.from({ length: partitions }, (_, index): PartitionState => {
-      const replicas = ids.map((_id, at) => ids[(index + at) % nodes]!);
+      const replicas = ids.map((_id, at) => ids[((leader > 0 ? leader - 1 : index) + at) % nodes]!);
       return {
         leader: replicas[0]!,
         leaderEpoch: 0,
@@ -136,7 +165,7 @@ export class ReplicaCluster {
   }
 
   async startNode(id: number): Promise<ReplicaNode> {
-    const { shards, topicConfigs, properties, brokerConfigs } = this.#options;
+    const { shards, topicConfigs, properties, brokerConfigs, acls, checksFetches } = this.#options;
     const disk = this.disks.get(id)!;
     const scoped = this.directoryNames.map((name, at) => new ScopedDisk(disk, name, () => this.#loseDirectory(id, at)));
     this.#scoped.set(id, scoped);
@@ -150,6 +179,8 @@ export class ReplicaCluster {
       logger: this.logger,
       disks: scoped.length === 0 ? [disk] : scoped,
       brokerConfigs,
+      acls,
+      checksFetches,
       // Of the moment: more is decided while it starts.
       topics: this.controller.topics.map((topic) => ({ ...topic, partitions: [...topic.partitions] })),
       cluster: this.view(),

@@ -5,6 +5,7 @@ import { arenaLimitsFor, ringLimitsFor } from '../../../engine/base/limits.ts';
 import { LogCheckpoints } from '../../../engine/coordinator/log-checkpoints.ts';
 import type { NodeDirectory } from '../../../engine/coordinator/log-directories.ts';
 import { LogFinder } from '../../../engine/coordinator/log-finder.ts';
+import type { StandardAcl } from '../../../engine/metadata/acls.ts';
 import { shardOf, topicNameHashOfString } from '../../../engine/metadata/columns/placement.ts';
 import { SharedMetadata, SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
 import { builtInProperties } from '../../../engine/metadata/config/broker-config.ts';
@@ -21,6 +22,7 @@ import { ProcessMemory } from '../../../engine/threads/thread-memory.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { jobsOver } from './cleaning-jobs.ts';
 import type { FakeNetwork } from './fake-network.ts';
+import { FullScan } from './full-scan.ts';
 import type { MemoryLogger } from './memory-logger.ts';
 import type { ModelTopic } from './replica-controller.ts';
 import { codecsOfShard, sharedByShards, startCoordinatorEnd } from './shard-surroundings.ts';
@@ -38,6 +40,8 @@ export interface ReplicaNodeOptions {
   /** Dynamic, of all brokers. */
   readonly brokerConfigs: ReadonlyMap<string, string>;
   readonly properties: ReadonlyMap<string, string>;
+  readonly acls: readonly StandardAcl[];
+  readonly checksFetches: boolean;
   readonly cluster: ClusterView;
   readonly defer: (run: () => void) => void;
   readonly failed: (error: unknown) => void;
@@ -72,6 +76,7 @@ class MortalClock implements Clock {
 export class ReplicaNode {
   readonly id: number;
   readonly shards: Shard[] = [];
+  readonly fullScan = new FullScan((error) => this.#options.failed(error));
   readonly #options: ReplicaNodeOptions;
   readonly #clock: MortalClock;
   readonly #writer: SharedMetadataWriter;
@@ -116,6 +121,7 @@ export class ReplicaNode {
       randomHex: hex,
     }).find();
     node.#makeShards();
+    if (options.checksFetches) for (const shard of node.shards) node.fullScan.add(shard);
     node.publish(options.topics, options.cluster, true);
     for (const shard of node.shards) shard.recover();
     let nextShard = 0;
@@ -229,7 +235,7 @@ export class ReplicaNode {
       brokerConfigs: full ? { cluster: [...this.#options.brokerConfigs], broker: [] } : null,
       resourceConfigs: [],
       credentials: [],
-      acls: null,
+      acls: full ? { all: true, set: this.#options.acls, removed: [] } : null,
       quotas: null,
       cluster,
     };

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FetchPartition, type FetchSession, FetchSessionCache } from '#engine/broker/fetch-sessions.ts';
+import { FetchSession } from '#engine/broker/fetch-session.ts';
+import { FetchSessionCache } from '#engine/broker/fetch-sessions.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 const evictionMs = 1000;
@@ -9,8 +10,27 @@ function cache(slots: number, shard = 0, shards = 1): FetchSessionCache {
   return new FetchSessionCache({ slots, bytes: 10_000, evictionMs }, new SeededRandom(7), shard, shards);
 }
 
+const position = {
+  fetchOffset: 0,
+  partitionMaxBytes: 1,
+  currentLeaderEpoch: -1,
+  lastFetchedEpoch: -1,
+  logStartOffset: -1,
+};
+
+function add(session: FetchSession, topic: string, index: number) {
+  return session.update(session.topic(topic) ?? session.addTopic(topic, Buffer.from(topic)), index, position);
+}
+
+/** Undefined: the cache refuses the session. */
+function tryCreate(sessions: FetchSessionCache, privileged: boolean, nowMs: number, topic = 'a', count = 0) {
+  const session = new FetchSession(false);
+  for (let index = 0; index < count; index++) add(session, topic, index);
+  return sessions.register(session, privileged, nowMs) ? session : undefined;
+}
+
 function create(sessions: FetchSessionCache, nowMs: number, privileged = false): FetchSession {
-  const session = sessions.create(false, privileged, nowMs);
+  const session = tryCreate(sessions, privileged, nowMs);
   assert.ok(session !== undefined);
   return session;
 }
@@ -27,7 +47,7 @@ test('a full cache evicts the stalest session, and none that is not stale', () =
   const sessions = cache(2);
   const first = create(sessions, 0);
   const second = create(sessions, 10);
-  assert.equal(sessions.create(false, false, evictionMs), undefined);
+  assert.equal(tryCreate(sessions, false, evictionMs), undefined);
   const third = create(sessions, evictionMs + 1);
   assert.equal(sessions.get(first.id), undefined);
   assert.equal(sessions.get(second.id), second);
@@ -39,7 +59,7 @@ test('every use counts, also of a session that gets no records (KAFKA-9137)', ()
   const sessions = cache(2);
   const used = create(sessions, 0);
   const unused = create(sessions, 1);
-  sessions.touch(used, evictionMs);
+  sessions.acquire(used, evictionMs);
   create(sessions, evictionMs + 2);
   assert.equal(sessions.get(used.id), used);
   assert.equal(sessions.get(unused.id), undefined);
@@ -51,8 +71,8 @@ test('a follower evicts the session of a consumer that is not stale, but never t
   const client = create(sessions, 0);
   const another = create(sessions, 1, true);
   assert.equal(sessions.get(client.id), undefined);
-  assert.equal(sessions.create(false, true, 2), undefined);
-  assert.equal(sessions.create(false, false, 2), undefined);
+  assert.equal(tryCreate(sessions, true, 2), undefined);
+  assert.equal(tryCreate(sessions, false, 2), undefined);
   assert.deepEqual([sessions.get(follower.id), sessions.get(another.id)], [follower, another]);
 });
 
@@ -66,36 +86,34 @@ test('removed sessions are gone and leave room', () => {
 
 test('a partition that got records moves to the end', () => {
   const session = create(cache(1), 0);
-  const partitions = [0, 1, 2].map((index) => new FetchPartition('a', new Uint8Array(0), index));
-  for (const partition of partitions) session.add(partition);
-  session.moveToEnd(partitions[0]!);
+  const partitions = [0, 1, 2].map((index) => add(session, 'a', index));
+  partitions[0].records = { lengthBytes: 1, where: new Uint8Array(1), release: () => {} };
+  session.markSent();
   assert.deepEqual(
     [...session.partitions.values()].map(({ partition }) => partition),
     [1, 2, 0],
   );
-  for (const { topic, partition } of partitions) session.forget(topic, partition);
-  session.moveToEnd(partitions[0]!);
-  assert.equal(session.partitions.size, 0);
+  for (const partition of partitions) session.forget(partition);
+  session.markSent();
+  assert.deepEqual([session.size, session.bytes, session.ready()], [0, 0, []]);
 });
 
 test('sessions remember no more partitions than there is memory for, however long their topics are', () => {
-  const partitionsOf = (topic: string, count: number) =>
-    Array.from({ length: count }, (_, index) => new FetchPartition(topic, Buffer.from(topic), index));
   for (const [topic, count] of [
     ['a', 20],
     ['a'.repeat(3000), 1],
   ] as const) {
     const sessions = cache(100);
-    assert.equal(sessions.create(false, false, 0, partitionsOf(topic, 10 * count)), undefined);
-    const first = sessions.create(false, false, 0, partitionsOf(topic, count));
+    assert.equal(tryCreate(sessions, false, 0, topic, 10 * count), undefined);
+    const first = tryCreate(sessions, false, 0, topic, count);
     assert.ok(first !== undefined);
-    assert.equal(sessions.create(false, false, 1, partitionsOf(topic, count)), undefined);
+    assert.equal(tryCreate(sessions, false, 1, topic, count), undefined);
     create(sessions, 1);
     assert.equal(sessions.isOverfull, false);
-    for (const partition of partitionsOf('b', 5)) first.add(partition);
+    for (let index = 0; index < 5; index++) add(first, 'b', index);
     assert.equal(sessions.isOverfull, true);
     // A stale session is evicted even if there are free slots.
-    assert.ok(sessions.create(false, false, evictionMs + 1, partitionsOf(topic, count)) !== undefined);
+    assert.ok(tryCreate(sessions, false, evictionMs + 1, topic, count) !== undefined);
     assert.equal(sessions.get(first.id), undefined);
   }
 });
@@ -103,7 +121,7 @@ test('sessions remember no more partitions than there is memory for, however lon
 test('a session goes on at another shard as it was, where there is room for it', () => {
   const old = cache(2, 0, 2);
   const session = create(old, 0);
-  for (const number of [3, 1, 2]) session.add(new FetchPartition('topic', new Uint8Array(0), number));
+  for (const number of [3, 1, 2]) add(session, 'topic', number);
   session.nextEpoch = 7;
   const moved = structuredClone(old.take(session.id)!);
   assert.equal(old.get(session.id), undefined);

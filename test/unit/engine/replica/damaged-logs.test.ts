@@ -109,6 +109,7 @@ test('followers keep committed records that their leader has lost unnoticed, als
     'the followers know the end',
   );
   await completed((done) => logOn(1).truncateTo(2, done));
+  cluster.nodes.get(1)!.partition(clusterTopic, 0).logChanged('truncated');
   await cluster.until(() => cluster.state(0).isr.length === 1, 'the leader removes its followers');
   await cluster.run(2_500, 10);
   assert.deepEqual([logOn(2).logEndOffset, logOn(3).logEndOffset], [recordCount, recordCount]);

@@ -39,6 +39,17 @@ class ScriptedLog implements FollowedLog {
     };
   }
 
+  private onChanged = (): void => {};
+
+  watch(onChanged: () => void): void {
+    this.onChanged = onChanged;
+  }
+
+  goOffline(): void {
+    this.isOnline = false;
+    this.onChanged();
+  }
+
   position() {
     return { endOffset: this.endOffset, lastEpoch: this.lastEpoch, logStartOffset: 0 };
   }
@@ -78,6 +89,7 @@ class Script {
   readonly clock = new SteppedClock();
   readonly fetcher: Fetcher;
   interrupts = 0;
+  canBeHurried = false;
   readonly logger = new MemoryLogger();
   readonly quota = { isOver: false, recordedBytes: 0 };
   private sent: { key: number; body: Uint8Array; onResponse: (response: Uint8Array | null) => void } | undefined;
@@ -109,6 +121,7 @@ class Script {
           assert.equal(this.sent, undefined, 'one request at a time');
           this.sent = { key, body, onResponse };
         },
+        hurry: () => this.canBeHurried,
         interrupt: () => {
           this.interrupts += 1;
           this.sent = undefined;
@@ -139,6 +152,10 @@ class Script {
   lastEpochs(): number[] {
     const { topics } = decodeFetchRequest(new Reader(this.sent!.body), fetchVersion);
     return topics.flatMap(({ partitions }) => partitions.map(({ lastFetchedEpoch }) => lastFetchedEpoch));
+  }
+
+  maxWaitMs(): number {
+    return decodeFetchRequest(new Reader(this.sent!.body), fetchVersion).maxWaitMs;
   }
 
   isSilent(): boolean {
@@ -203,7 +220,7 @@ test('a session names what is new, and forgets what is not followed any longer',
   assert.equal(script.asked(), '5/3 -1');
 });
 
-test('a new session begins if a response may have gone to an earlier entry of a partition', () => {
+test('a partition leaves the session and joins it again if a response may have gone to its earlier entry', () => {
   const script = new Script();
   script.add(0);
   script.add(1);
@@ -211,17 +228,19 @@ test('a new session begins if a response may have gone to an earlier entry of a 
   const log = script.add(0);
   script.respondToPartitions({ partitionIndex: 0, highWatermark: 10n });
   assert.deepEqual(log.done, []);
-  assert.equal(script.asked(), '5/0 0@10 1@10');
+  assert.deepEqual([script.asked(), script.maxWaitMs()], ['5/1 -0', 0]);
+  script.respondToPartitions();
+  assert.deepEqual([script.asked(), script.maxWaitMs()], ['5/2 0@10', 500]);
 });
 
 test('a log whose directory has failed is not fetched any more, and nothing is requested if none is left', () => {
   const script = new Script();
   const logs = [script.add(0), script.add(1)];
   script.fetcher.changed();
-  logs[1]!.isOnline = false;
+  logs[1]!.goOffline();
   script.respond({ sessionId: 5, responses: [] });
   assert.equal(script.asked(), '5/1 -1');
-  logs[0]!.isOnline = false;
+  logs[0]!.goOffline();
   script.respond({ sessionId: 5, responses: [] });
   assert.ok(script.isSilent());
   assert.equal(script.fetcher.size, 0);
@@ -407,5 +426,32 @@ test('an empty follower skips what the tier has, if its leader knows where that 
     script.respondToOffset(-6n, isKnown ? 300n : -1n, 0);
     if (!isKnown) script.respondToOffset(-4n, 100n, 0);
     assert.deepEqual(log.done, [`behind the tier at ${isKnown ? 300 : 100} after epoch 0, from 5`]);
+  }
+});
+
+/** Adds partitions whose logs count every access. */
+function addCounted(script: Script, from: number, count: number, visits: { count: number }): void {
+  const get = (log: ScriptedLog, key: keyof ScriptedLog): unknown => {
+    visits.count += 1;
+    return log[key];
+  };
+  for (let index = from; index < from + count; index++) script.add(index, new Proxy(new ScriptedLog(), { get }));
+  script.fetcher.changed();
+}
+
+test('adding n partitions to a fetcher, or replacing them, visits O(n) entries', () => {
+  const visitsPerPartition = (count: number, canBeHurried: boolean): number => {
+    const script = new Script();
+    script.canBeHurried = canBeHurried;
+    const visits = { count: 0 };
+    for (let added = 0; added < 2 * count; added += 2) {
+      addCounted(script, added % count, 2, visits);
+      script.respondToPartitions();
+    }
+    return visits.count / count;
+  };
+  for (const canBeHurried of [true, false]) {
+    const [few, many] = [visitsPerPartition(500, canBeHurried), visitsPerPartition(5000, canBeHurried)];
+    assert.ok(few > 0 && many <= few * 1.01, `${few} visits for each of 500 partitions, and ${many} for each of 5,000`);
   }
 });

@@ -47,7 +47,7 @@ test('a partition that is named twice is fetched once, as it was named last', as
   await broker.call(apiKey.Fetch, 12, { maxWaitMs: 0, minBytes: 1, topics });
   const [call] = broker.fetchCalls;
   assert.deepEqual(
-    call!.targets.map(({ row, fetchOffset }) => [row, fetchOffset]),
+    call!.session.ready().map(({ row, fetchOffset }) => [row, fetchOffset]),
     [
       [broker.rowOf('a', 0), 3],
       [broker.rowOf('a', 1), 2],
@@ -237,7 +237,7 @@ test('the connection is closed if the log is truncated while its records are bei
     truncate = run;
   };
   const region = { fd: 7, positionBytes: 0, lengthBytes: 5000, whenTruncated, release: () => {} };
-  call!.targets[0]!.records = { lengthBytes: 5000, where: region, fileRegion: region, release: () => {} };
+  call!.session.ready()[0]!.records = { lengthBytes: 5000, where: region, fileRegion: region, release: () => {} };
   call!.done();
   assert.ok(exchange.reply!.length > 5000);
   assert.equal(exchange.abortReason, undefined);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sleepLimits } from '#engine/base/partition-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
+import { SessionConsumer } from '../../../../support/worlds/session-consumer.ts';
 
 /** Fetches wait so long that nothing below can have waited for one to end. */
 const longWaits = { 'replica.fetch.wait.max.ms': '20000' };
@@ -75,46 +75,32 @@ test('an idle partition falls asleep, changes its leader while it sleeps, and wa
   for (const id of [1, 2, 3]) assert.deepEqual(logOf(cluster, id).endOffsetFor(0), { epoch: 0, endOffset: 3 });
 });
 
-test('very many partitions are not fetched between their records, but stay open', async () => {
-  const count = sleepLimits.crowdedReplicas + 1;
-  // These have the same leader and shard.
-  const indexes = Array.from({ length: count }, (_, place) => 6 * place);
-  const cluster = await start({}, 6 * count);
-  const asleepOn = (id: number): number[] =>
-    indexes.filter((index) => cluster.nodes.get(id)!.partition(clusterTopic, index).sleepState.isAsleep);
-  let acknowledged = 0;
-  for (const index of indexes) {
-    cluster.produce(1, index, testBatch(), (produced) => void (acknowledged += Number(produced?.errorCode === 0)));
-  }
-  await until(cluster, () => acknowledged === count, 'all records are acknowledged');
-  // Idle partitions are looked for in this time.
-  await pass(cluster, 11_000);
-  for (const index of indexes) assert.deepEqual(openOn(cluster, index), [1, 2, 3]);
-  for (const id of [1, 2, 3]) assert.deepEqual(asleepOn(id), indexes);
-  assert.equal(await produce(cluster, 1), 1);
-  assert.equal(logOf(cluster, 3).logEndOffset, 2);
-  // The leader sleeps again before the check that comes once a second.
-  await pass(cluster, sleepLimits.crowdedSleepMs + 2 * sleepLimits.crowdedCheckMs);
-  assert.deepEqual(asleepOn(1), indexes);
+/** Consumers keep the replicas open while they sleep. */
+async function openAndAsleep(): Promise<ReplicaCluster> {
+  const cluster = await start(shortIdle, 6);
+  for (const id of [1, 2, 3]) new SessionConsumer(cluster, id, [0]);
+  await produce(cluster, 1);
+  const isAsleep = (id: number): boolean => cluster.nodes.get(id)!.partition(clusterTopic, 0).sleepState.isAsleep;
+  await until(cluster, () => [1, 2, 3].every(isAsleep), 'all replicas sleep');
+  await pass(cluster, 2000);
+  assert.deepEqual(openOn(cluster), [1, 2, 3]);
+  return cluster;
+}
 
-  await until(cluster, () => asleepOn(2).length === count, 'the follower sleeps');
+test('an open follower sleeps through the loss of another follower, and is woken by the next record', async () => {
+  const cluster = await openAndAsleep();
   cluster.kill(3);
   cluster.fence(3);
   await cluster.run(20);
   assert.deepEqual(cluster.state(0).isr, [1, 2]);
-  assert.deepEqual(asleepOn(2), indexes, 'the loss of another follower does not wake it');
-  assert.equal(await produce(cluster, 1), 2);
-  assert.equal(logOf(cluster, 2).logEndOffset, 3);
+  assert.ok(cluster.nodes.get(2)!.partition(clusterTopic, 0).sleepState.isAsleep);
+  assert.equal(await produce(cluster, 1), 1);
+  assert.equal(logOf(cluster, 2).logEndOffset, 2);
 });
 
 test('an open follower that sleeps through an election is woken by the new leader', async () => {
-  const count = sleepLimits.crowdedReplicas + 1;
-  const cluster = await start({}, 6 * count);
+  const cluster = await openAndAsleep();
   const followerOf = (index: number) => cluster.nodes.get(3)!.partition(clusterTopic, index);
-  let acknowledged = 0;
-  for (let place = 0; place < count; place++)
-    cluster.produce(1, 6 * place, testBatch(), () => void (acknowledged += 1));
-  await until(cluster, () => acknowledged === count && followerOf(0).sleepState.isAsleep, 'the follower sleeps');
   cluster.kill(1);
   cluster.fence(1);
   await cluster.run(20);

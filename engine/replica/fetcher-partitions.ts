@@ -1,0 +1,122 @@
+import type { PartitionRow, TopicId } from '../base/brands.ts';
+import { Deadline, Deadlines } from '../base/deadlines.ts';
+import type { FollowedLog, FollowerPosition } from './follower.ts';
+import type { ReportedStart } from './tier-start.ts';
+
+/** One partition that is fetched, in one epoch of its leader. */
+export interface Followed {
+  readonly row: PartitionRow;
+  readonly topicId: TopicId;
+  readonly topic: string;
+  readonly partition: number;
+  readonly leaderEpoch: number;
+  readonly log: FollowedLog;
+}
+
+/**
+ * If the follower's offset is outside the leader's log, the leader is asked where that log ends and, if needed, where
+ * it begins. The other states lead to a start after the tiered segments (tier-start.ts).
+ */
+export type FollowedState = 'fetching' | 'needsEnd' | 'needsStart' | 'needsLocalStart' | 'needsTierEnd' | 'needsEpoch';
+
+export class FollowedEntry {
+  readonly followed: Followed;
+  state: FollowedState = 'fetching';
+  /** Whether no committed record was missing when the leader last responded; false before the first response. */
+  isInSync = false;
+  tierStart: ReportedStart | undefined = undefined;
+  /** The position that the leader's session has; undefined if the partition is not in that session. */
+  sent: FollowerPosition | undefined = undefined;
+  /** Set while the partition is not fetched. */
+  backoff: Deadline | undefined = undefined;
+  isChanged = false;
+  isRemoved = false;
+
+  constructor(followed: Followed) {
+    this.followed = followed;
+  }
+}
+
+/**
+ * The partitions of one fetcher. Invariant: an entry that is not marked as changed either backs off outside the session,
+ * or is in the session at its current position. A request therefore looks only at the changed entries.
+ */
+export class FetcherPartitions {
+  private readonly entries = new Map<PartitionRow, FollowedEntry>();
+  private readonly backoffs = new Deadlines();
+  private changedEntries: FollowedEntry[] = [];
+
+  get size(): number {
+    return this.entries.size;
+  }
+
+  /** When the next backoff ends; Infinity if none does. */
+  get nextResumeMs(): number {
+    return this.backoffs.nextMs;
+  }
+
+  /** The changed entries, with those whose backoff has ended. Removed ones are included, so that the session forgets them. */
+  changed(nowMs: number): readonly FollowedEntry[] {
+    this.backoffs.fireDue(nowMs);
+    return this.changedEntries;
+  }
+
+  takeChanged(nowMs: number): readonly FollowedEntry[] {
+    const taken = this.changed(nowMs);
+    this.changedEntries = [];
+    for (const entry of taken) entry.isChanged = false;
+    return taken;
+  }
+
+  add(followed: Followed): void {
+    this.remove(followed.row);
+    const entry = new FollowedEntry(followed);
+    this.entries.set(followed.row, entry);
+    followed.log.watch(() => this.markChanged(entry));
+    this.markChanged(entry);
+  }
+
+  remove(row: PartitionRow): void {
+    const entry = this.entries.get(row);
+    if (entry !== undefined) this.drop(entry);
+  }
+
+  drop(entry: FollowedEntry): void {
+    if (entry.isRemoved) return;
+    this.entries.delete(entry.followed.row);
+    this.resume(entry);
+    entry.isRemoved = true;
+  }
+
+  clear(): void {
+    for (const entry of this.entries.values()) this.drop(entry);
+  }
+
+  markChanged(entry: FollowedEntry): void {
+    if (entry.isChanged || entry.isRemoved) return;
+    entry.isChanged = true;
+    this.changedEntries.push(entry);
+  }
+
+  /** Entries that are changed already, such as those that have just got records, come after these. */
+  markChangedFirst(entries: Iterable<FollowedEntry>): void {
+    const later = this.changedEntries;
+    this.changedEntries = [];
+    for (const entry of entries) this.markChanged(entry);
+    this.changedEntries = this.changedEntries.concat(later);
+  }
+
+  /** The partition is not fetched before this monotonic time. */
+  backOff(entry: FollowedEntry, untilMs: number): void {
+    if (entry.isRemoved) return;
+    entry.backoff ??= new Deadline(() => this.resume(entry));
+    this.backoffs.set(entry.backoff, untilMs);
+    this.markChanged(entry);
+  }
+
+  resume(entry: FollowedEntry): void {
+    if (entry.backoff !== undefined) this.backoffs.cancel(entry.backoff);
+    entry.backoff = undefined;
+    this.markChanged(entry);
+  }
+}

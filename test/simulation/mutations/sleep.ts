@@ -1,0 +1,28 @@
+import type { Mutation } from './list.ts';
+
+export const sleepMutations: readonly Mutation[] = [
+  {
+    name: 'a leader that wakes commits without its sleeping followers',
+    file: 'engine/replica/leadership.ts',
+    from: 'for (const id of this.followers.keys()) this.wasCaughtUpAt(id, heardMs(id));',
+    to: 'for (const follower of this.followers.values()) follower.endOffset = Number.MAX_SAFE_INTEGER;',
+    seeds: 50,
+    withData: true,
+  },
+  {
+    name: 'a leader that wakes does not call its followers',
+    file: 'engine/replica/sleep/sleep-manager.ts',
+    from: 'this.wakeList.add(identity.row, identity, [leadership.nodeId, ...leadership.followers.keys()]);',
+    to: '',
+    seeds: 50,
+    withData: true,
+  },
+  {
+    name: 'a follower outside the ISR sleeps on',
+    file: 'engine/replica/sleep/sleeping-followers.ts',
+    from: 'const isOut = listener !== undefined &&',
+    to: 'const isOut = false &&',
+    seeds: 50,
+    withData: true,
+  },
+];

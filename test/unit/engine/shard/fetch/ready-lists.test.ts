@@ -1,0 +1,160 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
+import { byLength } from '../../../../support/nodes/run-length.ts';
+import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { testBatch } from '../../../../support/worlds/log-fixture.ts';
+import { allowAll, clusterTopic, ReplicaCluster, withAcls } from '../../../../support/worlds/replica-cluster.ts';
+import { SessionConsumer } from '../../../../support/worlds/session-consumer.ts';
+
+const all = [0, 1, 2, 3, 4, 5];
+const partitions = all.length;
+const replicaOf = (cluster: ReplicaCluster, node: number, index: number) =>
+  cluster.nodes.get(node)!.partition(clusterTopic, index);
+
+async function produce(cluster: ReplicaCluster, index: number): Promise<void> {
+  assert.equal((await cluster.produceAndWait(1, index, testBatch()))?.errorCode, 0);
+}
+
+test('an idle partition is refused as soon as its ACL is deleted, and served again when it returns', async () => {
+  for (const usesSession of [true, false]) {
+    const acls = [allowAll(aclResource.Topic, aclOperation.Read)];
+    const cluster = await ReplicaCluster.start({ nodes: 1, partitions, properties: withAcls, acls });
+    const consumer = Object.assign(new SessionConsumer(cluster, 1, all), { usesSession });
+    for (const [set, code] of [
+      [acls, 0],
+      [[], errorCode.TOPIC_AUTHORIZATION_FAILED],
+      [acls, 0],
+    ] as const) {
+      for (const { access } of cluster.nodes.get(1)!.shards) access.authorizer!.apply({ all: true, set, removed: [] });
+      await cluster.run(250);
+      assert.deepEqual(
+        all.map((index) => consumer.latest.get(index)?.errorCode),
+        all.map(() => code),
+      );
+    }
+  }
+});
+
+test('partitions take turns when max_bytes has room for one batch', async () => {
+  const cluster = await ReplicaCluster.start({ nodes: 1, partitions });
+  const order = [...all, ...all, ...all];
+  for (const index of order) await produce(cluster, index);
+  const consumer = new SessionConsumer(cluster, 1, all);
+  consumer.request = { ...consumer.request, maxBytes: 1 };
+  await cluster.run(200);
+  assert.deepEqual(consumer.served, order);
+});
+
+test('min_bytes adds up the records of partitions that become ready one after the other', async () => {
+  const cluster = await ReplicaCluster.start({ nodes: 1, partitions });
+  const consumer = new SessionConsumer(cluster, 1, all);
+  await cluster.run(50);
+  consumer.request = { ...consumer.request, minBytes: 3 * testBatch().length, maxWaitMs: 60_000 };
+  for (const index of [4, 1, 2]) {
+    await cluster.run(100);
+    assert.deepEqual(consumer.served, []);
+    await produce(cluster, index);
+  }
+  await cluster.run(10);
+  assert.deepEqual(consumer.served, [1, 2, 4]);
+});
+
+test("a follower's lag counts from its session's last fetch, on whichever shard its partitions are", async () => {
+  const properties = new Map([
+    ['replica.lag.time.max.ms', '1000'],
+    ['replica.fetch.wait.max.ms', '100'],
+  ]);
+  for (const shards of [1, 3]) {
+    const cluster = await ReplicaCluster.start({ nodes: 2, shards, partitions, leader: 1, properties });
+    for (const index of all) await produce(cluster, index);
+    await cluster.run(3000);
+    cluster.kill(2);
+    for (const index of all) cluster.produce(1, index, testBatch(), () => {}, { acks: 1 });
+    for (const [afterMs, isr] of [
+      [750, [1, 2]],
+      [300, [1]],
+    ] as const) {
+      await cluster.run(afterMs);
+      for (const index of all) replicaOf(cluster, 1, index).replication.shrinkIsr();
+      await cluster.run(30);
+      for (const index of all) assert.deepEqual(cluster.state(index).isr, isr);
+    }
+  }
+});
+
+test('a consumer keeps idle partitions open only while it fetches them', async () => {
+  for (const usesSession of [true, false]) {
+    const properties = new Map([['millrace.partition.idle.ms', '250']]);
+    const cluster = await ReplicaCluster.start({ nodes: 1, partitions, properties });
+    const consumer = Object.assign(new SessionConsumer(cluster, 1, all), { usesSession });
+    const openSoon = async (): Promise<number[]> => {
+      await cluster.run(1250, 10);
+      return all.filter((index) => cluster.nodes.get(1)!.isOpen(clusterTopic, index));
+    };
+    assert.deepEqual(await openSoon(), all);
+    for (const index of [0, 1, 2]) consumer.offsets.delete(index);
+    assert.deepEqual(await openSoon(), [3, 4, 5]);
+    consumer.close();
+    assert.deepEqual(await openSoon(), []);
+  }
+});
+
+function changeConsumer(consumer: SessionConsumer, index: number, logStartOffset: number, random: SeededRandom): void {
+  const choice = random.below(6);
+  if (choice === 0) consumer.offsets.delete(index);
+  else if (choice === 1) consumer.usesSession = !random.oneIn(3);
+  else if (choice > 2) consumer.offsets.set(index, logStartOffset);
+  else {
+    const [maxWaitMs, minBytes, maxBytes] = [
+      [0, 20, 100],
+      [0, 1, 1, 200],
+      [1, 300, 50 << 20],
+    ].map((values) => values[random.below(values.length)]);
+    consumer.request = { maxWaitMs, minBytes, maxBytes, isolationLevel: random.below(2) };
+  }
+}
+
+test('sessions agree with the full scan in random histories, and no wake-up is lost', async () => {
+  let comparedCount = 0;
+  for (let seed = 1; seed <= byLength(6, 200); seed++) {
+    const random = new SeededRandom(seed);
+    const cluster = await ReplicaCluster.start({ seed, partitions, shards: 1 + (seed % 3), diskMs: seed % 2 });
+    const ids = [1, 2, 3];
+    const consumers = ids.map((id) => new SessionConsumer(cluster, id, all));
+    const starts = all.map(() => 0);
+    for (let step = 0; step < 150; step++) {
+      const [index, choice] = [random.below(partitions), random.below(50)];
+      const { leader, isr } = cluster.state(index);
+      if (choice < 25) cluster.produce(leader, index, testBatch(), () => {});
+      else if (choice < 47) changeConsumer(consumers[random.below(3)], index, starts[index], random);
+      else if (choice < 49) {
+        const replica = replicaOf(cluster, leader, index);
+        if (!replica.isOpen || replica.role !== 'leader') continue;
+        starts[index] = Math.max(starts[index], replica.log.highWatermark);
+        replica.deleteRecordsBefore(replica.log.highWatermark, 100, () => {});
+      } else if (all.every((each) => cluster.state(each).isr.length === 3)) {
+        const id = isr[random.below(3)];
+        cluster.kill(id);
+        cluster.fence(id);
+        await cluster.restart(id);
+      }
+      await cluster.run(random.below(12));
+    }
+    // From here on, only a wake-up ends a fetch in time.
+    await cluster.run(3000, 10);
+    for (const consumer of consumers) {
+      consumer.request = { maxWaitMs: 60_000, minBytes: 1, maxBytes: 50 << 20 };
+      for (const index of all) consumer.offsets.set(index, starts[index]);
+    }
+    await cluster.run(200);
+    for (const index of all) {
+      const produced = await cluster.produceAndWait(cluster.state(index).leader, index, testBatch());
+      const hasAll = (consumer: SessionConsumer): boolean => consumer.offsets.get(index) === produced!.baseOffset + 1;
+      await cluster.until(() => consumers.every(hasAll), `seed ${seed}: all replicas serve partition ${index}`, 3000);
+    }
+    for (const node of cluster.nodes.values()) comparedCount += node.fullScan.comparedCount;
+  }
+  assert.ok(comparedCount > 1000, `only ${comparedCount} idle partitions were compared`);
+});

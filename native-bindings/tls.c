@@ -8,6 +8,7 @@
 #include <limits.h>
 #include <node_api.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,7 +17,7 @@
 
 enum { control_mode = 33, control_cache_mode = 44, control_min = 123, control_max = 124, control_chain = 89 };
 enum { no_compression = 1 << 17, no_tickets = 1 << 14, server_preference = 1 << 22, no_renegotiation = 1 << 30 };
-enum { partial_chain = 0x80000 };
+enum { control_server_name = 55, verify_peer = 1, partial_chain = 0x80000 };
 enum { partial_writes = 1, moving_buffers = 2, released_buffers = 16 };
 enum { error_none, error_ssl, error_want_read, error_want_write, error_lookup, error_system, error_closed };
 /* A record has 16 KB at most. Several are read from the socket at once. */
@@ -105,7 +106,9 @@ static int outcome(Tls *tls, SSL *ssl, int result) {
       return error == 0 ? 0 : -error;
     default: {
       const char *reason = ERR_reason_error_string(ERR_peek_last_error());
-      strncpy(tls->reason, reason == NULL ? "unknown reason" : reason, sizeof tls->reason - 1);
+      long verified = SSL_get_verify_result(ssl);
+      snprintf(tls->reason, sizeof tls->reason, "%s%s%s", reason == NULL ? "unknown reason" : reason,
+               verified == 0 ? "" : ": ", verified == 0 ? "" : X509_verify_cert_error_string(verified));
       if (strcmp(tls->reason, "unexpected eof while reading") == 0) return 0;
       return failed;
     }
@@ -118,7 +121,7 @@ static void release_context(napi_env env, void *context, void *hint) {
   SSL_CTX_free(context);
 }
 
-/* The certificates of a PEM text: the server's own with its chain, or those that clients' certificates must lead to */
+/* The certificates of a PEM text: our own with its chain, or those that peers' certificates must lead to */
 static int add_certificates(SSL_CTX *context, const char *pem, int are_trusted) {
   BIO *bio = BIO_new_mem_buf(pem, -1);
   int count = 0, is_good = bio != NULL;
@@ -150,7 +153,8 @@ static int add_key(SSL_CTX *context, const char *pem) {
 static int is_known(void) {
   return OPENSSL_version_major != NULL && OPENSSL_version_major() == 3 && SSL_CTX_new != NULL &&
          SSL_get1_peer_certificate != NULL && SSL_set_default_read_buffer_len != NULL &&
-         SSL_CTX_set_ciphersuites != NULL && PEM_read_bio_PrivateKey != NULL;
+         TLS_method != NULL && SSL_set_connect_state != NULL && SSL_get_verify_result != NULL &&
+         X509_verify_cert_error_string != NULL && SSL_CTX_set_ciphersuites != NULL && PEM_read_bio_PrivateKey != NULL;
 }
 
 /* isKnown(): 1 if Node has an OpenSSL that this file can use */
@@ -161,7 +165,7 @@ static napi_value call_is_known(napi_env env, napi_callback_info info) {
 
 /*
  * context(key, chain, trusted, ciphers, suites, min, max): what connections of a listener have in common; the texts are
- * in PEM, and `trusted` may be empty. null: this OpenSSL is not known, or does not take them.
+ * in PEM. A server's `trusted` may be empty, and a client's `key`. null: this OpenSSL is not known, or does not take them.
  */
 static napi_value call_context(napi_env env, napi_callback_info info) {
   napi_value given[7], value;
@@ -174,7 +178,7 @@ static napi_value call_context(napi_env env, napi_callback_info info) {
   char *texts[5];
   int is_good = is_known();
   for (int i = 0; i < 5; i++) is_good &= (texts[i] = take_text(env, given[i])) != NULL;
-  SSL_CTX *context = is_good ? SSL_CTX_new(TLS_server_method()) : NULL;
+  SSL_CTX *context = is_good ? SSL_CTX_new(TLS_method()) : NULL;
   if (context != NULL) {
     ERR_clear_error();
     SSL_CTX_set_options(context, no_compression | no_tickets | server_preference | no_renegotiation);
@@ -183,7 +187,7 @@ static napi_value call_context(napi_env env, napi_callback_info info) {
               SSL_CTX_ctrl(context, control_max, versions[1], NULL) == 1 &&
               (texts[3][0] == 0 || SSL_CTX_set_cipher_list(context, texts[3]) == 1) &&
               (texts[4][0] == 0 || SSL_CTX_set_ciphersuites(context, texts[4]) == 1) &&
-              add_certificates(context, texts[1], 0) && add_key(context, texts[0]) &&
+              (texts[0][0] == 0 || (add_certificates(context, texts[1], 0) && add_key(context, texts[0]))) &&
               (texts[2][0] == 0 || add_certificates(context, texts[2], 1));
     if (is_good) X509_STORE_set_flags(SSL_CTX_get_cert_store(context), partial_chain);
     ERR_clear_error();
@@ -207,34 +211,49 @@ static int make_slot(Tls *tls, int slot) {
   return 1;
 }
 
-/* accept(slot, fd, context, verify): begins the server's side on a descriptor, which stays the caller's */
-static napi_value call_accept(napi_env env, napi_callback_info info) {
+/*
+ * accept(slot, fd, context, verify) and connect(slot, fd, context, serverName) begin the server's and the client's side on
+ * a descriptor, which stays the caller's. A client always verifies the server's chain.
+ */
+static napi_value accept_or_connect(napi_env env, napi_callback_info info, int is_client) {
   napi_value given[4];
   size_t count = 4;
-  int32_t slot, fd, verify;
+  int32_t slot, fd, verify = verify_peer;
+  char name[256] = "";
   void *context, *data;
   if (napi_get_cb_info(env, info, &count, given, NULL, NULL) != napi_ok || count < 4 ||
       napi_get_instance_data(env, &data) != napi_ok || napi_get_value_int32(env, given[0], &slot) != napi_ok ||
       slot < 0 || napi_get_value_int32(env, given[1], &fd) != napi_ok ||
       napi_get_value_external(env, given[2], &context) != napi_ok ||
-      napi_get_value_int32(env, given[3], &verify) != napi_ok)
-    return refuse(env, "accept takes a slot, a descriptor, a context and how to verify");
+      (is_client ? napi_get_value_string_utf8(env, given[3], name, sizeof name, NULL)
+                 : napi_get_value_int32(env, given[3], &verify)) != napi_ok)
+    return refuse(env, "accept and connect take a slot, a descriptor, a context, and how to verify or a server name");
   Tls *tls = data;
   if (!make_slot(tls, slot)) return number(env, -ENOMEM);
   if (tls->connections[slot] != NULL) return refuse(env, "the slot is taken");
   ERR_clear_error();
   SSL *ssl = SSL_new(context);
   if (ssl == NULL) return number(env, -ENOMEM);
-  if (SSL_set_fd(ssl, fd) != 1) {
+  if (SSL_set_fd(ssl, fd) != 1 || (name[0] != 0 && SSL_ctrl(ssl, control_server_name, 0, name) != 1)) {
     SSL_free(ssl);
     return number(env, -ENOMEM);
   }
-  SSL_set_accept_state(ssl);
+  if (is_client) SSL_set_connect_state(ssl);
+  else SSL_set_accept_state(ssl);
   SSL_set_verify(ssl, verify, NULL);
   SSL_ctrl(ssl, control_mode, partial_writes | moving_buffers | released_buffers, NULL);
   SSL_set_read_ahead(ssl, 1);
   tls->connections[slot] = ssl;
   return number(env, 0);
+}
+
+static napi_value call_accept(napi_env env, napi_callback_info info) { return accept_or_connect(env, info, 0); }
+static napi_value call_connect(napi_env env, napi_callback_info info) { return accept_or_connect(env, info, 1); }
+
+/* SSL_get_error needs an empty error queue. Looking at it is much cheaper than clearing it. */
+static void clear_errors(void) {
+  if (ERR_peek_last_error() != 0) ERR_clear_error();
+  errno = 0;
 }
 
 /* handshake(slot): 0 when it is done, wants_read, wants_write, or a negative error */
@@ -243,8 +262,7 @@ static napi_value call_handshake(napi_env env, napi_callback_info info) {
   Tls *tls;
   SSL *ssl = begin(env, info, given, 1, &tls);
   if (ssl == NULL) return refuse(env, "handshake takes a slot in use");
-  ERR_clear_error();
-  errno = 0;
+  clear_errors();
   int result = SSL_do_handshake(ssl);
   if (result == 1) {
     /* Not before: clients that never finish their handshake must not take much memory. */
@@ -255,7 +273,7 @@ static napi_value call_handshake(napi_env env, napi_callback_info info) {
   return number(env, found == 0 ? -ECONNRESET : found);
 }
 
-/* read(slot, into): bytes, 0 at the end, or the negative errno. Less than there is room for: there is no more now. */
+/* read(slot, into): bytes, 0 at the end, or the negative errno. Less than there is room for: nothing is buffered. */
 static napi_value call_read(napi_env env, napi_callback_info info) {
   napi_value given[2];
   void *into;
@@ -266,11 +284,12 @@ static napi_value call_read(napi_env env, napi_callback_info info) {
     return refuse(env, "read takes a slot in use and bytes with room");
   while (read < length) {
     size_t left = length - read;
-    ERR_clear_error();
-    errno = 0;
+    clear_errors();
     int result = SSL_read(ssl, (char *)into + read, left > INT_MAX ? INT_MAX : (int)left);
     if (result > 0) {
       read += (size_t)result;
+      /* A short record ends a message, so another system call would rarely find more. If there is more, epoll says so. */
+      if (result < record_bytes / 2 && !SSL_has_pending(ssl)) break;
       continue;
     }
     int found = outcome(tls, ssl, result);
@@ -316,8 +335,7 @@ static napi_value call_write(napi_env env, napi_callback_info info) {
       next_at = 0;
     }
     if (gathered > 0) {
-      ERR_clear_error();
-      errno = 0;
+      clear_errors();
       int result = SSL_write(ssl, record, (int)gathered);
       if (result <= 0) {
         int found = outcome(tls, ssl, result);
@@ -341,7 +359,7 @@ static napi_value call_has_pending(napi_env env, napi_callback_info info) {
   return ssl == NULL ? refuse(env, "hasPending takes a slot in use") : number(env, SSL_has_pending(ssl));
 }
 
-/* certificate(slot, into): the length of the client's certificate in DER; it is written if there is room. 0: none */
+/* certificate(slot, into): the length of the peer's certificate in DER; it is written if there is room. 0: none */
 static napi_value call_certificate(napi_env env, napi_callback_info info) {
   napi_value given[2];
   void *into;
@@ -464,7 +482,7 @@ NAPI_MODULE_INIT() {
       {"context", call_context}, {"accept", call_accept}, {"handshake", call_handshake}, {"read", call_read},
       {"write", call_write}, {"hasPending", call_has_pending}, {"certificate", call_certificate}, {"shutDown", call_shut_down},
       {"close", call_close}, {"reason", call_reason}, {"isKnown", call_is_known}, {"offer", call_offer},
-      {"hold", call_hold}, {"discard", call_discard}, {"take", call_take},
+      {"hold", call_hold}, {"discard", call_discard}, {"take", call_take}, {"connect", call_connect},
   };
   if (!export_functions(env, exports, functions, sizeof functions / sizeof *functions)) return NULL;
   Tls *tls = calloc(1, sizeof *tls);

@@ -8,8 +8,8 @@ export interface NativeTls {
   /** 1 if Node has an OpenSSL that tls.c can use. */
   isKnown(): number;
   /**
-   * The shared settings of a listener's connections. `trusted` may be empty; `ciphers` are for TLS 1.2 and `suites` for
-   * TLS 1.3. Null: Node's OpenSSL has an unknown version, or refuses the settings.
+   * The shared settings of a listener's connections. A server's `trusted` may be empty, and a client's `key`. `ciphers` are
+   * for TLS 1.2 and `suites` for TLS 1.3. Null: Node's OpenSSL has an unknown version, or refuses the settings.
    */
   context(
     key: string,
@@ -22,15 +22,17 @@ export interface NativeTls {
   ): unknown;
   /** Begins the server's side of a connection. `verify`: the sum of `verifyPeer` and `verifyPresence`, or 0. */
   accept(slot: number, fd: number, context: unknown, verify: number): number;
+  /** Begins the client's side, which verifies the server's chain but not its name. `serverName` may be empty. */
+  connect(slot: number, fd: number, context: unknown, serverName: string): number;
   /** 0 when it is done; `wantsRead` or `wantsWrite` if it must continue when the socket is readable or writable. */
   handshake(slot: number): number;
-  /** If the room is not filled, no more bytes have come. */
+  /** If the room is not filled, an event announces further bytes. */
   read(slot: number, into: Uint8Array): number;
   /** After EAGAIN, pass the same bytes again, with or without more. */
   write(slot: number, pieces: readonly unknown[], from: number, to: number, skipBytes: number): number;
   /** 1 if received bytes are left that no read has returned. */
   hasPending(slot: number): number;
-  /** The length of the client's certificate in DER, which is written if there is room; 0: it has none. */
+  /** The length of the peer's certificate in DER, which is written if there is room; 0: it has none. */
   certificate(slot: number, into: Uint8Array): number;
   shutDown(slot: number): number;
   /** Call this before the socket is closed. */
@@ -54,6 +56,8 @@ export interface NativeTls {
 export const tlsVersions = { 'TLSv1.2': 0x0303, 'TLSv1.3': 0x0304 } as const;
 export const wantsRead = 1;
 export const wantsWrite = 2;
+/** -EPROTO: `reason` says what went wrong. */
+export const tlsFailure = -71;
 export const verifyPeer = 1;
 export const verifyPresence = 2;
 

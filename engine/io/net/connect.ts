@@ -1,10 +1,12 @@
 import { connect as connectSocket, type Socket } from 'node:net';
 import type { Transport, TransportEvents } from '../../base/transport.ts';
 import type { Addresses } from './addressed.ts';
-import { threadSockets } from './native-sockets.ts';
+import { ClientHandshake } from './client-handshake.ts';
+import { descriptorOf } from './hand-over.ts';
+import { type SocketTable, threadSockets } from './native-sockets.ts';
 import { NativeTransport } from './native-transport.ts';
 import { SocketTransport } from './socket-transport.ts';
-import type { TlsClient } from './tls-client.ts';
+import { serverNameOf, type TlsClient } from './tls-client.ts';
 
 export interface SocketOptions {
   readonly host: string;
@@ -18,20 +20,40 @@ export interface SocketOptions {
 
 /** Connects to a peer. Bytes may be written at once: they are sent when the connection is made. */
 export function connect(options: SocketOptions): Transport {
-  if (options.tls !== undefined) return connectTls(options, options.tls);
+  const { tls } = options;
   const sockets = threadSockets();
-  return sockets === null ? connectStream(options) : connectNative(options, new NativeTransport(sockets));
+  if (tls !== undefined && (sockets === null || tls.native === null)) return connectTls(options, tls);
+  return sockets === null ? connectStream(options) : connectNative(options, sockets);
 }
 
-function connectNative({ host, port, events, connected }: SocketOptions, transport: NativeTransport): Transport {
+function connectNative({ host, port, events, connected, tls }: SocketOptions, sockets: SocketTable): Transport {
+  const transport = new NativeTransport(sockets);
+  const native = tls?.native;
   const socket = connectSocket({ host, port, noDelay: true, keepAlive: true, allowHalfOpen: true });
   // Node must not read the socket's bytes.
   socket.pause();
   transport.waitFor(socket, events);
   socket.once('connect', () => {
     transport.setAddresses(addressesOf(socket, host, port));
-    transport.startWith(socket, events);
-    connected();
+    if (tls === undefined) {
+      transport.startWith(socket, events);
+      connected();
+      return;
+    }
+    const handshake = new ClientHandshake({
+      sockets,
+      native: native!,
+      serverName: serverNameOf(host),
+      checkIdentity: (certificate) => tls.checkIdentity(host, certificate),
+      secure: (slot) => {
+        transport.startAfter(slot, native!.way);
+        connected();
+      },
+      failed: (error) => transport.fail(error),
+    });
+    transport.waitForHandshake(handshake, events);
+    handshake.start(descriptorOf(socket) ?? -1);
+    socket.destroy();
   });
   return transport;
 }

@@ -1,8 +1,9 @@
 import { getSystemErrorName } from 'node:util';
 import { pollIn, pollOut } from '../../../native-bindings/sockets.ts';
-import { type NativeTls, wantsRead, wantsWrite } from '../../../native-bindings/tls.ts';
+import { type NativeTls, tlsFailure, wantsRead, wantsWrite } from '../../../native-bindings/tls.ts';
 import { type Handshake, handshakes } from './handshakes.ts';
 import type { PolledSocket, SocketTable } from './native-sockets.ts';
+import { peerCertificate } from './native-tls.ts';
 import type { Beginning } from './native-transport.ts';
 
 export interface NativeHandshakeOptions {
@@ -20,9 +21,6 @@ export interface NativeHandshakeOptions {
 }
 
 const notStarted = -1;
-/** Most certificates have one or two thousand bytes. */
-const certificateRoom = new Uint8Array(64 * 1024);
-const eproto = 71;
 
 /** A native socket from its first byte until its TLS handshake is done. */
 export class NativeHandshake implements PolledSocket, Beginning, Handshake {
@@ -97,12 +95,11 @@ export class NativeHandshake implements PolledSocket, Beginning, Handshake {
     const result = tls.handshake(this.#slot);
     if (result === wantsRead) this.#watch(pollIn);
     else if (result === wantsWrite) this.#watch(pollOut);
-    else if (result === -eproto) failed(reasonOf(tls.reason()), true);
+    else if (result === tlsFailure) failed(reasonOf(tls.reason()), true);
     else if (result < 0) failed(getSystemErrorName(result), false);
     else {
-      const length = tls.certificate(this.#slot, certificateRoom);
       this.#over();
-      secure(this.#slot, length === 0 ? null : certificateRoom.slice(0, length));
+      secure(this.#slot, peerCertificate(tls, this.#slot));
     }
   }
 
@@ -121,5 +118,5 @@ const foreign = /wrong version number|http request|proxy request|packet length|b
 
 function reasonOf(reason: string): string {
   if (foreign.test(reason)) return 'the client does not use TLS: it most likely has security.protocol=PLAINTEXT';
-  return reason === 'certificate verify failed' ? `the client's certificate is not trusted` : reason;
+  return reason.startsWith('certificate verify failed') ? `the client's certificate is not trusted` : reason;
 }

@@ -1,4 +1,4 @@
-import { loadNativeTls, type NativeTls, tlsVersions } from '../../../native-bindings/tls.ts';
+import { loadNativeTls, type NativeTls, tlsFailure, tlsVersions } from '../../../native-bindings/tls.ts';
 import type { TlsMaterial } from '../../base/tls.ts';
 import { threadSockets } from './native-sockets.ts';
 import type { ByteWay } from './native-transport.ts';
@@ -31,6 +31,7 @@ function encrypted(tls: NativeTls, shutDown: (slot: number) => number): ByteWay 
       return shutDown(slot);
     },
     hasPending: (slot) => tls.hasPending(slot),
+    reason: (errno) => (errno === tlsFailure ? tls.reason() : undefined),
     offer: (slot, offer) => tls.offer(slot, offer),
     release: (slot) => {
       tls.close(slot);
@@ -47,12 +48,13 @@ export const tlsOffers = {
 };
 
 /** Null if this thread has no native TLS, or native TLS does not support these settings. */
-export function nativeContext(material: TlsMaterial): NativeContext | null {
+export function nativeContext(material: TlsMaterial, side: 'server' | 'client'): NativeContext | null {
   const known = threadTls();
   const { key, chain, trusted, clientCertificates, minVersion, maxVersion } = material;
   // Only Node has the list of public authorities.
-  const isKnown = trusted !== null || clientCertificates === 'none';
-  if (known === null || key === null || chain === null || !isKnown) return null;
+  const isKnown = trusted !== null || (side === 'server' && clientCertificates === 'none');
+  const hasKey = key !== null && chain !== null;
+  if (known === null || !isKnown || (side === 'server' && !hasKey)) return null;
   const all = (material.ciphers ?? process.getBuiltinModule('node:tls').DEFAULT_CIPHERS).split(':');
   const suites = all.filter((name) => name.startsWith('TLS_'));
   const ciphers = all.filter((name) => !name.startsWith('TLS_'));
@@ -60,8 +62,8 @@ export function nativeContext(material: TlsMaterial): NativeContext | null {
   const min = ciphers.length === 0 ? 'TLSv1.3' : minVersion;
   const max = suites.length === 0 ? 'TLSv1.2' : maxVersion;
   const context = known.tls.context(
-    key,
-    chain,
+    hasKey ? key : '',
+    chain ?? '',
     trusted?.join('') ?? '',
     ciphers.join(':'),
     suites.join(':'),
@@ -69,4 +71,13 @@ export function nativeContext(material: TlsMaterial): NativeContext | null {
     tlsVersions[max],
   );
   return context === null ? null : { ...known, context };
+}
+
+/** The peer's certificate in DER; null if it has sent none. */
+export function peerCertificate(tls: NativeTls, slot: number): Uint8Array | null {
+  const length = tls.certificate(slot, new Uint8Array(1));
+  if (length <= 0) return null;
+  const certificate = new Uint8Array(length);
+  tls.certificate(slot, certificate);
+  return certificate;
 }

@@ -26,6 +26,8 @@ export interface ByteWay {
   hasPending?(slot: number): number;
   /** Offers its state of the connection to other threads, in place of `release`. Absent if it has none. */
   offer?(slot: number, offer: number): number;
+  /** Why the last call failed with this negative errno, if there is more to say than its name. */
+  reason?(errno: number): string | undefined;
   /** Called before the socket is closed. */
   release?(slot: number): void;
 }
@@ -397,7 +399,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   #fail(call: string, errno: number): void {
     if (this.#isClosed) return;
     const name = errno === 0 ? 'the file ended too soon' : getSystemErrorName(errno);
-    this.#error = Object.assign(new Error(`${call} ${name}`), { code: name });
+    this.#error = Object.assign(new Error(`${call} ${this.#way.reason?.(errno) ?? name}`), { code: name });
     this.destroy();
   }
 

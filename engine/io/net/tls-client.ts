@@ -1,22 +1,40 @@
 import { isIP } from 'node:net';
 import type { SecureContext, TLSSocket } from 'node:tls';
 import type { TlsMaterial } from '../../base/tls.ts';
+import { type NativeContext, nativeContext } from './native-tls.ts';
 import { contextOptions } from './tls-options.ts';
 
 /** Makes encrypted connections to servers, with the certificates and the checks of one configuration. */
 export class TlsClient {
   #context: SecureContext;
-  #checksHostNames: boolean;
+  #material: TlsMaterial;
+  #native: NativeContext | null | undefined;
 
   constructor(material: TlsMaterial) {
     this.#context = contextOf(material);
-    this.#checksHostNames = material.checksHostNames;
+    this.#material = material;
   }
 
   /** New connections use the new certificates. */
   renew(material: TlsMaterial): void {
     this.#context = contextOf(material);
-    this.#checksHostNames = material.checksHostNames;
+    this.#material = material;
+    this.#native = undefined;
+  }
+
+  /** The context for native connections; null if Node's streams are used instead. */
+  get native(): NativeContext | null {
+    if (this.#native === undefined) this.#native = nativeContext(this.#material, 'client');
+    return this.#native;
+  }
+
+  /** Compares a server's certificate with its host, by the same rules as Node's streams. */
+  checkIdentity(host: string, certificate: Uint8Array): Error | undefined {
+    if (!this.#material.checksHostNames) return undefined;
+    const { X509Certificate } = process.getBuiltinModule('node:crypto');
+    return process
+      .getBuiltinModule('node:tls')
+      .checkServerIdentity(host, new X509Certificate(certificate).toLegacyObject());
   }
 
   /** The socket emits `secureConnect` when the server has shown a trusted certificate. Nothing is sent before that. */
@@ -25,16 +43,20 @@ export class TlsClient {
     const socket = connect({
       host,
       port,
-      // An address is no valid server name for TLS, but is still compared with the certificate.
-      servername: isIP(host) === 0 ? host : '',
+      servername: serverNameOf(host),
       secureContext: this.#context,
       rejectUnauthorized: true,
-      ...(this.#checksHostNames ? {} : { checkServerIdentity: () => undefined }),
+      ...(this.#material.checksHostNames ? {} : { checkServerIdentity: () => undefined }),
     });
     socket.setNoDelay(true);
     socket.setKeepAlive(true);
     return socket;
   }
+}
+
+/** An address is no valid server name for TLS, but is still compared with the certificate. */
+export function serverNameOf(host: string): string {
+  return isIP(host) === 0 ? host : '';
 }
 
 function contextOf(material: TlsMaterial): SecureContext {

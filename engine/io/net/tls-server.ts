@@ -51,7 +51,7 @@ export class TlsServer {
   get native(): NativeServer | null {
     if (this.#native !== undefined) return this.#native;
     const { clientCertificates } = this.#material;
-    const context = nativeContext(this.#material);
+    const context = nativeContext(this.#material, 'server');
     const presence = clientCertificates === 'required' ? verifyPresence : 0;
     this.#native = context && { ...context, verify: clientCertificates === 'none' ? 0 : verifyPeer + presence };
     return this.#native;

@@ -23,7 +23,6 @@ const names = [
   'writes',
   'durable-names',
   'read-directory',
-  'preallocate',
   'kerberos',
 ] as const;
 

@@ -36,17 +36,6 @@ export const diskLimits = {
    * CPU.
    */
   briefMs: 5,
-  /** Pages allocated before they are needed: see Preallocation. */
-  preallocation: {
-    /** How many files may have such pages at a time. Each must get more than its equal part of all appended bytes. */
-    files: 32,
-    /** How many bytes must be appended to a file while the whole directory gets `files` times as many. */
-    fastBytes: mib,
-    /** How far beyond its end a file has pages. */
-    aheadBytes: 4 * mib,
-    /** Smaller appends are not counted, because their cost is not that of allocating pages. */
-    minAppendBytes: 32 * 1024,
-  },
   /** When a directory is used synchronously: see SpeedPolicy. */
   speed: {
     promoteAfterOperations: 64,

@@ -6,7 +6,6 @@ import { toDiskError } from './errors.ts';
 import { GatheredWrites } from './gathered-writes.ts';
 import { lane, type OperationQueue } from './operation-queue.ts';
 import type { PooledOperations } from './pooled-operations.ts';
-import type { Preallocation } from './preallocation.ts';
 import { markWritten, type RealFile, short } from './real-file.ts';
 import type { SpeedPolicy } from './speed-policy.ts';
 import { readNow, totalBytes, writeNow } from './transfer.ts';
@@ -19,7 +18,6 @@ interface DirectParts {
   readonly policy: SpeedPolicy;
   readonly queue: OperationQueue;
   readonly operations: PooledOperations;
-  readonly preallocation: Preallocation | null;
   readonly isOneOfMany: boolean;
 }
 
@@ -32,7 +30,6 @@ export class DirectTransfers {
   private readonly policy: SpeedPolicy;
   private readonly queue: OperationQueue;
   private readonly operations: PooledOperations;
-  private readonly preallocation: Preallocation | null;
   private readonly isOneOfMany: boolean;
   /** Created at the first synchronous write; null if writes are made one by one. */
   private gathered: GatheredWrites | null | undefined;
@@ -45,7 +42,6 @@ export class DirectTransfers {
     this.policy = parts.policy;
     this.queue = parts.queue;
     this.operations = parts.operations;
-    this.preallocation = parts.preallocation;
     this.isOneOfMany = parts.isOneOfMany;
   }
 
@@ -80,7 +76,6 @@ export class DirectTransfers {
     }
     this.descriptors.touch(file);
     this.timed(startedMs, bytes);
-    this.preallocation?.appended(file, positionBytes + written, bytes);
     done(this.operations.verdict('write', file.path, error), written);
   }
 

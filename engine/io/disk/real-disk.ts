@@ -23,7 +23,6 @@ import * as names from './name-operations.ts';
 import { lane, type OperationLane, OperationQueue, type QueuedOperation } from './operation-queue.ts';
 import { PinnedRegion } from './pinned-region.ts';
 import { PooledOperations } from './pooled-operations.ts';
-import { Preallocation } from './preallocation.ts';
 import { type DescriptorOwner, markWritten, RealFile, short } from './real-file.ts';
 import { RenameGate } from './rename-gate.ts';
 import { SpeedPolicy } from './speed-policy.ts';
@@ -65,8 +64,6 @@ export class RealDisk implements Disk, DescriptorOwner {
   readonly #queue: OperationQueue;
   readonly #gate = new RenameGate();
   readonly #operations: PooledOperations;
-  /** Null if the thread uses several directories: one that stalls would hold up preallocation for the others. */
-  readonly #preallocation: Preallocation | null;
   readonly #files = new FileNames();
   /** Files being replaced, with callers that wait to replace them again: both would use the same temporary name. */
   readonly #replacing = new Map<string, (() => void)[]>();
@@ -89,7 +86,6 @@ export class RealDisk implements Disk, DescriptorOwner {
     );
     const opener = new FileOpener(options.root, this.#gate, options.descriptors);
     this.#operations = new PooledOperations(options.state, this.#queue, opener);
-    this.#preallocation = this.#isOneOfMany ? null : new Preallocation(this.#operations, options.logger);
     this.#direct = new DirectTransfers({
       root: this.root,
       clock: this.#clock,
@@ -98,7 +94,6 @@ export class RealDisk implements Disk, DescriptorOwner {
       policy: this.#policy,
       queue: this.#queue,
       operations: this.#operations,
-      preallocation: this.#preallocation,
       isOneOfMany: this.#isOneOfMany,
     });
     if (writeFiles !== null) {
@@ -244,7 +239,6 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   close(file: DiskFile, done: Done<void>): void {
     const real = this.#own(file);
-    this.#preallocation?.giveBack(real);
     real.closed = true;
     const release = () => {
       this.#files.remove(real);

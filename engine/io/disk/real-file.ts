@@ -4,7 +4,6 @@ import { DiskError, type DiskFile } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import { Roster } from '../../base/roster.ts';
 import type { PinnedRegion } from './pinned-region.ts';
-import type { Growth } from './preallocation.ts';
 
 /** The state of one named file of a RealDisk. Only the classes in this folder use its fields. */
 export class RealFile implements DiskFile {
@@ -33,9 +32,6 @@ export class RealFile implements DiskFile {
   /** Callbacks that wait for the open that is running; null if none is. */
   openWaiters: (() => void)[] | null = null;
   readonly owner: DescriptorOwner;
-
-  /** Null before Preallocation has used the file. */
-  growth: Growth | null = null;
 
   /** Links in DescriptorCache's lists. */
   listed: 'clean' | 'dirty' | null = null;

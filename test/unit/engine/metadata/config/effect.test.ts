@@ -57,9 +57,6 @@ const behindOthers = new Set([
   ...[...groupKeys.values()].filter(({ hasEffect }) => hasEffect).map(({ name }) => groupSynonym(name)!),
 ]);
 
-/** In the source this text is the name of a function. */
-const otherUses = new Set(['preallocate']);
-
 const tables: Readonly<Record<string, ConfigKeys>> = {
   node: nodeKeys,
   'dynamic node': dynamicOnlyBrokerKeys,
@@ -68,7 +65,7 @@ const tables: Readonly<Record<string, ConfigKeys>> = {
 };
 for (const [kind, keys] of Object.entries(tables)) {
   test(`the source reads each ${kind} key that has an effect, and none that has no effect`, () => {
-    const isRead = (name: string): boolean => (isInSource(name) && !otherUses.has(name)) || behindOthers.has(name);
+    const isRead = (name: string): boolean => isInSource(name) || behindOthers.has(name);
     const wrong = [...keys.values()].filter(({ name, hasEffect }) => isRead(name) !== hasEffect);
     assert.deepEqual(
       wrong.map(({ name, hasEffect }) =>

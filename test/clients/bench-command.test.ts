@@ -97,8 +97,10 @@ test('the default run compares two clusters, one over TLS and SASL, and its file
   const page = readFileSync(`${out}.html`, 'utf8');
   assert.match(page, /latency by percentile[\s\S]*latency over throughput[\s\S]*including the warm-up/);
   assert.doesNotMatch(page + readFileSync(`${out}.json`, 'utf8'), /admin-secret/);
-  assert.match((await bench(`report ${out}.json`)).stdout, /^ {2}p99 \(ms\) .*× +too few rounds$/m);
-  assert.equal((await bench(`compare ${out}.json ${out}.json --fail`)).code, 0);
+  assert.match((await bench(`report ${out}.json`)).stdout, /^ {2}p99 \(ms\) .*× +inconclusive$/m);
+  assert.equal((await bench(`compare ${out}.json ${out}.json`)).code, 0);
+  // One round cannot exclude a regression.
+  assert.equal((await bench(`compare ${out}.json ${out}.json --fail`)).code, 1);
   await untilNoTopics();
 });
 

@@ -120,6 +120,10 @@ describe('the packed file', () => {
     assert.match(stdout, /^ +Millrace +127\.0\.0\.1:\d+ +ratio/m);
     assert.match(stdout, /^Latency at 90%[\s\S]*^[1-9][\d,]* records checked: 0 lost, 0 duplicated$/m);
     assert.match(readFileSync(join(directory, 'run.html'), 'utf8'), /<svg/);
+    const small = `${words.replace('bench', 'bench fleet')} --nodes 1 --topics 2 --partitions 2 --rate 200`;
+    const fleet = await runCommand('node_modules/.bin/millrace', small.split(' '), options);
+    assert.equal(fleet.code, 0, fleet.stdout + fleet.stderr);
+    assert.match(fleet.stdout, /^Fleet at 200 records[\s\S]*^ {2}p99 \(ms\) .*× +inconclusive$/m);
   });
 
   test('is small, holds no sources, and brings types for both sorts of modules', () => {

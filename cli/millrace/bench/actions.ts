@@ -3,17 +3,26 @@
 import type { Command } from 'commander';
 import { CommandError } from '../../kit/command-error.ts';
 import { CommandSignals, HangUpSignal } from '../../kit/stop-signals.ts';
-import type { CommonOptions, Context } from '../context.ts';
-import { defaultTiming, fleetTiming, type TargetFlags, type TimingFlags, type WorkloadFlags } from './options.ts';
+import { type CommonOptions, type Context, printable } from '../context.ts';
+import {
+  defaultTiming,
+  fleetTiming,
+  neighbourTiming,
+  type TargetFlags,
+  type TimingFlags,
+  type WorkloadFlags,
+} from './options.ts';
 import { baseFor, present } from './output.ts';
 import { stressTest } from './partitions/stress-test.ts';
 import { compared, concatenated, merged } from './results/combine.ts';
 import { readReport } from './results/report.ts';
 import { tablesOf } from './results/tables.ts';
+import { verdictText } from './results/verdict.ts';
 import { defaultBacklog, measureBacklog } from './scenarios/backlog.ts';
 import { claimsMatching, measureClaims } from './scenarios/claims.ts';
 import { type FleetFlags, fleetWorkload, measureFleet } from './scenarios/fleet.ts';
 import { measureLatency } from './scenarios/latency.ts';
+import { measureNeighbours, type NeighbourFlags } from './scenarios/neighbours.ts';
 import { readWorkloadFile } from './scenarios/openmessaging.ts';
 import { Runner, type Timing } from './scenarios/runner.ts';
 import { Session } from './session.ts';
@@ -72,6 +81,13 @@ export async function fleet(context: Context, command: Command): Promise<void> {
   });
 }
 
+export async function neighbours(context: Context, command: Command): Promise<void> {
+  const flags = command.optsWithGlobals<TimingFlags & NeighbourFlags>();
+  await inSession(context, command, { nodes: 3, isSecured: true }, (session) => {
+    return measureNeighbours(new Runner(session, timingOf(flags, neighbourTiming)), flags);
+  });
+}
+
 export async function backlog(context: Context, command: Command): Promise<void> {
   const flags = command.optsWithGlobals<LoadFlags & { backlog?: number }>();
   const workload = workloadOf(flags, { rate: defaultBacklog.rate });
@@ -117,8 +133,12 @@ export function compare(context: Context, command: Command, paths: readonly [str
   const comparison = compared(before, after);
   const significance = { alpha, threshold: threshold / 100 };
   present(context, comparison, { format, base: baseFor(out ?? false), significance });
-  const isWorse = tablesOf(comparison, significance).some(({ verdicts }) => verdicts.includes('worse'));
-  if (fail === true && (isWorse || after.report.failures.length > 0)) context.status = 1;
+  if (fail !== true) return;
+  const suspects = tablesOf(comparison, significance).flatMap(({ title, verdicts }) =>
+    verdicts.filter(({ mayBeWorse }) => mayBeWorse).map((each) => `${title}: ${each.figure} is ${verdictText(each)}`),
+  );
+  for (const suspect of suspects) context.streams.stderr.write(`Possible regression: ${printable(suspect)}\n`);
+  if (suspects.length > 0 || after.report.failures.length > 0) context.status = 1;
 }
 
 export function report(context: Context, command: Command, paths: readonly string[]): void {

@@ -4,9 +4,11 @@ import {
   decimal,
   durationMs,
   fleetTiming,
+  neighbourTiming,
   replicasOption,
   size,
   sloOption,
+  tenantNames,
   withClusterOptions,
   withFleetOptions,
   withSecurityOption,
@@ -57,6 +59,12 @@ function addProductionLoads(bench: Command, context: Context): void {
   withFleetOptions(withTimingOptions(secured('fleet'), fleetTiming))
     .description('measure an ordinary cluster: many topics, small keyed batches, and consumer groups')
     .action(async (_, command: Command) => (await actions()).fleet(context, command));
+  withTimingOptions(secured('neighbours').alias('neighbors'), neighbourTiming)
+    .description('measure the latency of a small topic, alone and beside one demanding tenant at a time')
+    .optionsGroup('Workload options:')
+    .addOption(new Option('--only <tenants...>', 'only these tenants').choices(tenantNames))
+    .option('--intensity <factor>', 'multiplies the load of each tenant', decimal(0.01, 100), 1)
+    .action(async (_, command: Command) => (await actions()).neighbours(context, command));
   withLoadOptions(bench.command('backlog'))
     .description('measure how fast consumers drain a backlog while producers go on at --rate (default: 10000)')
     .option('--backlog <bytes>', 'the size of the backlog in one replica (default: 1GB)', size(1e5, 1e15))
@@ -90,9 +98,9 @@ function addResultCommands(bench: Command, context: Context): void {
     .description('show which figures of two runs differ by more than their noise')
     .argument('<before>', 'the JSON file of a run')
     .argument('<after>', 'the JSON file of another run')
-    .option('--alpha <probability>', 'the significance level of the rank test', decimal(0, 1), 0.01)
+    .option('--alpha <probability>', 'the significance level of the tests', decimal(0, 1), 0.01)
     .option('--threshold <percent>', 'the minimum difference between the medians', decimal(0, 1000), 5)
-    .option('--fail', 'exit with 1 if a figure is worse, or if the later run failed')
+    .option('--fail', 'exit with 1 if a figure is worse or may be much worse, or if the later run failed')
     .addOption(out())
     .action(async (before: string, after: string, _, command: Command) => {
       (await actions()).compare(context, command, [before, after]);

@@ -112,6 +112,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
     'millrace bench fleet --rate 300,3000 --partitions 300',
     'millrace bench fleet --against-home /opt/kafka --against-warm-up 180',
   ],
+  'millrace bench neighbours': ['millrace bench neighbours --only bulk reconnects --intensity 2'],
   'millrace bench backlog': ['millrace bench backlog --backlog 10GB --rate 50000'],
   'millrace bench partitions': [
     'millrace bench partitions 20000 200000 --nodes 3 --in-use 7000',

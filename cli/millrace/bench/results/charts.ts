@@ -1,9 +1,12 @@
 /** The charts of a report. */
+
 import { Histogram } from '../load/histogram.ts';
-import { show, unitOf } from './figures.ts';
+import { unitOf } from './figures.ts';
 import { type Chart, type Line, lineChart } from './line-chart.ts';
+import { ratioChart } from './ratio-chart.ts';
 import type { BenchReport, Measurement } from './report.ts';
 import { summaryOf } from './summary.ts';
+import { type Table, tablesOf } from './tables.ts';
 
 /** A series whose largest partition count is this many times its smallest has logarithmic axes. */
 const logarithmicFrom = 30;
@@ -14,12 +17,19 @@ export interface Picture {
   readonly svg: string;
 }
 
-export function picturesOf(report: BenchReport): Picture[] {
+export function picturesOf(report: BenchReport, tables: readonly Table[] = tablesOf(report)): Picture[] {
+  const ratios = tables
+    .filter(({ verdicts }) => verdicts.length > 0)
+    .map((table) => {
+      const title = `${table.title}: ${table.head[1]} against ${table.head[2]}`;
+      return { title, svg: ratioChart(title, table) };
+    });
   const charts = [byPercentile(report), overThroughput(report), ...overPartitions(report), ...overTime(report)];
-  return charts.flatMap((chart) => {
+  const lines = charts.flatMap((chart) => {
     const svg = lineChart(chart);
     return svg === null ? [] : [{ title: chart.title, svg }];
   });
+  return [...ratios, ...lines];
 }
 
 function nameOn(report: BenchReport, cluster: string, name: string): string {
@@ -33,11 +43,13 @@ function isSecond({ clusters }: BenchReport, cluster: string): boolean {
 /** The horizontal axis is 1 / (1 - share), which gives each further nine the same width. */
 function byPercentile(report: BenchReport): Chart {
   const measured = report.measurements.filter(({ latency, isTrial }) => latency?.endToEnd.length && isTrial !== true);
+  const names = [...new Set(measured.map(({ name }) => name))];
   const lines = measured.map((measurement): Line => {
     const histogram = Histogram.of(measurement.latency!.endToEnd);
     const oneIn = Array.from({ length: 101 }, (_, step) => 10 ** (step / 20)).filter((each) => each <= histogram.count);
     return {
-      name: nameOn(report, measurement.cluster, `${show(summaryOf(measurement)['records/s'])} records/s`),
+      name: nameOn(report, measurement.cluster, measurement.name),
+      color: names.indexOf(measurement.name),
       points: oneIn.map((each) => [each, histogram.percentileMs(100 - 100 / each)]),
       isDashed: isSecond(report, measurement.cluster),
     };
@@ -54,6 +66,8 @@ function byPercentile(report: BenchReport): Chart {
 function overThroughput(report: BenchReport): Chart {
   const measured = report.measurements.filter(({ latency }) => latency?.endToEnd.length);
   const lines = [...Map.groupBy(measured, ({ cluster }) => cluster)].flatMap(([cluster, own]) => {
+    // Several measurements of one workload differ in something else than the rate.
+    if (own.length > 1 && own.every(({ workload }) => workload === own[0].workload)) return [];
     const summaries = own.map(summaryOf).sort((a, b) => a['records/s'] - b['records/s']);
     return ['p50', 'p99', 'p99.9'].map((name, color): Line => {
       const points = summaries.map((each) => [each['records/s'], each[`${name} ms`]] as const);

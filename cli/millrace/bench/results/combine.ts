@@ -32,10 +32,13 @@ export function compared(before: ResultFile, after: ResultFile): BenchReport {
     return renamed({ ...report, clusters, measurements, timelines: [] }, () => name);
   });
   const report = joined(sides);
-  const pairs = [...Map.groupBy(report.measurements, keyOf).values()].filter((pair) => pair.length === 2);
+  const groups = [...Map.groupBy(report.measurements, keyOf).values()];
+  const pairs = groups.filter((pair) => pair.length === 2);
   if (pairs.length === 0) throw new CommandError(`${before.path} and ${after.path} have no measurement in common`);
   const unequal = pairs.filter(([a, b]) => a.workload !== b.workload);
   const warnings = unequal.map(([a, b]) => `${keyOf(a)}: the workloads differ. Before, it was ${b.workload}.`);
+  for (const [only, other] of groups)
+    if (other === undefined) warnings.push(`${keyOf(only)}: only ${only.cluster} has it.`);
   return { ...report, measurements: pairs.flat(), warnings: [...report.warnings, ...warnings] };
 }
 

@@ -1,8 +1,9 @@
 /** A report as one HTML page, without scripts or references to other files. */
+import { countText } from '../../../../operations/count-text.ts';
 import { picturesOf } from './charts.ts';
 import { Markup, markup } from './markup.ts';
 import type { BenchReport } from './report.ts';
-import { factsOf, type Table, tablesOf, warningsOf } from './tables.ts';
+import { factsOf, findingsOf, overallVerdict, type Table, tablesOf, warningsOf } from './tables.ts';
 import type { Significance } from './verdict.ts';
 
 const style = new Markup(`
@@ -11,6 +12,7 @@ h1 { font-size: 1.5em; margin-bottom: .3em; }
 h2 { font-size: 1.05em; margin: 0; }
 ul { list-style: none; padding: 0; margin: .8em 0; }
 .facts, .note { color: #5d6368; font-size: .9em; }
+.verdict { font-size: 1.2em; font-weight: 600; margin: .4em 0; }
 .note { margin: .2em 0; }
 .warning, .failure { padding: .35em .7em; margin: .3em 0; border-left: 3px solid #c98a1b; background: #fdf6e7; }
 .failure { border-color: #c23b3b; background: #fcecec; }
@@ -26,6 +28,12 @@ svg { max-width: 100%; height: auto; border: 1px solid #e3e3df; }
 export function pageOf(report: BenchReport, significance?: Significance): string {
   const list = (kind: string, texts: readonly string[]): Markup[] =>
     texts.map((text) => markup`<li class="${kind}">${text}</li>`);
+  const tables = tablesOf(report, significance);
+  const warnings = warningsOf(report);
+  const caveats =
+    warnings.length === 0
+      ? []
+      : [`${countText(warnings.length, 'warning')} below the charts may affect these figures.`];
   return markup`<!doctype html>
 <html lang="en">
 <head>
@@ -36,10 +44,13 @@ export function pageOf(report: BenchReport, significance?: Significance): string
 </head>
 <body>
 <h1>Benchmark results</h1>
+<ul>${list('failure', report.failures)}</ul>
+<p class="verdict">${overallVerdict(tables) ?? report.clusters.map(({ name }) => name).join(' and ')}</p>
+<ul>${tables.map((table) => markup`<li><b>${table.title}:</b> ${findingsOf(table)}</li>`)}${list('note', caveats)}</ul>
+<div class="grid">${picturesOf(report, tables).map(({ svg }) => new Markup(svg))}</div>
+<ul>${list('warning', warnings)}</ul>
+<div class="grid">${tables.map(sectionOf)}</div>
 <ul>${list('facts', factsOf(report))}</ul>
-<ul>${list('failure', report.failures)}${list('warning', warningsOf(report))}</ul>
-<div class="grid">${tablesOf(report, significance).map(sectionOf)}</div>
-<div class="grid">${picturesOf(report).map(({ svg }) => new Markup(svg))}</div>
 </body>
 </html>
 `.text;

@@ -1,21 +1,26 @@
 /** A report as tables, for the terminal and for the page. */
 import { countText } from '../../../../operations/count-text.ts';
 import { printable } from '../../context.ts';
-import { lowerIsBetter, show, spread, unitOf } from './figures.ts';
+import { show, spread, unitOf } from './figures.ts';
 import type { BenchReport, Measurement } from './report.ts';
 import { keyOf, summaryOf, totalOf, valuesOf } from './summary.ts';
-import { defaultSignificance, judge, type Significance, type Verdict } from './verdict.ts';
+import {
+  defaultSignificance,
+  type FigureVerdict,
+  judgeFigure,
+  type Significance,
+  verdictText,
+  verdictTexts,
+} from './verdict.ts';
 
 export interface Table {
   readonly title: string;
   readonly notes: readonly string[];
   readonly head: readonly string[];
   readonly rows: readonly (readonly string[])[];
-  /** On each figure of the first of two clusters. */
-  readonly verdicts: readonly Verdict[];
+  /** On each figure of the first cluster, against the second. */
+  readonly verdicts: readonly FigureVerdict[];
 }
-
-const verdictTexts = { better: 'better', worse: 'worse', same: 'within noise', unclear: 'too few rounds' } as const;
 
 export function tablesOf(report: BenchReport, significance = defaultSignificance): Table[] {
   const listed = report.measurements.filter(({ isTrial }) => isTrial !== true);
@@ -27,16 +32,14 @@ export function tablesOf(report: BenchReport, significance = defaultSignificance
 
 function tableOf(title: string, columns: Measurement[], namesClusters: boolean, significance: Significance): Table {
   const summaries = columns.map(summaryOf);
-  const figures = [...new Set(summaries.flatMap(Object.keys))];
+  // The rate is the outcome of a search, so it comes first.
+  const figures = [...new Set([...(columns[0].isSearched ? ['records/s'] : []), ...summaries.flatMap(Object.keys)])];
   const [first, second] = columns;
-  const isPair = columns.length === 2 && first.partitionCount === second.partitionCount;
-  const verdicts: Verdict[] = [];
+  const isPair = columns.length > 1 && columns.every((each) => each.partitionCount === first.partitionCount);
+  const verdicts = isPair ? figures.flatMap((figure) => judgeFigure(first, second, figure, significance) ?? []) : [];
   const comparison = (figure: string): string[] => {
-    const [own, other] = [valuesOf(first, figure), valuesOf(second, figure)];
-    if (own.length === 0 || other.length === 0 || figure.startsWith('generator')) return ['', ''];
-    const { verdict } = judge(other, own, lowerIsBetter(figure), significance);
-    verdicts.push(verdict);
-    return [`${show(summaries[0][figure] / summaries[1][figure])}×`, verdictTexts[verdict]];
+    const found = verdicts.find((each) => each.figure === figure);
+    return found === undefined ? ['', ''] : [`${show(found.ratio)}×`, verdictTexts[found.verdict]];
   };
   const rows = figures.map((figure) => [
     labelOf(figure),
@@ -51,8 +54,8 @@ function tableOf(title: string, columns: Measurement[], namesClusters: boolean, 
   const published = first.published === undefined ? [] : [`Published by ${first.published}`];
   return {
     title,
-    notes: [...new Set(columns.map(({ workload }) => workload)), ...published],
-    head: [corner, ...heads, ...(isPair ? ['ratio', 'the first is'] : [])],
+    notes: [...new Set(columns.map(({ workload }) => workload)), ...published].filter((note) => note !== ''),
+    head: [corner, ...heads, ...(isPair ? [columns.length > 2 ? 'ratio to the second' : 'ratio', 'the first is'] : [])],
     rows,
     verdicts,
   };
@@ -72,10 +75,36 @@ function cellOf(measurement: Measurement, figure: string, value: number | undefi
   return hasSpread ? `${show(value)} ±${Math.round((50 * (high - low)) / value)}%` : show(value);
 }
 
+/** The main figures of a table, as a phrase. Whatever is worse is among them. */
+export function findingsOf({ rows, verdicts }: Table): string {
+  const isMain = (label: string, index: number): boolean =>
+    index === 0 || /^(p99 |consumed records|broker (CPU \(cores|memory))/.test(label);
+  if (verdicts.length === 0) {
+    return rows
+      .filter(([label], index) => isMain(label, index))
+      .map(([label, ...cells]) => `${label} ${cells.join(' / ')}`)
+      .join('; ');
+  }
+  const shown = verdicts.filter(({ figure, verdict }, index) => verdict === 'worse' || isMain(labelOf(figure), index));
+  return shown.map((each) => `${labelOf(each.figure)} ${verdictText(each)}`).join('; ');
+}
+
+/** Counts the verdicts on the first cluster. Null if nothing was compared. */
+export function overallVerdict(tables: readonly Table[]): string | null {
+  const judged = tables.filter(({ verdicts }) => verdicts.length > 0);
+  if (judged.length === 0) return null;
+  const all = judged.flatMap(({ verdicts }) => verdicts);
+  const counts = Object.entries(verdictTexts).map(
+    ([kind, text]) => `${all.filter(({ verdict }) => verdict === kind).length} ${text}`,
+  );
+  const [, first, second] = judged[0].head;
+  return `${first} against ${second}, in ${countText(all.length, 'figure')}: ${counts.join(', ')}.`;
+}
+
 /** What was measured, and from where. */
 export function factsOf({ clusters, generators, measurements, version, commit, startedAt }: BenchReport): string[] {
   const { records, lost, duplicates, reordered } = totalOf(measurements.map(({ verified }) => verified));
-  const order = reordered === undefined ? '' : `, ${show(reordered)} out of order`;
+  const order = reordered ? `, ${show(reordered)} out of order` : '';
   const checked = `${countText(records, 'record')} checked: ${show(lost)} lost, ${show(duplicates)} duplicated${order}`;
   return [
     ...clusters.map(
@@ -99,16 +128,22 @@ export function warningsOf({ measurements, warnings, clusters }: BenchReport): s
 }
 
 export function reportLines(report: BenchReport, significance?: Significance): string[] {
-  const tables = tablesOf(report, significance).flatMap(({ title, notes, head, rows }) => [
+  const all = tablesOf(report, significance);
+  const verdict = overallVerdict(all);
+  const tables = all.flatMap(({ title, notes, head, rows }) => [
     title,
     ...notes.map((note) => `  ${note}`),
     ...alignColumns([head, ...rows]).map((line) => `  ${line}`.trimEnd()),
     '',
   ]);
   const warnings = warningsOf(report).map((text) => `Warning: ${text}`);
-  return [...tables, ...factsOf(report), ...warnings, ...report.failures.map((text) => `Failed: ${text}`)].map(
-    printable,
-  );
+  return [
+    ...tables,
+    ...(verdict === null ? [] : [verdict]),
+    ...factsOf(report),
+    ...warnings,
+    ...report.failures.map((text) => `Failed: ${text}`),
+  ].map(printable);
 }
 
 /** Aligns the first column to the left and the others to the right. */

@@ -1,6 +1,10 @@
 /** Whether two sets of rounds differ by more than their noise. */
-import { type Spread, spread } from './figures.ts';
+
+import { lowerIsBetter, type Spread, spread } from './figures.ts';
 import { rankTest, smallestChance } from './rank-test.ts';
+import type { Measurement } from './report.ts';
+import { summaryOf, valuesOf } from './summary.ts';
+import { welchTest } from './welch-test.ts';
 
 export interface Significance {
   /** A difference counts if chance produces one like it at most this often. */
@@ -11,8 +15,15 @@ export interface Significance {
 
 export const defaultSignificance: Significance = { alpha: 0.01, threshold: 0.05 };
 
-/** `unclear`: so few rounds could not show a difference of any size. */
+/** `same`: the rounds exclude a large difference. `unclear`: they neither show a difference nor exclude a large one. */
 export type Verdict = 'better' | 'worse' | 'same' | 'unclear';
+
+export const verdictTexts = {
+  better: 'better',
+  worse: 'worse',
+  same: 'within noise',
+  unclear: 'inconclusive',
+} as const;
 
 export interface Judgement {
   readonly before: Spread;
@@ -21,10 +32,18 @@ export interface Judgement {
   readonly change: number;
   readonly chance: number;
   readonly verdict: Verdict;
+  /** Whether it is worse, or a large change for the worse is not excluded. */
+  readonly mayBeWorse: boolean;
 }
 
 /** The exact test gets slow with more rounds than these. */
 const maxRounds = 50;
+/** A ratio from which a difference is large, and the one-sided significance level at which it counts as excluded. */
+const large = { ratio: 1.5, alpha: 0.05 };
+/** These describe the load, not the cluster. */
+const unjudgedFigures = /^(generator|client|compression ratio|sent MB)/;
+/** A few records decide these, so their rounds rarely exclude anything. */
+const extremeFigures = /\b(max|p99\.9)\b/;
 
 /** The verdict on `afterRounds`. Neither list may be empty. */
 export function judge(
@@ -33,14 +52,68 @@ export function judge(
   isLowerBetter: boolean,
   { alpha, threshold }: Significance,
 ): Judgement {
-  const [a, b] = [beforeRounds.slice(0, maxRounds), afterRounds.slice(0, maxRounds)];
-  const [before, after] = [spread(a), spread(b)];
+  const [before, after] = [spread(beforeRounds), spread(afterRounds)];
   const change = before.median === after.median ? 0 : after.median / before.median - 1;
-  const chance = rankTest(a, b);
-  let verdict: Verdict = 'same';
-  if (smallestChance(a.length, b.length) > alpha) verdict = 'unclear';
-  else if (chance <= alpha && Math.abs(change) >= threshold) {
-    verdict = change > 0 === isLowerBetter ? 'worse' : 'better';
+  const [a, b] = [thinned(beforeRounds), thinned(afterRounds)];
+  const facts = { before, after, change, chance: rankTest(a, b) };
+  if (Math.min(a.length, b.length) < 2 || smallestChance(a.length, b.length) > alpha) {
+    return { ...facts, verdict: 'unclear', mayBeWorse: true };
   }
-  return { before, after, change, chance, verdict };
+  const above = (ratio: number): number => welchTest(beforeRounds, afterRounds, ratio);
+  // With five rounds, one that overlaps defeats the rank test, and one outlier defeats the t-test, so either may decide.
+  const chance = Math.min(facts.chance, 2 * (change > 0 ? 1 - above(1) : above(1)));
+  if (chance <= alpha && change !== 0 && Math.abs(change) >= threshold) {
+    const isWorse = change > 0 === isLowerBetter;
+    return { ...facts, chance, verdict: isWorse ? 'worse' : 'better', mayBeWorse: isWorse };
+  }
+  const ratio = Math.max(large.ratio, 1 + threshold);
+  const [mayBeHigher, mayBeLower] = [above(ratio) > large.alpha, 1 - above(1 / ratio) > large.alpha];
+  const verdict = mayBeHigher || mayBeLower ? 'unclear' : 'same';
+  return { ...facts, chance, verdict, mayBeWorse: isLowerBetter ? mayBeHigher : mayBeLower };
+}
+
+function thinned(rounds: readonly number[]): number[] {
+  return rounds.filter((_, index) => index % Math.ceil(rounds.length / maxRounds) === 0);
+}
+
+export interface FigureVerdict extends Judgement {
+  readonly figure: string;
+  /** Of the values that the tables show. */
+  readonly ratio: number;
+}
+
+/** The verdict on one figure of `own`. Null if the two cannot be compared in it. */
+export function judgeFigure(
+  own: Measurement,
+  other: Measurement,
+  figure: string,
+  significance = defaultSignificance,
+): FigureVerdict | null {
+  const [value, otherValue] = [summaryOf(own)[figure], summaryOf(other)[figure]];
+  if (value === undefined || otherValue === undefined || unjudgedFigures.test(figure)) return null;
+  // Two searches end at different rates, so only those rates are comparable.
+  if (own.isSearched === true && !figure.endsWith('/s')) return null;
+  const ratio = value === otherValue ? 1 : value / otherValue;
+  const advantage = lowerIsBetter(figure) ? 1 / ratio : ratio;
+  const isLarge = Math.max(ratio, 1 / ratio) >= Math.max(large.ratio, 1 + significance.threshold);
+  // Merged results have no percentiles for single rounds.
+  const roundsOf = (each: Measurement, whole: number) =>
+    valuesOf(each, figure).length > 0 ? valuesOf(each, figure) : [whole];
+  const judged = judge(roundsOf(other, otherValue), roundsOf(own, value), lowerIsBetter(figure), significance);
+  // A stall in one of many rounds moves the percentiles of all records, but hardly the tests.
+  const isContradicted = { same: isLarge, better: advantage <= 1, worse: advantage >= 1, unclear: false }[
+    judged.verdict
+  ];
+  // The rounds of a search all have the rate that it found, so they do not show how much a second search would differ.
+  const isImprecise = own.isSearched === true && !isLarge;
+  const verdict = isContradicted || isImprecise ? 'unclear' : judged.verdict;
+  const isSuspect = (judged.mayBeWorse || (isLarge && advantage < 1)) && !extremeFigures.test(figure);
+  return { ...judged, figure, ratio, verdict, mayBeWorse: verdict === 'worse' || isSuspect };
+}
+
+/** Such as `2.4× better` or `within noise`. */
+export function verdictText({ verdict, ratio }: FigureVerdict): string {
+  const factor = Math.max(ratio, 1 / ratio);
+  const hasFactor = (verdict === 'better' || verdict === 'worse') && Number.isFinite(factor);
+  return `${hasFactor ? `${factor.toFixed(1)}× ` : ''}${verdictTexts[verdict]}`;
 }

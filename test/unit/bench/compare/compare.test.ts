@@ -42,7 +42,7 @@ test('of one and the same distribution hardly ever more than alpha allows', () =
   let alarms = 0;
   for (let i = 0; i < trials; i++) {
     const [a, b] = [noisy(100, 30, 7, random), noisy(100, 30, 7, random)];
-    if (judge(a, b, false, limits).verdict !== 'same') alarms++;
+    if (['better', 'worse'].includes(judge(a, b, false, limits).verdict)) alarms++;
   }
   // Of 2,000 trials 20 may; 40 are more than four standard deviations off.
   assert.ok(alarms > 0 && alarms < 40, `${alarms} of ${trials}`);

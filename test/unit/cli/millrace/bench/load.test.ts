@@ -1,16 +1,20 @@
 /** The pure parts of the generator, each against a plain model. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DiskBudget } from '../../../../../cli/millrace/bench/cluster/disk-budget.ts';
+import { assignThreads } from '../../../../../cli/millrace/bench/load/assignment.ts';
 import { headerFor, PrebuiltBatches } from '../../../../../cli/millrace/bench/load/batches.ts';
+import { LoadFetchSession } from '../../../../../cli/millrace/bench/load/fetch-session.ts';
 import { Histogram } from '../../../../../cli/millrace/bench/load/histogram.ts';
 import { Ledger } from '../../../../../cli/millrace/bench/load/ledger.ts';
+import { valueFor } from '../../../../../cli/millrace/bench/load/payloads.ts';
 import { Rotation } from '../../../../../cli/millrace/bench/load/rotation.ts';
 import { Schedule } from '../../../../../cli/millrace/bench/load/schedule.ts';
 import { liveCellCount, Tally } from '../../../../../cli/millrace/bench/load/tally.ts';
 import { defaultWorkload } from '../../../../../cli/millrace/bench/load/workload.ts';
 import { stepsTo } from '../../../../../cli/millrace/bench/partitions/stress-test.ts';
-import { highestPassing } from '../../../../../cli/millrace/bench/scenarios/latency.ts';
+import { highestPassing, highestPassingFrom } from '../../../../../cli/millrace/bench/scenarios/latency.ts';
 import { batchHeaderBytes } from '../../../../../engine/protocol/batch-layout.ts';
 import * as view from '../../../../../engine/protocol/records/batch-view.ts';
 import { checksum } from '../../../../../native-bindings/checksum.ts';
@@ -171,4 +175,83 @@ test('growth ends at the target, and every step before adds whole topics', () =>
       assert.ok(counts.slice(0, -1).every((each, index) => each % perTopic === 0 && each < counts[index + 1]));
     }),
   );
+});
+
+test('the search finds a limit above or below its first rate', async () => {
+  await fc.assert(
+    fc.asyncProperty(integers(100, 9_999_999), async (limit) => {
+      const found = (await highestPassingFrom(3000, async (rate) => rate <= limit))!;
+      assert.ok(found <= limit && found > limit / 1.08, `${found} for ${limit}`);
+    }),
+  );
+});
+
+test('the ledger counts records that a later batch of the same producer and partition has overtaken', () => {
+  const sent = Array.from({ length: 12 }, (_, number) => ({ number, producer: number % 2, partition: number % 3 }));
+  fc.assert(
+    fc.property(fc.shuffledSubarray(sent), (read) => {
+      const ledger = new Ledger(3);
+      for (const each of sent)
+        ledger.sent(each.partition, each.number, { ...each, records: 2, sizeBytes: 1, firstDueMs: 0, intervalMs: 0 });
+      for (const { partition, number } of read) ledger.read(partition, number, 2);
+      const overtaken = read.filter(({ number }, at) => read.slice(0, at).some((each) => each.number === number + 6));
+      assert.equal(ledger.reordered, 2 * overtaken.length);
+    }),
+  );
+});
+
+function partitionsOf(topics: number, perTopic: number) {
+  return Array.from({ length: topics * perTopic }, (_, at) => {
+    return {
+      topic: `t${at % topics}`,
+      topicId: `id${at % topics}`,
+      partition: Math.floor(at / topics),
+      leader: at % 3,
+      startOffset: 0,
+    };
+  });
+}
+
+test('every partition and client has one thread, and clients that divide evenly keep to one topic', () => {
+  const count = integers(1, 12);
+  fc.assert(
+    fc.property(integers(1, 4), count, count, count, count, (topics, perTopic, producers, consumers, maxThreads) => {
+      const all = partitionsOf(topics, perTopic);
+      const threads = assignThreads({ ...defaultWorkload, producers, consumers }, all, maxThreads);
+      const sets = threads.flat();
+      const sorted = (numbers: number[]) => numbers.sort((a, b) => a - b);
+      assert.equal(threads.length, Math.min(maxThreads, all.length, producers, consumers));
+      assert.deepEqual(sorted(sets.flatMap((set) => set.partitions.map((each) => all.indexOf(each)))), [...all.keys()]);
+      assert.deepEqual(sorted(sets.flatMap((set) => set.producers)), [...Array(producers).keys()]);
+      assert.equal(
+        sets.reduce((sum, set) => sum + set.consumers, 0),
+        consumers,
+      );
+      if (producers % topics !== 0 || consumers % topics !== 0) return;
+      for (const set of sets) assert.equal(new Set(set.partitions.map(({ topic }) => topic)).size, 1);
+    }),
+  );
+});
+
+test('a fetch session names only the partitions that advanced, unless the broker has declined it', () => {
+  const positions = partitionsOf(1, 3).map((partition, slot) => ({ slot, partition, offset: 0, highWatermark: 0 }));
+  const session = new LoadFetchSession(1, [...positions], true);
+  const after = (id: number, advanced: typeof positions) => {
+    session.responded(id, advanced, 0);
+    const { sessionId, sessionEpoch, topics } = session.next();
+    return [sessionId, sessionEpoch, topics.flatMap(({ partitions }) => partitions).length];
+  };
+  assert.deepEqual(
+    [after(0, []), after(7, [positions[1]]), after(7, [])],
+    [
+      [0, 0, 3],
+      [7, 1, 1],
+      [7, 2, 0],
+    ],
+  );
+});
+
+test('JSON values are valid, and have the record size', () => {
+  const value = Buffer.from(valueFor({ randomShare: null, isJson: true }, 500, 3));
+  assert.deepEqual([value.length, JSON.parse(String(value)).currency], [500, 'EUR']);
 });

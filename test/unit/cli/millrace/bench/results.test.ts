@@ -56,7 +56,10 @@ test('merging warns about rounds that did not overlap, and refuses runs that do 
 
 test('a comparison judges the later run, and says if the workloads differ', () => {
   const before = file('before', measurement(1000, 100));
-  const verdicts = (after: Measurement) => tablesOf(compared(before, file('after', after)))[0].verdicts;
+  const verdicts = (after: Measurement) =>
+    tablesOf(compared(before, file('after', after)))[0]
+      .verdicts.slice(0, 2)
+      .map(({ verdict }) => verdict);
   assert.deepEqual(verdicts(measurement(2000, 200)), ['worse', 'better']);
   assert.deepEqual(verdicts(measurement(1010, 100)), ['same', 'same']);
   assert.match(compared(before, file('b', { ...measurement(1, 1), workload: 'x' })).warnings[0], /workloads differ/);
@@ -111,4 +114,10 @@ test('a damaged result file is refused with its cause, or can still be shown', (
     }),
     { numRuns: 300 },
   );
+});
+
+test('the page starts with the verdict, which is followed by the charts and then by the tables', () => {
+  const page = pageOf(compared(file('old', measurement(1000, 100)), file('new', measurement(2000, 200))));
+  assert.match(page, /new against old, in \d+ figures: 1 better, 1 worse.*p99 \(ms\) 2\.0× worse.*?<svg/s);
+  assert.ok(page.lastIndexOf('<svg') < page.indexOf('<table'));
 });

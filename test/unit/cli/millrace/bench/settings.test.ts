@@ -99,3 +99,18 @@ test('options that contradict each other are refused', () => {
   assert.throws(() => workloadOf({ topicConfig: ['compression.type=gzip'] }), /compression.type must be producer/);
   assert.throws(() => workloadOf({ payload: 'no-such-file' }), /Cannot read no-such-file/);
 });
+
+test('a workload file with ten million records per second runs at the highest rate', (t) => {
+  const file = join(tempDirFor(t), 'workload.yaml');
+  writeFileSync(file, workloadText.replace('50000', '10000000'));
+  assert.equal(readWorkloadFile(file, true).workload.rate, null);
+});
+
+test('a file of values reads the same with a BOM, CRLF and blank lines', (t) => {
+  const payloadLines = join(tempDirFor(t), 'values');
+  writeFileSync(payloadLines, '\ufeffab\r\n\r\ncdef\r\n');
+  const { payload, recordBytes } = workloadOf({ payloadLines });
+  assert.deepEqual([payload.lines!.map((line) => String(Buffer.from(line))), recordBytes], [['ab', 'cdef'], 3]);
+  writeFileSync(payloadLines, '\n');
+  assert.throws(() => workloadOf({ payloadLines }), /is empty/);
+});

@@ -21,7 +21,7 @@ export class EntryLists {
 }
 
 /** Writes the requests of a part's partitions into its entries. */
-export function writeEntries({ targets, words, base }: FetchPart): void {
+export function writeEntries({ targets, words, base }: Pick<FetchPart, 'targets' | 'words' | 'base'>): void {
   let at = base;
   for (const target of targets) {
     words[at + fetchEntry.row] = target.row;

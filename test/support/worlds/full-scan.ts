@@ -1,17 +1,21 @@
 /**
  * The reference model of fetch sessions: at each response, it evaluates every partition of the session against its
- * replica, and reports those that the ready list has missed. It reads private fields of the shards.
+ * replica, and reports those that the ready list has missed.
  */
+
 import { fetchEntry, fetchEntryWords } from '#engine/base/fetch-entry.ts';
 import type { FetchReader } from '#engine/base/fetch-reader.ts';
 import type { FetchPartition } from '#engine/broker/fetch-partition.ts';
-import type { FetchCall } from '#engine/broker/ports.ts';
+import type { FetchCall, FetchPort } from '#engine/broker/ports.ts';
 import { evaluateEntry } from '#engine/replica/evaluate-entry.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import { descriptorWord } from '#engine/ring/layout.ts';
 import { readEntry, writeEntries } from '#engine/shard/fetch/entry-lists.ts';
+import type { Subscription } from '#engine/shard/fetch/subscriptions.ts';
 import type { Shard } from '#engine/shard/shard.ts';
 import { kind } from '#engine/threads/kinds.ts';
+import type { DescriptorHandler, Mesh } from '#engine/threads/mesh.ts';
+import { privateField } from './private-field.ts';
 
 const compared = [
   'errorCode',
@@ -22,6 +26,7 @@ const compared = [
   'preferredReplica',
 ] as const;
 const words = new Int32Array(fetchEntryWords);
+const meshOf = (shard: Shard): Mesh => privateField(shard, 'mesh');
 
 /** Checks the shards of one node. */
 export class FullScan {
@@ -38,14 +43,15 @@ export class FullScan {
   }
 
   add(shard: Shard): Shard {
-    const { mesh, fetch } = shard;
+    const mesh = meshOf(shard);
+    const fetch = privateField<FetchPort>(shard, 'fetch');
     this.shards[mesh.self] = shard;
     const sendSmall = mesh.sendSmall.bind(mesh);
     mesh.sendSmall = (link, what, first, second, third) => {
       if (what === kind.fetchReady) this.countInFlight(`${link.thread}/${link.epoch}/${first}/${second}`, 1);
       sendSmall(link, what, first, second, third);
     };
-    const onReady = mesh.handlers[kind.fetchReady];
+    const onReady = privateField<DescriptorHandler[]>(mesh, 'handlers')[kind.fetchReady];
     mesh.handle(kind.fetchReady, (link, ring, position) => {
       const at = position + descriptorWord.argument;
       this.countInFlight(`${mesh.self}/${link.epoch}/${ring[at]}/${ring[at + 1]}`, -1);
@@ -71,7 +77,10 @@ export class FullScan {
     for (const cached of session.partitions) {
       let miss: string | undefined;
       if (!ready.has(cached) && (cached.needsVisit || cached.mustBeSent)) miss = 'is not on the ready list';
-      else if (!cached.needsVisit && !this.isAboutToWake(shard, session.subscription.id, cached)) {
+      else if (
+        !cached.needsVisit &&
+        !this.isAboutToWake(meshOf(shard), (session.subscription as Subscription).id, cached)
+      ) {
         miss = this.missIn(this.shards[cached.shard].replicas.peek(cached.row), cached, reader);
       }
       const name = `${cached.topic}-${cached.partition} of reader ${reader.replicaId}`;
@@ -79,10 +88,10 @@ export class FullScan {
     }
   }
 
-  private isAboutToWake({ mesh }: Shard, subscription: number, { shard, watchId }: FetchPartition): boolean {
+  private isAboutToWake(mesh: Mesh, subscription: number, { shard, watchId }: FetchPartition): boolean {
     if (shard === mesh.self) return false;
     const { epoch } = mesh.link(shard);
-    const isReplaced = this.shards[shard].mesh.link(mesh.self).epoch !== epoch;
+    const isReplaced = meshOf(this.shards[shard]).link(mesh.self).epoch !== epoch;
     return isReplaced || this.inFlight.get(`${mesh.self}/${epoch}/${subscription}/${watchId}`)! > 0;
   }
 

@@ -1,28 +1,33 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { FetchSession } from '#engine/broker/fetch-session.ts';
+import type { FollowedEntry } from '#engine/replica/fetcher-partitions.ts';
 import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
+import { privateField } from '../../../../support/worlds/private-field.ts';
 import { allowAll, clusterTopic, ReplicaCluster, withAcls } from '../../../../support/worlds/replica-cluster.ts';
 import { SessionConsumer } from '../../../../support/worlds/session-consumer.ts';
 
 type Visits = Record<string, number>;
 
+const valuesOf = <T>(owner: object, map: string): T[] => [...privateField<Map<unknown, T>>(owner, map).values()];
+
 /** Counts every read of these fields of the objects. */
 function countReads(objects: Iterable<object>, fields: readonly string[], onRead: () => void): number {
-  const values = Symbol();
+  const values = new WeakMap<object, Record<string, unknown>>();
   const accessors = fields.map((field) => ({
-    get() {
+    get(): unknown {
       onRead();
-      return this[values][field];
+      return values.get(this)![field];
     },
     set(value: unknown) {
-      this[values][field] = value;
+      values.get(this)![field] = value;
     },
   }));
   let count = 0;
   for (const object of objects) {
     assert.ok(fields.every((field) => field in object));
-    object[values] = { ...object };
+    values.set(object, { ...object });
     for (const [index, field] of fields.entries()) Object.defineProperty(object, field, accessors[index]);
     count += 1;
   }
@@ -33,7 +38,7 @@ function countReads(objects: Iterable<object>, fields: readonly string[], onRead
 function countVisits(cluster: ReplicaCluster, isChosen: (partition: number) => boolean, expectedCount: number): Visits {
   const [leader, follower] = [1, 2].map((id) => cluster.nodes.get(id)!.shards);
   const sessions = leader
-    .flatMap(({ fetchSessions }) => [...fetchSessions.sessions.values()])
+    .flatMap((shard) => valuesOf<FetchSession>(privateField(shard, 'fetchSessions'), 'sessions'))
     .filter((each) => each.isFetching);
   const inSessions = (privileged: boolean) =>
     sessions
@@ -42,8 +47,8 @@ function countVisits(cluster: ReplicaCluster, isChosen: (partition: number) => b
   const replicasOn = (shards: typeof leader) =>
     shards.flatMap(({ replicas }) => [...replicas.live()]).filter(({ identity }) => isChosen(identity.partition));
   const fetcherEntries = follower
-    .flatMap(({ replication }) => [...replication.fetchers.fetchers.values()])
-    .flatMap(({ partitions }) => [...partitions.entries.values()])
+    .flatMap(({ replication }) => valuesOf<object>(replication.fetchers!, 'fetchers'))
+    .flatMap((fetcher) => valuesOf<FollowedEntry>(privateField(fetcher, 'partitions'), 'entries'))
     .filter(({ followed }) => isChosen(followed.partition));
   const sessionFields = ['row', 'rank', 'hasChanged', 'isOnReadyList', 'records', 'sessionTopic'];
   const places = {

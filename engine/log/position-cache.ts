@@ -7,39 +7,47 @@ const slots = 16;
  * a reader that follows the end, or reads through the log, needs no index.
  */
 export class PositionCache {
-  readonly #offsets = new Float64Array(slots).fill(-1);
-  readonly #positions = new Float64Array(slots);
-  readonly #segments: (Segment | null)[] = new Array(slots).fill(null);
-  #next = 0;
+  /** Pairs of offset and position. Typed arrays would cost each open log two allocations outside the heap. */
+  #pairs: number[] = [];
+  #segments: Segment[] = [];
+  #newest = -1;
   /** Set by `find`. */
   segment: Segment | null = null;
   positionBytes = 0;
 
   remember(offset: number, segment: Segment, positionBytes: number): void {
-    let slot = this.#offsets.indexOf(offset);
+    let slot = this.#slotOf(offset);
     if (slot < 0) {
-      slot = this.#next;
-      this.#next = (slot + 1) % slots;
+      slot = (this.#newest + 1) % slots;
+      this.#newest = slot;
     }
-    this.#offsets[slot] = offset;
-    this.#positions[slot] = positionBytes;
+    this.#pairs[2 * slot] = offset;
+    this.#pairs[2 * slot + 1] = positionBytes;
     this.#segments[slot] = segment;
   }
 
   /** True if the position is known; it is then in `segment` and `positionBytes`. */
   find(offset: number): boolean {
-    const slot = this.#offsets.indexOf(offset);
-    if (slot < 0) return false;
-    const segment = this.#segments[slot];
-    if (segment === null || segment.isGone) return false;
-    this.segment = segment;
-    this.positionBytes = this.#positions[slot];
+    const slot = this.#slotOf(offset);
+    if (slot < 0 || this.#segments[slot].isGone) return false;
+    this.segment = this.#segments[slot];
+    this.positionBytes = this.#pairs[2 * slot + 1];
     return true;
   }
 
   clear(): void {
-    this.#offsets.fill(-1);
-    this.#segments.fill(null);
+    this.#pairs = [];
+    this.#segments = [];
+    this.#newest = -1;
     this.segment = null;
+  }
+
+  /** Searches from the newest entry, which is the one that most readers need. */
+  #slotOf(offset: number): number {
+    for (let age = 0; age < this.#segments.length; age++) {
+      const slot = (this.#newest - age + slots) % slots;
+      if (this.#pairs[2 * slot] === offset) return slot;
+    }
+    return -1;
   }
 }

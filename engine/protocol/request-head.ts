@@ -10,15 +10,17 @@ export interface RequestHead {
   readonly clientId: string | null;
 }
 
+/** All heads of a thread share its memory. */
+const heads = new Writer();
+
 /** What precedes the body of a request on the wire: the size of both, and the header. */
 export function requestHead({ apiKey, version, correlationId, clientId }: RequestHead, bodyBytes: number): Uint8Array {
   const row = apiRow(apiKey);
   assert(row !== undefined, `there is no api with key ${apiKey}`);
-  const writer = new Writer();
+  const writer = heads.next();
   writer.int32(0);
   const fields = { requestApiKey: apiKey, requestApiVersion: version, correlationId, clientId };
   encodeRequestHeader(writer, fields, row.requestHeaderVersion(version));
-  const bytes = writer.toBytes();
-  new DataView(bytes.buffer, bytes.byteOffset).setInt32(0, bytes.length - 4 + bodyBytes);
-  return bytes;
+  writer.patchInt32(0, writer.sizeBytes - 4 + bodyBytes);
+  return writer.toBytes();
 }

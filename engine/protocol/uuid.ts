@@ -29,8 +29,22 @@ const uuidCharacters = 22;
 const scratch = new Uint8Array(uuidCharacters);
 const idBytes = new Uint8Array(16);
 
+/** Recent uuids by their last byte. Fetches repeat the same topic IDs, and a known string is quick to look up in a map. */
+const recentTexts: Uuid[] = new Array(256).fill(reservedUuid.zero);
+const recentBytes = new Uint8Array(256 * 16);
+
 /** The 22 characters of the 16 bytes at `at`, which must exist. */
 export function uuidFromBytes(bytes: Uint8Array, at: number): Uuid {
+  const slot = bytes[at + 15];
+  let same = 0;
+  while (same < 16 && recentBytes[16 * slot + same] === bytes[at + same]) same++;
+  if (same === 16) return recentTexts[slot];
+  for (let i = same; i < 16; i++) recentBytes[16 * slot + i] = bytes[at + i];
+  recentTexts[slot] = encodeUuid(recentBytes, 16 * slot);
+  return recentTexts[slot];
+}
+
+function encodeUuid(bytes: Uint8Array, at: number): Uuid {
   let out = 0;
   for (let i = at; i < at + 15; i += 3) {
     const group = (bytes[i]! << 16) | (bytes[i + 1]! << 8) | bytes[i + 2]!;

@@ -180,7 +180,8 @@ class Connection implements TransportEvents {
   readonly #landing = new Uint8Array(rpcLimits.landingBytes);
   readonly #frames: FrameAssembler;
   #landsInFrame = false;
-  readonly #pending = new Map<number, Call>();
+  /** Oldest first. Their correlation IDs are consecutive, and end before `#correlation`. */
+  readonly #pending: Call[] = [];
   #transport: Transport | null = null;
   #correlation = 0;
   /** Requests may be sent: the connection is made, and this node has authenticated if it must. */
@@ -194,17 +195,16 @@ class Connection implements TransportEvents {
     this.#frames = new FrameAssembler(options.maxResponseBytes, (frame) => this.#received(frame), {
       keptBytes: options.keptResponseBytes,
       // Without a request in flight, incoming bytes are not a response, and the last response may still be in use.
-      isExpected: () => this.#pending.size > 0,
+      isExpected: () => this.#pending.length > 0,
     });
   }
 
   get size(): number {
-    return this.#pending.size;
+    return this.#pending.length;
   }
 
   has(call: Call): boolean {
-    for (const each of this.#pending.values()) if (each === call) return true;
-    return false;
+    return this.#pending.includes(call);
   }
 
   open(): void {
@@ -256,7 +256,7 @@ class Connection implements TransportEvents {
     assert(transport !== null, 'a connection is open before it is written to');
     const correlationId = this.#correlation;
     this.#correlation = (correlationId + 1) & 0x7fffffff;
-    this.#pending.set(correlationId, call);
+    this.#pending.push(call);
     const { apiKey, version, body } = call;
     const { clientId } = this.#options;
     transport.cork();
@@ -273,25 +273,22 @@ class Connection implements TransportEvents {
   }
 
   takePending(): Call[] {
-    const calls = [...this.#pending.values()];
-    this.#pending.clear();
-    return calls;
+    return this.#pending.splice(0);
   }
 
   #received(frame: Uint8Array) {
     if (this.#isOver) return;
-    const [oldest] = this.#pending;
+    const call = this.#pending.at(0);
     const reader = new Reader(frame);
-    const correlationId = reader.int32();
-    if (oldest === undefined || oldest[0] !== correlationId) return this.#fail();
-    const [, call] = oldest;
+    const expectedId = (this.#correlation - this.#pending.length) & 0x7fffffff;
+    if (call === undefined || reader.int32() !== expectedId) return this.#fail();
     try {
       if (apiRow(call.apiKey)?.responseHeaderVersion(call.version) === 1) reader.skipTags();
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       return this.#fail();
     }
-    this.#pending.delete(correlationId);
+    this.#pending.shift();
     const body = frame.subarray(reader.position);
     if (call.isAuthenticationRequest !== true) this.#events.onResponse(call, body);
     else {

@@ -37,7 +37,8 @@ export class BrokerConnection implements LeaderConnection {
   private readonly leader: NodeId;
   private readonly use: ConnectionUse;
   private client: RpcClient | undefined;
-  private address = '';
+  private host = '';
+  private port = -1;
   /** Of the last request. */
   private timeoutMs = 0;
   /** Another request follows the last one, and its response will take the same buffer. */
@@ -64,9 +65,9 @@ export class BrokerConnection implements LeaderConnection {
       return;
     }
     const { host, port } = endpoint;
-    const address = `${host}:${port}`;
-    if (address !== this.address) this.interrupt();
-    this.address = address;
+    if (host !== this.host || port !== this.port) this.interrupt();
+    this.host = host;
+    this.port = port;
     this.timeoutMs = timeoutMs;
     this.isHurried = false;
     this.client ??= new RpcClient({

@@ -56,6 +56,9 @@ export const maintenanceLimits = {
   livePartitions: 4096,
   /** Longer than producers' delivery.timeout.ms, so that a retried batch is recognized as a duplicate. */
   crowdedIdleMs: 130_000,
+  /** With more open partitions than this, their recovery points are published less often, down to every `routineTicks`. */
+  routineChecksPerTick: 200,
+  routineTicks: 20,
   idleCheckMs: 5_000,
   /** Partitions closed in one check: each costs a flush. */
   closesPerCheck: 1024,
@@ -71,11 +74,14 @@ export const maintenanceLimits = {
 export const sleepLimits = {
   /** A fetcher whose partitions all sleep sends a request this often, well within `connections.max.idle.ms`. */
   keepAliveMs: 10_000,
-  /**
-   * Replicas of a shard that are opened at a time although no leader wakes them. Their leaders open theirs too, and a
-   * partition that a producer wakes meanwhile waits behind them.
-   */
+  /** Replicas of a shard that are compared with their leaders at a time, although no client needs them. */
   openedAtOnce: 1024,
+  /** These replicas wait while so many logs are being opened, so that those which clients need do not queue behind them. */
+  backgroundOpens: 32,
+  /** How often these replicas are checked for having caught up, while others wait for their turn. */
+  turnCheckMs: 50,
+  /** How often all open partitions are checked for sleep within the idle time. */
+  checksPerIdleTime: 20,
   /** A replica that still lags after this time no longer keeps the next one waiting. */
   turnMs: 10_000,
   /** Replicas of a shard without a log that join the ISR at a time, as follower and as leader; and in one request. */

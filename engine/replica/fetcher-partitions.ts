@@ -29,6 +29,8 @@ export class FollowedEntry {
   sent: FollowerPosition | undefined = undefined;
   /** Set while the partition is not fetched. */
   backoff: Deadline | undefined = undefined;
+  /** How often the leader has rejected the partition in this epoch. */
+  rejectionCount = 0;
   isChanged = false;
   isRemoved = false;
 

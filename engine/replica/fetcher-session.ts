@@ -41,19 +41,20 @@ export class FetcherSession {
   }
 
   /**
-   * The next request, given the changed entries that are to be fetched, and those that leave the session. Null: there is
-   * nothing to fetch.
+   * The next request, given the changed entries that are to be fetched, and those that leave the session. It waits no
+   * longer than until the next backoff ends. Null: there is nothing to fetch.
    */
   request(
     wanted: readonly FollowedEntry[],
     leaving: readonly FollowedEntry[],
     settings: FetcherSettings,
+    untilResumeMs: number,
     brokerEpoch: number,
   ): Uint8Array | null {
     const isRestarted = leaving.length === this.size;
     if (isRestarted) this.restart();
     if (isRestarted && wanted.length === 0) return null;
-    let { maxWaitMs } = settings;
+    let maxWaitMs = Math.min(settings.maxWaitMs, untilResumeMs);
     const topics: TopicPartitions<Init<FetchPartition>>[] = [];
     for (const entry of wanted) {
       const { topicId, partition, leaderEpoch, log } = entry.followed;

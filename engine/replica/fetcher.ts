@@ -56,6 +56,9 @@ export interface FetcherOptions {
 /** An interruption costs a request that names the whole session, so it needs one change for this many partitions. */
 const partitionsPerInterruptingChange = 64;
 
+/** The backoff of a rejected partition doubles from this up to `replica.fetch.backoff.ms`. */
+const firstRejectionMs = 100;
+
 /** A failed connection is tried again sooner than a partition: usually the broker is just starting. */
 export function failureDelayMs(earlierFailures: number, backoffMs: number): number {
   return Math.min(backoffMs, 20 * 2 ** Math.min(earlierFailures, 10));
@@ -192,10 +195,11 @@ export class Fetcher {
       partitions.markChanged(entry);
       wakeMs = Math.min(wakeMs, nowMs + settings.backoffMs);
     }
-    const body = this.session.request(wanted, leaving, settings, this.options.brokerEpoch());
+    const waitMs = Math.max(1, Math.ceil(wakeMs - nowMs));
+    const body = this.session.request(wanted, leaving, settings, waitMs, this.options.brokerEpoch());
     if (body !== null) this.sendFetch(body, settings);
     else if (wakeMs !== Number.POSITIVE_INFINITY) {
-      this.timer = this.options.clock.schedule(Math.max(1, Math.ceil(wakeMs - nowMs)), () => this.pump());
+      this.timer = this.options.clock.schedule(waitMs, () => this.pump());
     }
   }
 
@@ -332,15 +336,18 @@ export class Fetcher {
       entry.state = 'needsEnd';
       return;
     }
-    this.delay(entry);
-    // A new leader whose metadata lags may reject thousands of partitions at once.
+    // A new leader whose metadata lags may reject thousands of partitions at once, but usually not for long.
+    this.delay(entry, firstRejectionMs * 2 ** entry.rejectionCount++);
     const { topic, partition } = entry.followed;
     const { leader } = this.options;
     this.lines.info(`${topic}-${partition}`, { leader, errorCode: code }, 'a leader rejects fetches of partitions');
   }
 
-  private delay(entry: FollowedEntry): void {
-    this.partitions.backOff(entry, this.options.clock.monotonicMs() + this.options.settings().backoffMs);
+  private delay(entry: FollowedEntry, maxMs = Number.POSITIVE_INFINITY): void {
+    this.partitions.backOff(
+      entry,
+      this.options.clock.monotonicMs() + Math.min(this.options.settings().backoffMs, maxMs),
+    );
   }
 
   private sendOffsets(entries: readonly FollowedEntry[], state: Exclude<FollowedState, 'fetching'>): void {

@@ -75,6 +75,8 @@ export interface FollowedLeader {
    * unclean election the ISR holds only the leader.
    */
   readonly mustHaveCommitted: boolean;
+  /** Called when a response of the leader shows that the replica lacks committed records. */
+  readonly onLag?: (partition: Partition) => void;
 }
 
 /**
@@ -174,6 +176,7 @@ export class FollowedPartition implements FollowedLog {
     partition.log.submit((error) => {
       if (error === null) partition.replication.leaderResponded(this.leaderEpoch, highWatermark, logStartOffset);
       else partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
+      if (partition.replication.lag > 0) this.leader?.onLag?.(partition);
       partition.replicationEnded();
       done(error !== null ? 'failed' : isSound ? 'ok' : 'corrupt');
     });

@@ -321,6 +321,8 @@ export class Partition implements AppendTarget {
     const { leadership } = this;
     if (leadership === null || append.acks !== -1) return 0;
     const isEnough = leadership.isr.length >= leadership.effectiveMinIsr(this.settings.minInsyncReplicas);
+    // After a restart, followers queue to rejoin their ISRs. Those that a producer waits for go first.
+    if (!isEnough) this.sleepState.wake();
     return isEnough ? 0 : errorCode.NOT_ENOUGH_REPLICAS;
   }
 

@@ -56,6 +56,8 @@ export class ShardReplicas implements PartitionSource {
   nowMs = 0;
   /** A partition is idle after this time; set with `nowMs`. */
   idleMs = Number.POSITIVE_INFINITY;
+  /** How many logs are being opened. */
+  openingCount = 0;
   readonly sleepManager: SleepManager | undefined;
   private readonly options: ShardReplicasOptions;
   private readonly partitions = new Map<PartitionRow, Partition>();
@@ -276,6 +278,12 @@ export class ShardReplicas implements PartitionSource {
     if (term.leader !== this.options.nodeId) this.takeRole(partition, term);
   }
 
+  /** Like `wake`, for a replica that a client waits for: its log does not wait for its turn to be recovered. */
+  wakeFirst(row: PartitionRow): void {
+    this.unrecovered.delete(row);
+    this.wake(row);
+  }
+
   private mayOpen(row: PartitionRow): boolean {
     const { metadata, nodeId } = this.options;
     return this.hasStarted(row) && !this.unrecovered.has(row) && metadata.partitions.hasReplica(row, nodeId);
@@ -430,6 +438,11 @@ export class ShardReplicas implements PartitionSource {
     this.partitions.set(row, partition);
     // Retention or a request may open the log before recovery comes to it.
     if (this.unrecovered.delete(row)) partition.whenOpen(() => this.recovered(partition));
+    this.openingCount += 1;
+    partition.whenOpen(() => {
+      this.openingCount -= 1;
+      this.sleepManager?.followers.plan();
+    });
     this.sleepManager?.made(partition);
     const term = metadata.partitions.leaderAndIsrOf(row);
     if (term.leader === this.options.nodeId) partition.lead(term);

@@ -16,6 +16,14 @@ export class OpenQueue {
     return this.waiting.size > 0 && this.running.size < this.max;
   }
 
+  get hasWaiting(): boolean {
+    return this.waiting.size > 0;
+  }
+
+  runningRows(): PartitionRow[] {
+    return [...this.running.keys()];
+  }
+
   /** A row that waits already keeps its place. */
   add(row: PartitionRow): void {
     this.running.delete(row);

@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
+import { sleepLimits } from '../../base/partition-limits.ts';
 import type { WakeListCursor } from '../../protocol/wake-list.ts';
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
@@ -32,6 +33,7 @@ export class SleepManager implements SleepStateHost {
    */
   lastMarkerMs = 0;
   private isChecking = false;
+  private checkedMs = Number.NEGATIVE_INFINITY;
 
   constructor(replicas: ShardReplicas, parts: ShardReplicasOptions, options: SleepOptions) {
     this.replicas = replicas;
@@ -39,7 +41,7 @@ export class SleepManager implements SleepStateHost {
     this.host = parts.host;
     this.options = options;
     this.wakeList = new WakeList(parts.shard, 1 + parts.environment.random.below(0x7ffffffe));
-    this.followers = new SleepingFollowers(replicas, parts.host, options);
+    this.followers = new SleepingFollowers(replicas, parts.host, options, (partition) => this.check(partition));
     this.emptyReplicaJoins = new EmptyReplicaJoins(parts.metadata, parts.host);
   }
 
@@ -139,6 +141,9 @@ export class SleepManager implements SleepStateHost {
 
   private *checkAll(): Generator<void> {
     yield* this.emptyReplicaJoins.checkAll();
+    const { nowMs } = this.replicas;
+    if (nowMs - this.checkedMs < this.idleMs() / sleepLimits.checksPerIdleTime) return;
+    this.checkedMs = nowMs;
     for (const partition of this.replicas.live()) {
       this.check(partition);
       yield;

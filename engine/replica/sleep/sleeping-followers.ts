@@ -36,10 +36,19 @@ export class SleepingFollowers {
   private readonly joining = new OpenQueue(sleepLimits.joinsAtOnce);
   /** Caches the last result, because adjacent partitions mostly have the same replicas and directories. */
   private lastPlace = { replicas: -1, directories: -1, isGone: false };
+  /** Lets an open replica sleep if it may, which also ends its turn. */
+  private readonly check: (partition: Partition) => void;
   private isPlanned = false;
+  private isTurnCheckPlanned = false;
   private isClosed = false;
 
-  constructor(replicas: ShardReplicas, host: ReplicaHost, options: SleepOptions) {
+  constructor(
+    replicas: ShardReplicas,
+    host: ReplicaHost,
+    options: SleepOptions,
+    check: (partition: Partition) => void,
+  ) {
+    this.check = check;
     this.replicas = replicas;
     this.host = host;
     this.options = options;
@@ -58,7 +67,7 @@ export class SleepingFollowers {
     if (isOut && !needsLog) this.joining.add(row);
     else this.joining.remove(row);
     if (this.joining.canBegin) this.plan();
-    return needsLog && this.opening.tryAtOnce(row, this.nowMs);
+    return needsLog && this.tryToOpen(row);
   }
 
   /**
@@ -84,10 +93,10 @@ export class SleepingFollowers {
 
   /** Whether a follower that fetches may stop. */
   maySleep(partition: Partition): boolean {
+    if (!partition.sleepState.isCaughtUpAsFollower) return false;
     const { row } = partition.identity;
     const term = this.replicas.metadata.partitions.leaderAndIsrOf(row);
     if (term.leaderEpoch !== partition.leaderEpoch || !term.isr.includes(this.nodeId)) return false;
-    if (!partition.sleepState.isCaughtUpAsFollower) return false;
     this.endTurn(row);
     const listener = this.leaders.get(term.leader)?.listener;
     return listener?.state === 'listening' && !listener.isOnWakeList(partition.identity);
@@ -117,7 +126,10 @@ export class SleepingFollowers {
       if (epoch === -1) leader.listener.close();
       else leader.listener.begin();
     }
+    this.checkTurns();
     this.opening.expire(this.nowMs - sleepLimits.turnMs);
+    // Neither clients nor a stalled directory may hold up the queue for ever.
+    if (this.opening.canBegin && !this.mayOpen) this.options.slices().run(this.open(sleepLimits.backgroundOpens));
     this.joinAgain(this.nowMs - this.options.settings().backoffMs);
   }
 
@@ -125,6 +137,36 @@ export class SleepingFollowers {
     this.isClosed = true;
     for (const { listener } of this.leaders.values()) listener.close();
     this.leaders.clear();
+  }
+
+  private get mayOpen(): boolean {
+    return this.opening.canBegin && this.replicas.openingCount < sleepLimits.backgroundOpens;
+  }
+
+  /** False: the replica was queued instead. */
+  private tryToOpen(row: PartitionRow): boolean {
+    if (this.replicas.openingCount >= sleepLimits.backgroundOpens) this.opening.add(row);
+    else if (this.opening.tryAtOnce(row, this.nowMs)) return true;
+    this.planTurnCheck();
+    return false;
+  }
+
+  /** The queue moves on only as replicas catch up, so once a second would be too slow. */
+  private planTurnCheck(): void {
+    if (this.isTurnCheckPlanned || !this.opening.hasWaiting || this.isClosed) return;
+    this.isTurnCheckPlanned = true;
+    this.host.clock.schedule(sleepLimits.turnCheckMs, () => {
+      this.isTurnCheckPlanned = false;
+      if (!this.opening.canBegin && !this.isClosed) this.checkTurns();
+      this.planTurnCheck();
+    });
+  }
+
+  private checkTurns(): void {
+    for (const row of this.opening.runningRows()) {
+      const partition = this.replicas.peek(row);
+      if (partition !== undefined) this.check(partition);
+    }
   }
 
   private get nowMs(): number {
@@ -174,11 +216,11 @@ export class SleepingFollowers {
         if (listener.state === 'unserved') options.slices().run(this.wakeAllOf(leader));
         else this.joinAgain(this.nowMs);
       },
-      wakeRequested: (name) => this.ifLedBy(leader, this.rowOf(name), (row) => this.replicas.wake(row)),
+      wakeRequested: (name) => this.ifLedBy(leader, this.rowOf(name), (row) => this.replicas.wakeFirst(row)),
       refused: (name) =>
         this.ifLedBy(leader, this.rowOf(name), (row) => {
           this.joining.remove(row);
-          if (this.opening.tryAtOnce(row, this.nowMs)) this.replicas.wake(row);
+          if (this.tryToOpen(row)) this.replicas.wake(row);
         }),
     });
     this.leaders.set(leader, { listener, epoch: options.brokerEpochOf(leader) });
@@ -217,8 +259,8 @@ export class SleepingFollowers {
   }
 
   /** Schedules the queued work with a short delay, because the current event may add more partitions. */
-  private plan(): void {
-    if (this.isPlanned || !(this.opening.canBegin || this.mayJoin)) return;
+  plan(): void {
+    if (this.isPlanned || !(this.mayOpen || this.mayJoin)) return;
     this.isPlanned = true;
     this.host.clock.schedule(sleepLimits.gatherMs, () => {
       this.options.slices().run(this.beginInSlices(), () => {
@@ -234,14 +276,18 @@ export class SleepingFollowers {
   }
 
   private *beginInSlices(): Generator<void> {
-    while (!this.isClosed && (this.opening.canBegin || this.mayJoin)) {
+    while (!this.isClosed && (this.mayOpen || this.mayJoin)) {
       if (this.mayJoin) this.askToJoin(this.joining.begin(sleepLimits.joinsPerRequest, this.nowMs));
       yield;
-      for (const row of this.opening.begin(sleepLimits.openedAtOnce, this.nowMs)) {
-        if (this.isOwn(row)) this.replicas.wake(row);
-        else this.opening.end(row);
-        yield;
-      }
+      yield* this.open(sleepLimits.backgroundOpens - this.replicas.openingCount);
+    }
+  }
+
+  private *open(count: number): Generator<void> {
+    for (const row of this.opening.begin(count, this.nowMs)) {
+      if (this.isOwn(row)) this.replicas.wake(row);
+      else this.opening.end(row);
+      yield;
     }
   }
 

@@ -26,6 +26,7 @@ export class PartitionMaintenance {
   private nextRetentionMs: number;
   private nextExpiryMs: number;
   private nextFlushCheckMs = 0;
+  private flushCheckCount = 0;
   private nextIdleCheckMs: number;
   /** Retention is going through logs that are not open; the next round waits for its end. */
   private isWalking = false;
@@ -152,12 +153,17 @@ export class PartitionMaintenance {
       this.nextFlushCheckMs = now + Math.min(this.config.number('log.flush.scheduler.interval.ms'), 1000);
       const wallMs = this.clock.wallMs();
       const gauges = { delayedRecords: 0, retryDeadLetters: 0 };
+      const period = Math.min(
+        Math.ceil(this.replicas.liveCount / maintenanceLimits.routineChecksPerTick),
+        maintenanceLimits.routineTicks,
+      );
+      const checksAll = this.flushCheckCount++ % period === 0;
       yield* this.each((partition) => {
         this.flushIfDue(partition, wallMs);
         if (partition.delays === null || partition.role !== 'leader') return;
         gauges.delayedRecords += partition.delays.waitingCount;
         gauges.retryDeadLetters += partition.delays.deadCount;
-      });
+      }, checksAll);
       this.gauges = gauges;
     }
     if (now >= this.nextExpiryMs) {
@@ -170,9 +176,9 @@ export class PartitionMaintenance {
     }
   }
 
-  private *each(action: (partition: Partition) => void): Generator<void> {
+  private *each(action: (partition: Partition) => void, all = true): Generator<void> {
     for (const partition of this.replicas.live()) {
-      if (partition.isOnline && partition.isOpen) action(partition);
+      if ((all || hasTimedWork(partition)) && partition.isOnline && partition.isOpen) action(partition);
       yield;
     }
   }
@@ -269,4 +275,8 @@ export class PartitionMaintenance {
       if (closes >= maintenanceLimits.closesPerCheck || lightCloses >= maintenanceLimits.lightClosesPerCheck) return;
     }
   }
+}
+
+function hasTimedWork({ delays, logConfig }: Partition): boolean {
+  return delays !== null || logConfig.flushMs < Number.MAX_SAFE_INTEGER;
 }

@@ -45,6 +45,9 @@ export class ReplicaFetchers implements Followers {
   private readonly changed = new Set<string>();
   /** Fetchers that stay connected while they have no partitions. */
   private kept = new Set<string>();
+  /** Includes every partition that lags. */
+  private readonly lagging = new Set<PartitionRow>();
+  private readonly onLag = ({ identity }: Partition): void => void this.lagging.add(identity.row);
   private isPokePlanned = false;
   private isClosed = false;
 
@@ -60,7 +63,11 @@ export class ReplicaFetchers implements Followers {
   /** The maximum follower lag: the most committed records that any partition is missing. */
   maxLag(): number {
     let max = 0;
-    for (const { log } of this.following.values()) max = Math.max(max, log.partition.replication.lag);
+    for (const row of this.lagging) {
+      const lag = this.following.get(row)?.log.partition.replication.lag ?? 0;
+      if (lag === 0) this.lagging.delete(row);
+      max = Math.max(max, lag);
+    }
     return max;
   }
 
@@ -78,7 +85,11 @@ export class ReplicaFetchers implements Followers {
     // truncate.
     const hasRefused = known?.leader === leader && known.log.hasRefusedTruncation;
     const mustHaveCommitted = isInIsr || hasRefused;
-    const log = new FollowedPartition(partition, leaderEpoch, this.options.checksum, { id: leader, mustHaveCommitted });
+    const log = new FollowedPartition(partition, leaderEpoch, this.options.checksum, {
+      id: leader,
+      mustHaveCommitted,
+      onLag: this.onLag,
+    });
     log.hasRefusedTruncation = hasRefused;
     const following = { leader, isInIsr, log, group, place };
     this.following.set(row, following);

@@ -24,7 +24,7 @@ kafka_server_brokertopicmetrics_messagesin_total | counter | topic | Records app
 kafka_server_brokertopicmetrics_bytesin_total | counter | topic | Bytes appended, as stored.
 kafka_server_brokertopicmetrics_bytesout_total | counter | topic | Record bytes sent to consumers.
 kafka_server_brokertopicmetrics_totalproducerequests_total | counter | topic | Produce requests, counted once for each partition in them.
-kafka_server_brokertopicmetrics_totalfetchrequests_total | counter | topic | Fetch requests, counted once for each partition in them.
+kafka_server_brokertopicmetrics_totalfetchrequests_total | counter | topic | Fetch requests, counted once for each partition in them, except the idle partitions of a fetch session.
 kafka_server_brokertopicmetrics_failedproducerequests_total | counter | topic | Produce requests that the log rejected, counted once for each partition.
 kafka_server_brokertopicmetrics_failedfetchrequests_total | counter | topic | Fetch requests that failed unexpectedly, counted once for each partition.
 kafka_server_brokertopicmetrics_replicationbytesin_total | counter | | Record bytes replicated from leaders.

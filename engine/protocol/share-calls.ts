@@ -33,6 +33,11 @@ export interface ShareItem {
   readonly topicGeneration: number;
 }
 
+export interface RankedShareItem extends ShareItem {
+  /** Its place in the session's order. */
+  readonly rank: number;
+}
+
 interface OfMember<Item> {
   readonly kind: 'share';
   readonly groupId: string;
@@ -51,11 +56,17 @@ export interface ShareFetchParams {
   /** The first batch is taken however large it is. */
   readonly takesOneBatch: boolean;
   readonly waitMs: number;
+  /** Partitions are served from this rank on, and then from the lowest. */
+  readonly firstRank?: number;
 }
 
 /** The response has a `ShareDelivery` for each item that has records or an error. */
-export interface SharePartitionFetch extends OfMember<ShareItem> {
+export interface SharePartitionFetch extends Omit<OfMember<never>, 'items'> {
   readonly step: 'fetch';
+  /** Names the member's list of partitions. */
+  readonly routesId: number;
+  /** Null if the owner has got that list before. */
+  readonly items: readonly RankedShareItem[] | null;
   /** Unique in the node. */
   readonly fetchId: number;
   readonly params: ShareFetchParams;
@@ -84,7 +95,8 @@ export type SharePartitionRequest =
 
 /** The response to each step. */
 export interface ShareResponses {
-  readonly fetch: readonly ShareDelivery[];
+  /** `unknownRoutes`: the owner no longer has the list, so the request must be repeated with it. */
+  readonly fetch: readonly ShareDelivery[] | 'unknownRoutes';
   readonly stop: null;
   readonly acknowledge: readonly ShareOutcome[];
   readonly giveBack: readonly ShareOutcome[];

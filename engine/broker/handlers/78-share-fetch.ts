@@ -11,7 +11,7 @@ import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { DelayedShareFetch, type Gathered, lockedIn } from '../share/delayed-share-fetch.ts';
 import { openSession } from '../share/open-session.ts';
-import { endSession, giveBack, locateSharePartition, type Placed } from '../share/share-owners.ts';
+import { endSession, giveBack, locateSharePartition } from '../share/share-owners.ts';
 import {
   type Acknowledged,
   acknowledge,
@@ -22,7 +22,8 @@ import {
   namedPartitions,
   ShareResponse,
 } from '../share/share-request.ts';
-import { MemberSession, type PartitionById, type SessionPartition, shareEpoch } from '../share/share-sessions.ts';
+import { routesOf } from '../share/share-routes.ts';
+import { MemberSession, type PartitionById, shareEpoch } from '../share/share-sessions.ts';
 import { throttle } from '../throttle.ts';
 
 /**
@@ -120,27 +121,26 @@ function update({ request, services }: Call, session: MemberSession): boolean {
 
 function fetch(call: Call, session: MemberSession, done: (gathered: Gathered) => void): void {
   const { request, context, services } = call;
-  const { access } = context;
-  const refused: Gathered = new Map();
-  const placed: Placed<SessionPartition>[] = [];
-  for (const about of request.isRenewAck ? [] : session.partitions.values()) {
-    if (about.isForgotten) continue;
-    const place = locateSharePartition(services, about, access);
-    if (typeof place === 'number') refused.set(about, { ...nothing, errorCode: place });
-    else placed.push({ place, about });
-  }
-  const params = paramsOf(call);
-  if (placed.length === 0 || params.maxRecords <= 0 || request.maxBytes <= 0) {
-    done(refused);
+  if (request.isRenewAck) {
+    done(new Map());
     return;
   }
-  // Each fetch begins at another partition, so that a full one does not keep the others waiting.
-  const first = request.shareSessionEpoch % placed.length;
-  const inTurn = first === 0 ? placed : [...placed.slice(first), ...placed.slice(0, first)];
-  new DelayedShareFetch(services, session, inTurn, params, (gathered) => {
-    for (const [about, delivery] of refused) gathered.set(about, delivery);
+  const routes = routesOf(session, context, services);
+  const finish = (gathered: Gathered): void => {
+    for (const [about, code] of routes.refused) gathered.set(about, { ...nothing, errorCode: code });
+    for (const [about, { acquired, errorCode: code }] of gathered) {
+      // The partition has failed or was handed off.
+      if (acquired.length === 0) session.routes = undefined;
+      const isDeleted =
+        code === errorCode.UNKNOWN_TOPIC_OR_PARTITION && services.topics.findByIdUuid(about.topicId) < 0;
+      if (isDeleted) gathered.set(about, { ...nothing, errorCode: errorCode.UNKNOWN_TOPIC_ID });
+    }
     done(gathered);
-  }).begin();
+  };
+  // Each fetch begins at another partition, so that a full one does not keep the others waiting.
+  const params = { ...paramsOf(call), firstRank: request.shareSessionEpoch % routes.placed.length };
+  if (routes.placed.length === 0 || params.maxRecords <= 0 || request.maxBytes <= 0) finish(new Map());
+  else new DelayedShareFetch(services, session, routes, params, finish).begin();
 }
 
 function paramsOf({ request, context, services }: Call): ShareFetchParams {
@@ -200,11 +200,15 @@ function reply(call: Call, session: MemberSession, acknowledged: Map<string, Ack
   };
   let bytes = 0;
   const hasFetched = request.shareSessionEpoch !== shareEpoch.close && request.maxRecords > 0 && request.maxBytes > 0;
-  for (const [key, about] of session.partitions) {
+  const candidates = session.hasUnreported ? session.partitions.values() : gathered.keys();
+  if (hasFetched) session.hasUnreported = false;
+  for (const about of candidates) {
     const delivery =
       gathered.get(about) ?? (hasFetched && about.mustInclude && !about.isForgotten ? nothing : undefined);
     if (delivery === undefined) continue;
     about.mustInclude = delivery.errorCode !== 0;
+    session.hasUnreported ||= about.mustInclude;
+    const key = partitionKey(about.topicId, about.partition);
     add(about, delivery, acknowledged.get(key)?.outcome);
     acknowledged.delete(key);
     bytes += delivery.records.length;

@@ -3,10 +3,10 @@ import { errorCode } from '../../protocol/errors.ts';
 import { acquiredCount, type ShareDelivery, type ShareFetchParams } from '../../protocol/share-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { BrokerServices } from '../services.ts';
-import { byOwner, giveBack, itemOf, type Placed } from './share-owners.ts';
+import { giveBack, itemOf } from './share-owners.ts';
+import type { SharePart, ShareRoutes } from './share-routes.ts';
 import type { Locked, MemberSession, SessionPartition } from './share-sessions.ts';
 
-type Part = readonly [ThreadIndex, readonly Placed<SessionPartition>[]];
 export type Gathered = Map<SessionPartition, ShareDelivery>;
 
 const ofDeadShard = {
@@ -32,7 +32,8 @@ export function lockedIn(gathered: Gathered): Locked[] {
 export class DelayedShareFetch {
   private readonly services: BrokerServices;
   private readonly session: MemberSession;
-  private readonly parts: readonly Part[];
+  private readonly routesId: number;
+  private readonly parts: readonly SharePart[];
   private readonly done: (gathered: Gathered) => void;
   private readonly gathered: Gathered = new Map();
   /** The requests in flight. */
@@ -43,13 +44,15 @@ export class DelayedShareFetch {
   constructor(
     services: BrokerServices,
     session: MemberSession,
-    partitions: readonly Placed<SessionPartition>[],
+    { id, placed, parts }: ShareRoutes,
     params: ShareFetchParams,
     done: (gathered: Gathered) => void,
   ) {
     this.services = services;
     this.session = session;
-    this.parts = [...byOwner(partitions)];
+    this.routesId = id;
+    const first = parts.findIndex(({ owner }) => owner === placed[params.firstRank ?? 0].place.owner);
+    this.parts = [...parts.slice(first), ...parts.slice(0, first)];
     this.params = { ...params, minBytes: Math.ceil(params.minBytes / this.parts.length) };
     this.done = done;
   }
@@ -78,17 +81,33 @@ export class DelayedShareFetch {
     for (const part of this.parts) if (!this.isOver) this.ask(part, this.params, onResponse);
   }
 
-  private ask([owner, placed]: Part, params: ShareFetchParams, onResponse: () => void): void {
+  private ask(part: SharePart, params: ShareFetchParams, onResponse: () => void): void {
+    const { owner, placed } = part;
     const { shares, shard, shards } = this.services;
     const { groupId, memberId } = this.session;
     const asked = { owner, fetchId: shares.sessions.nextFetchId(shard, shards) };
-    const items = placed.map(itemOf);
+    const items = part.isKnownToOwner ? null : placed.map((each) => ({ ...itemOf(each), rank: each.rank }));
+    part.isKnownToOwner = true;
     this.open.push(asked);
     shares.ask(
       owner,
-      { kind: 'share', step: 'fetch', fetchId: asked.fetchId, groupId, memberId, items, params },
+      {
+        kind: 'share',
+        step: 'fetch',
+        fetchId: asked.fetchId,
+        groupId,
+        memberId,
+        routesId: this.routesId,
+        items,
+        params,
+      },
       (response) => {
         this.open.splice(this.open.indexOf(asked), 1);
+        if (response === 'unknownRoutes') {
+          part.isKnownToOwner = false;
+          if (!this.isOver) this.ask(part, params, onResponse);
+          return;
+        }
         const deliveries = response ?? placed.map((_, index) => ({ ...ofDeadShard, index }));
         const into = this.isOver ? new Map() : this.gathered;
         for (const delivery of deliveries) into.set(placed[delivery.index]!.about, delivery);

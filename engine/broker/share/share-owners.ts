@@ -28,7 +28,7 @@ export interface Placed<About> {
   readonly about: About;
 }
 
-export function byOwner<About>(all: readonly Placed<About>[]): Map<ThreadIndex, Placed<About>[]> {
+export function byOwner<Item extends Placed<unknown>>(all: readonly Item[]): Map<ThreadIndex, Item[]> {
   return Map.groupBy(all, ({ place }) => place.owner);
 }
 
@@ -37,7 +37,7 @@ export function itemOf({ place }: Placed<unknown>): ShareItem {
 }
 
 /** The requests that have one result for each partition. */
-type ShareItemsRequest = Extract<SharePartitionRequest, { items: unknown }>;
+type ShareItemsRequest = Extract<SharePartitionRequest, { items: readonly unknown[] }>;
 
 /** Asks all owners at once. `onResponse` gets undefined for the partitions of a shard that died. */
 export function askShareOwners<About, Request extends ShareItemsRequest>(

@@ -1,6 +1,7 @@
 import type { TopicId } from '../../base/brands.ts';
 import { partitionKey } from '../../base/partition-key.ts';
 import type { Acquired } from '../../protocol/share-calls.ts';
+import type { ShareRoutes } from './share-routes.ts';
 
 export const shareEpoch = { open: 0, close: -1 } as const;
 
@@ -35,6 +36,10 @@ export class MemberSession {
   readonly partitions = new Map<string, SessionPartition>();
   /** The sessions that end with the same connection. */
   readonly ofConnection: Set<MemberSession>;
+  /** Undefined after a change of the partitions. */
+  routes: ShareRoutes | undefined;
+  /** Whether a partition may have `mustInclude` set. */
+  hasUnreported = true;
   nextEpoch = 1;
   isOver = false;
   /** Ends the fetch that waits. */
@@ -104,6 +109,8 @@ export class ShareSessions {
       this.partitionCount += 1;
     }
     session.partitions.set(key, { topicId, partition, mustInclude: true, isForgotten: false });
+    session.routes = undefined;
+    session.hasUnreported = true;
     return true;
   }
 
@@ -117,6 +124,7 @@ export class ShareSessions {
   /** `mayHoldLocks`: the partition is led here, so the end of the session must release its records. */
   forget(session: MemberSession, known: SessionPartition, mayHoldLocks: boolean): void {
     known.isForgotten = true;
+    session.routes = undefined;
     if (mayHoldLocks) return;
     session.partitions.delete(partitionKey(known.topicId, known.partition));
     this.partitionCount -= 1;

@@ -25,11 +25,12 @@ import { createInternalTopic } from '../controller/topic-creation.ts';
 import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import { DeadLetterWriter } from './dead-letter-writer.ts';
+import { MemberPartitions } from './member-partitions.ts';
 import { ReadAheads } from './read-ahead.ts';
 import { notLoaded, type ShareHost, SharePartitionLeader } from './share-partition-leader.ts';
 import { ShareReporter } from './share-reporter.ts';
 import { type SettingsSources, ShareSettingsTable } from './share-settings.ts';
-import { FetchQueueEntry, refusedDelivery, WaitingFetch } from './waiting-fetch.ts';
+import { WaitingFetch } from './waiting-fetch.ts';
 
 export interface ShardSharesOptions extends SettingsSources {
   readonly start: ShardStart;
@@ -42,6 +43,12 @@ export interface ShardSharesOptions extends SettingsSources {
   readonly forwarder: Forwarder;
   readonly authentication: RpcAuthentication;
 }
+
+/** A member's watches end after this long without a fetch, before its share partitions would doubt their state. */
+const keepsWatchesMs = 3000;
+
+const memberKey = ({ groupId, memberId }: { groupId: string; memberId: string }): string =>
+  `${groupId.length} ${groupId} ${memberId}`;
 
 /** A shard's part of share groups: the share partitions of the partitions that it leads, and its clients' sessions. */
 export class ShardShares {
@@ -56,6 +63,7 @@ export class ShardShares {
   /** By group and row. */
   private readonly groups = new Map<string, Map<number, SharePartitionLeader>>();
   private readonly fetches = new FreshMap<number, WaitingFetch>();
+  private readonly members = new Map<string, { readonly routesId: number; readonly partitions: MemberPartitions }>();
 
   constructor(options: ShardSharesOptions) {
     const { environment, replicas, states, metrics, requests } = options;
@@ -112,6 +120,7 @@ export class ShardShares {
         });
         break;
       case 'leave':
+        this.forgetMember(memberKey(request));
         this.each(request, respond, (share, _item, done) => share.leave(request.memberId, done));
         break;
       case 'progress':
@@ -129,8 +138,10 @@ export class ShardShares {
   }
 
   tick(): void {
-    if (this.groups.size === 0) return;
     const nowMs = this.clock.monotonicMs();
+    for (const [key, { partitions }] of this.members) {
+      if (partitions.fetch === undefined && nowMs - partitions.lastUsedMs > keepsWatchesMs) this.forgetMember(key);
+    }
     for (const share of this.all()) share.tick(nowMs);
   }
 
@@ -182,27 +193,41 @@ export class ShardShares {
     return share;
   }
 
-  private fetch(request: SharePartitionFetch, respond: (deliveries: ShareResponses['fetch']) => void): () => void {
-    const { fetchId, groupId, memberId, items, params } = request;
+  private fetch(
+    request: SharePartitionFetch,
+    respond: (deliveries: ShareResponses['fetch']) => void,
+  ): (() => void) | undefined {
+    const { fetchId, groupId, memberId, routesId, items, params } = request;
+    const key = memberKey(request);
+    if (items !== null) {
+      this.forgetMember(key);
+      this.members.set(key, { routesId, partitions: new MemberPartitions(items) });
+    }
+    const member = this.members.get(key);
+    if (member?.routesId !== routesId) {
+      respond('unknownRoutes');
+      return undefined;
+    }
+    const { partitions } = member;
+    partitions.fetch?.finish();
     const fetch = new WaitingFetch(memberId, params, this.clock, (deliveries) => {
       this.fetches.delete(fetchId);
+      partitions.end(this.clock.monotonicMs());
       respond(deliveries);
     });
     this.fetches.set(fetchId, fetch);
-    const nowMs = this.clock.monotonicMs();
-    const isHandedOff = (code: number, row: number): boolean =>
-      code === errorCode.NOT_LEADER_OR_FOLLOWER && !this.replicas.owns(row);
-    items.forEach((item, index) => {
+    partitions.begin(fetch, this.clock.monotonicMs(), (item) => {
       const share = this.open(groupId, item);
-      // The partition has been handed off. It gives no records now, and the next fetch goes to its new owner.
-      if (typeof share === 'number') fetch.add(refusedDelivery(index, isHandedOff(share, item.row) ? 0 : share));
-      else {
-        share.join(memberId, nowMs);
-        fetch.entries.push(new FetchQueueEntry(fetch, share, index));
-      }
+      // A partition that has been handed off gives no records now, and the next fetch goes to its new owner.
+      return share === errorCode.NOT_LEADER_OR_FOLLOWER && !this.replicas.owns(item.row) ? 0 : share;
     });
-    fetch.begin();
     return () => fetch.finish();
+  }
+
+  private forgetMember(key: string): void {
+    const member = this.members.get(key);
+    this.members.delete(key);
+    member?.partitions.close();
   }
 
   private each<Item extends ShareItem>(

@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { Timer } from '../../base/clock.ts';
+import { Roster } from '../../base/roster.ts';
 import { noShareCounts, type ShareCounts } from '../../metrics/share-activity.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type Acknowledgement, type Acquired, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
@@ -14,6 +15,7 @@ import { SharePartition } from '../../share-partition/share-partition.ts';
 import { recordState } from '../../share-partition/spans.ts';
 import { DeadLetterSender, type SenderHost } from './dead-letter-sender.ts';
 import { FetchQueue } from './fetch-queue.ts';
+import type { ShareWatch } from './member-partitions.ts';
 import type { ReadAheads } from './read-ahead.ts';
 import { shareReadError } from './read-page.ts';
 import { RecordDispatcher } from './record-dispatcher.ts';
@@ -73,6 +75,7 @@ export class SharePartitionLeader implements FetchSource {
   readonly counts = noShareCounts();
   private readonly host: ShareHost;
   private readonly queue = new FetchQueue();
+  private readonly watches = new Roster<ShareWatch>();
   private readonly settings = (): ShareSettings => this.host.settingsOf(this.key.groupId);
   private readonly countAcknowledged = (type: number, count: number): void => {
     const counter = acknowledgementCounters[type];
@@ -139,6 +142,20 @@ export class SharePartitionLeader implements FetchSource {
     this.queue.join(memberId);
   }
 
+  /** False: the member's next fetch must visit the partition, because it has records or something else to do. */
+  watchIfIdle(watch: ShareWatch, memberId: string): boolean {
+    const { loaded } = this;
+    if (loaded === undefined || this.outcome !== undefined || this.isOpening || !this.queue.has(memberId)) return false;
+    if (loaded.state.isInDoubt || loaded.state.isFailing || loaded.records.nextOffset() < 0 || this.readableBytes() > 0)
+      return false;
+    this.watches.add(watch);
+    return true;
+  }
+
+  unwatch(watch: ShareWatch): void {
+    if (this.watches.delete(watch)) this.lastFetchMs = Math.max(this.lastFetchMs, watch.owner.lastUsedMs);
+  }
+
   offer(entry: FetchQueueEntry): void {
     if (this.outcome !== undefined) {
       entry.fail(this.outcome);
@@ -187,7 +204,7 @@ export class SharePartitionLeader implements FetchSource {
   /** Called about once a second. It also notices changes of the configuration and of the log's start. */
   tick(nowMs: number): void {
     const { loaded, queue } = this;
-    const idleMs = queue.entries.length > 0 ? 0 : nowMs - this.lastFetchMs;
+    const idleMs = queue.entries.length + this.watches.size > 0 ? 0 : nowMs - this.lastFetchMs;
     if (idleMs > keepsMembersMs) queue.forgetMembers();
     if (idleMs > trustsStateMs && loaded !== undefined) loaded.state.isInDoubt = true;
     if (idleMs > keepsBytesMs) loaded?.dispatcher.ahead.clear();
@@ -206,6 +223,7 @@ export class SharePartitionLeader implements FetchSource {
     this.loaded?.letters.close();
     this.loaded?.state.close(outcome);
     for (const entry of [...this.queue.entries]) entry.fail(outcome);
+    this.watches.each((watch) => watch.fire());
   }
 
   /**
@@ -317,6 +335,8 @@ export class SharePartitionLeader implements FetchSource {
       return;
     }
     const { records, state, dispatcher, letters } = loaded;
+    // Every waiting fetch enters the queue before a record is handed out, so members keep their turns.
+    if (this.watches.size > 0 && dispatcher.readableBytes() > 0) this.watches.each((watch) => watch.fire());
     const isCheckLate = state.isInDoubt && this.host.clock.monotonicMs() - state.checkingSinceMs > waitsForCheckMs;
     if (state.isFailing || isCheckLate) queue.settle(false);
     else if (state.isInDoubt && queue.entries.length > 0) state.check();

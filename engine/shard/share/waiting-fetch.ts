@@ -73,7 +73,7 @@ export function refusedDelivery(index: number, errorCode: number, errorMessage: 
 }
 
 /**
- * The part of a ShareFetch that concerns one shard. It waits in the queue of each of its partitions.
+ * The part of a ShareFetch that concerns one shard. It waits in the queue of each of its ready partitions.
  *
  *     waiting -> due -> over
  *
@@ -119,7 +119,9 @@ export class WaitingFetch {
     this.isReady = params.minBytes <= 1;
   }
 
-  begin(): void {
+  /** `hasIdle`: the session has further partitions, which would hand out records if they had any. */
+  begin(hasIdle = false): void {
+    if (hasIdle && this.params.minBytes <= 0) this.isDue = true;
     this.askAll();
     if (!this.isOver && !this.isDue) this.timer = this.clock.schedule(this.params.waitMs, () => this.timeUp());
   }

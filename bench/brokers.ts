@@ -1,8 +1,12 @@
 /** The brokers of a run, started on directories of their own. */
+
 import type { Options } from './options.ts';
 import { formatApache, startApache } from './peer/apache.ts';
 import { logRoot, type NodeFiles, propertiesOf, writeNodeFiles } from './peer/node-properties.ts';
-import { type Counters, canStartOurs, readCounters, startOurs } from './peer/ours.ts';
+import { type Counters, readCounters, startOurs } from './peer/ours.ts';
+import type { Progress } from './progress.ts';
+import type { Figures, Measured } from './report.ts';
+import { measuredRounds } from './rounds.ts';
 import type { Target } from './target.ts';
 
 export interface Broker {
@@ -24,6 +28,22 @@ export async function startBrokers(options: Options, extra: Readonly<Record<stri
   return brokers;
 }
 
+/** Runs a scenario on one node of each broker. */
+export async function overRounds(
+  details: object,
+  properties: Readonly<Record<string, string>>,
+  options: Options,
+  progress: Progress,
+  measure: (target: Target, number: number) => Promise<Figures>,
+): Promise<Measured> {
+  const brokers = await startBrokers(options, properties);
+  const targets = brokers.map(({ target }) => target);
+  return {
+    ...(await measuredRounds(targets, options, progress, measure).finally(() => stopBrokers(brokers))),
+    details,
+  };
+}
+
 /** What a broker is started in beside the usual. */
 export interface Surroundings {
   readonly logDirectories?: number;
@@ -41,7 +61,6 @@ export async function startBroker(
   const properties = { ...propertiesOf(name, options), ...extra };
   const files = await writeNodeFiles(logRoot(options.logRoot), properties, logDirectories);
   if (name === 'ours') {
-    if (!canStartOurs()) throw new Error('there is no bin/millrace.js yet: use --no-ours');
     return { target: await startOurs(files, undefined, env?.(files), undefined, checkout), files };
   }
   formatApache(files);

@@ -27,8 +27,9 @@ export async function generatorRound(
   const target = await connectTarget({ name: bootstrap, bootstrap, topicPrefix: 'bench' });
   try {
     const outcome = await runRound({ generator, signal: new AbortController().signal, tell() {} }, target, plan);
-    const { lost, duplicates } = outcome;
-    if (lost + duplicates > 0) throw new Error(`${lost} records were lost and ${duplicates} duplicated`);
+    const { lost, duplicates, reordered } = outcome;
+    if (lost + duplicates + reordered > 0)
+      throw new Error(`${lost} records were lost, ${duplicates} duplicated and ${reordered} reordered`);
     return outcome;
   } catch (error) {
     await generator[Symbol.asyncDispose]();

@@ -1,7 +1,7 @@
 /** What groups cost: offsets committed a second, and how long many members take until their group is stable. */
 
 import { cpuSeconds } from '../cli/millrace/bench/cluster/process-stats.ts';
-import { startBrokers, stopBrokers } from './brokers.ts';
+import { overRounds } from './brokers.ts';
 import { stableAfterMs } from './load/classic-members.ts';
 import { balancedAfterMs } from './load/consumer-members.ts';
 import { commitFrames, untilCoordinated } from './load/group-client.ts';
@@ -10,7 +10,6 @@ import { createTopic, deleteTopic } from './load/topics.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
 import type { Figures, Measured } from './report.ts';
-import { measuredRounds } from './rounds.ts';
 import type { Target } from './target.ts';
 
 const connections = 4;
@@ -76,20 +75,4 @@ export function runGroup(workload: keyof typeof groupLoads, options: Options, pr
     return isClassic ? { ...time, ...cpu } : { ...cpu, ...time };
   };
   return overRounds({ ...load, members, properties }, properties, options, progress, round);
-}
-
-export async function overRounds(
-  details: Readonly<Record<string, unknown>>,
-  properties: Readonly<Record<string, string>>,
-  options: Options,
-  progress: Progress,
-  measure: (target: Target, number: number) => Promise<Figures>,
-): Promise<Measured> {
-  const brokers = await startBrokers(options, properties);
-  try {
-    const targets = brokers.map(({ target }) => target);
-    return { ...(await measuredRounds(targets, options, progress, measure)), details };
-  } finally {
-    await stopBrokers(brokers);
-  }
 }

@@ -3,58 +3,38 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cpuSeconds } from '../cli/millrace/bench/cluster/process-stats.ts';
-import { startBrokers, stopBrokers } from './brokers.ts';
+import { overRounds } from './brokers.ts';
 import { batchOf } from './load/batches.ts';
 import { outputOf } from './load/run-program.ts';
 import type { Topic } from './load/topic.ts';
-import { createTopic, deleteTopic, fillTopic, names } from './load/topics.ts';
+import { createTopic, deleteTopic, fillTopic } from './load/topics.ts';
 import type { Options } from './options.ts';
 import { classpath, flags, quietLog } from './peer/apache.ts';
 import type { Progress } from './progress.ts';
 import type { Figures, Measured } from './report.ts';
-import { measuredRounds } from './rounds.ts';
 import type { Target } from './target.ts';
 
 /** As in the server.properties that Apache Kafka is shipped with. */
 const quickJoin = { 'group.initial.rebalance.delay.ms': '0' };
 
-const joinGroupKey = 11;
 const recordBytes = 100;
 const warmUpRecords = 200_000;
 /** A round has so many records for each second that it is meant to take: about what the tools move on two cores. */
 const producedASecond = 300_000;
 const consumedASecond = 1_000_000;
 
-export async function runJavaTool(
+export function runJavaTool(
   workload: 'java-produce' | 'java-fetch',
   options: Options,
   progress: Progress,
-): Promise<Measured | null> {
-  const brokers = await startBrokers(options, quickJoin);
-  try {
-    for (const { target } of brokers) {
-      // ConsumerPerformance is always the member of a group.
-      if (workload === 'java-fetch' && !(await names(target.port, joinGroupKey))) {
-        progress.note(`java-fetch is left out: ${target.name} does not name JoinGroup in ApiVersions`);
-        return null;
-      }
-    }
-    const measure = workload === 'java-produce' ? produceRound : fetchRound;
-    const round = async (target: Target, number: number): Promise<Figures> => {
-      const topic = await createTopic(target.port, `java${number}`, options.partitions);
-      try {
-        return await measure(target, topic, options);
-      } finally {
-        await deleteTopic(target.port, topic);
-      }
-    };
-    // Each is long enough for the broker.
-    const times = { ...options, firstRounds: Math.min(1, options.firstRounds) };
-    const targets = brokers.map(({ target }) => target);
-    return { ...(await measuredRounds(targets, times, progress, round)), details: { recordBytes } };
-  } finally {
-    await stopBrokers(brokers);
-  }
+): Promise<Measured> {
+  const measure = workload === 'java-produce' ? produceRound : fetchRound;
+  // These rounds are long, so one that is not counted is enough.
+  const times = { ...options, firstRounds: Math.min(1, options.firstRounds) };
+  return overRounds({ recordBytes }, quickJoin, times, progress, async (target, number) => {
+    const topic = await createTopic(target.port, `java${number}`, options.partitions);
+    return measure(target, topic, options).finally(() => deleteTopic(target.port, topic));
+  });
 }
 
 async function produceRound(target: Target, topic: Topic, options: Options): Promise<Figures> {

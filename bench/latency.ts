@@ -1,23 +1,17 @@
 /** End-to-end latency at a fixed rate, with one producer and one consumer for each partition. */
 import { Histogram } from '../cli/millrace/bench/load/histogram.ts';
-import { startBrokers, stopBrokers } from './brokers.ts';
+import { overRounds } from './brokers.ts';
 import { generatorRound, type RoundTimes } from './generator.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
 import type { Figures, Measured } from './report.ts';
-import { measuredRounds } from './rounds.ts';
 
 const recordBytes = 1000;
 
-export async function runLatency(options: Options, progress: Progress): Promise<Measured> {
-  const brokers = await startBrokers(options);
-  try {
-    const targets = brokers.map(({ target }) => target);
-    const measured = await measuredRounds(targets, options, progress, ({ port }) => latencyRound([port], options));
-    return { ...measured, details: { rate: options.rate, recordBytes } };
-  } finally {
-    await stopBrokers(brokers);
-  }
+export function runLatency(options: Options, progress: Progress): Promise<Measured> {
+  return overRounds({ rate: options.rate, recordBytes }, {}, options, progress, ({ port }) =>
+    latencyRound([port], options),
+  );
 }
 
 export async function latencyRound(

@@ -12,7 +12,7 @@ import type { Options } from './options.ts';
 import { logRoot } from './peer/node-properties.ts';
 import type { Progress } from './progress.ts';
 import type { Figures, Rounds } from './report.ts';
-import { type Measurable, measuredRounds } from './rounds.ts';
+import { joinedRounds, type Measurable, measuredRounds } from './rounds.ts';
 import { startSink } from './sink/sink.ts';
 import type { Target } from './target.ts';
 
@@ -40,13 +40,10 @@ export async function loadRounds(
     (sinkStores): Place => ({ name: 'sink', run: () => sinkRound(load, batch, { ...options, sinkStores }) }),
   );
   const measure = async (place: Place, round: number): Promise<Figures> => figures(await place.run(round), load, batch);
-  const measured = await measuredRounds(brokerPlaces, options, progress, measure, options.sink ? sinks : []);
+  const measured = await measuredRounds([...brokerPlaces, ...(options.sink ? sinks : [])], options, progress, measure);
   if (!options.bothSinks) return measured;
-  // Each round has the plain sink, and then the one that stores.
-  const ofSinks = measured.rounds.filter(({ target }) => target === 'sink');
-  const [rounds, withStoringSink] = [0, 1].map((kind) =>
-    measured.rounds.filter((turn) => turn.target !== 'sink' || ofSinks.indexOf(turn) % 2 === kind),
-  );
+  // The last two sides are the plain sink and the one that stores.
+  const [rounds, withStoringSink] = [-1, -2].map((other) => joinedRounds(measured.bySide.toSpliced(other, 1)).rounds);
   return { ...measured, rounds, withStoringSink };
 }
 
@@ -94,7 +91,7 @@ function framesOf(load: Load, batch: Batch, topic: Topic): Promise<FrameSet> {
 
 function run(target: Target, frames: FrameSet, load: Load, options: Options): Promise<Round> {
   // A load that needs no more memory is limited by time alone; a load at a fixed rate ends by itself.
-  const isKept = options.freshPages || load.partitions > maxWithUsedPages;
+  const isKept = options.freshPages || options.isOnDisk || load.partitions > maxWithUsedPages;
   const isEndless = load.isFetch || !isKept || load.rate > 0 || !Number.isFinite(options.maxGb);
   return runClient(target, frames, {
     connections: load.connections,

@@ -106,7 +106,7 @@ export interface Options {
 }
 
 export const usage = `usage: npm run bench -- [options]            the suite: about twenty minutes
-       npm run bench -- figures [--help]     the main figures of docs/reference/benchmarks.md, with warm brokers: about an hour
+       npm run bench -- figures [--help]     renews the published figures: about an hour
        npm run bench -- against [--help]     \`millrace bench\` on Millrace and Apache Kafka
        npm run bench -- cluster [--help]     clusters of three nodes: produce, latency, fail-over
        npm run bench -- shards [--help]      the cost of fixed loads with 1, 4 and 16 shards: about twelve minutes
@@ -120,8 +120,8 @@ ${Object.entries(axes)
   .join('')}  --only TEXT         what has TEXT in its name; --list says what would be run
   --json              lines of JSON on standard output instead of tables
   --rounds N          rounds of each broker, in turn (7; 5 for points of the short suite), after
-  --first-rounds N    that are not counted (1, in the short suite 2; 4 before the first point), and
-  --warm S            seconds of the load for each broker, and more until three rounds agree within 5 %, before rounds
+  --first-rounds N    that are not counted (1, in the short suite 2; 4 for points), and
+  --warm S            seconds of the load for each broker, and more until three rounds agree within 10%, before rounds
                       count (60 for what is asked for by name and clusters; 0 in suites, and with --first-rounds)
   --no-ours --no-peer --no-sink   leave one out
   --sink-stores       the sink writes what is produced to files, without looking at it, and sends what is fetched from
@@ -137,7 +137,7 @@ ${Object.entries(axes)
   --ballast-gb N      of memory used once and kept from going back to a virtual machine's host (12; 0 for none)
   --log-root DIR      where both brokers keep their logs (memory: for root a file system of its own with large pages,
                       else /dev/shm if there is one)
-  --disk DIR          the same for a directory on a disk; the results have "disk" after their names
+  --disk DIR          a directory on a disk, with the default segments and retention; the results have "disk" after their names
   --property k=v      for both brokers' server.properties; may be repeated
   --shards N          Millrace keeps N shards in use; the results have "shards=N" after their names
   --results FILE      where the lines of JSON are added (results/<host>.jsonl)
@@ -229,6 +229,45 @@ export function readOptions(args: readonly string[], host: string): Options | nu
     shards: values.shards === undefined ? undefined : readCount('--shards', values.shards),
     results: values.results ?? `results/${host}.jsonl`,
   });
+}
+
+/** The options that differ from the usual ones. They become part of a result's name, so that it is kept apart. */
+export function unusual(options: Options): string[] {
+  const { connections, inFlight, members, partitions, acks, threads, gather, sinkStores, freshPages, properties } =
+    options;
+  return [
+    ...(connections === null ? [] : [`connections=${connections}`]),
+    ...(inFlight === null ? [] : [`in-flight=${inFlight}`]),
+    ...(members === null ? [] : [`members=${members}`]),
+    ...(partitions === usual.partitions ? [] : [`partitions=${partitions}`]),
+    ...(acks === usual.acks ? [] : [`acks=${acks}`]),
+    ...(threads === usual.threads ? [] : [`threads=${threads}`]),
+    ...(gather === usual.gather ? [] : [`gather=${gather}`]),
+    ...(sinkStores ? ['sink=stores'] : []),
+    ...(freshPages ? ['pages=fresh'] : []),
+    ...Object.entries(properties).map(([key, value]) => `${key}=${value}`),
+    ...(options.shards === undefined ? [] : [`shards=${options.shards}`]),
+    ...(options.isOnDisk ? ['disk'] : []),
+  ];
+}
+
+/** Separates a command's own options, each of which has a value, from those of the suite. */
+export function takeOptions(args: readonly string[], names: readonly string[]) {
+  const options = Object.fromEntries(names.map((name) => [name, { type: 'string' } as const]));
+  const { tokens } = parseArgs({ args: [...args], options, strict: false, tokens: true });
+  const taken = tokens.flatMap((token) => (token.kind === 'option' && names.includes(token.name) ? [token] : []));
+  const indexes = taken.flatMap(({ index, inlineValue }) => (inlineValue ? [index] : [index, index + 1]));
+  const values: Partial<Record<string, string>> = Object.fromEntries(
+    taken.map(({ name, value = '' }) => [name, value]),
+  );
+  return { values, rest: args.filter((_, index) => !indexes.includes(index)) };
+}
+
+/** Turns some parsed options back into words, to pass them on. */
+export function wordsOf<Values extends object>(values: Values, names: readonly (keyof Values & string)[]): string[] {
+  return names.flatMap((name) =>
+    [values[name] || []].flat().map((value) => (value === true ? `--${name}` : `--${name}=${value}`)),
+  );
 }
 
 /** From the words after `--property`. */

@@ -15,8 +15,8 @@ const usedPages = {
   'log.segment.delete.delay.ms': '0',
 };
 
-/** The same options, with such brokers unless there is a wish for fresh pages. */
+/** The same options, with such brokers unless the logs are on a disk or fresh pages were asked for. */
 export function withUsedPages(options: Options): Options {
-  if (options.freshPages) return options;
+  if (options.freshPages || options.isOnDisk) return options;
   return { ...options, properties: { ...usedPages, ...options.properties } };
 }

@@ -1,10 +1,12 @@
 /** `npm run bench:partitions`: `millrace bench partitions` with the flags of the suite, and its line of results. */
+
 import { hostname, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { readReport } from '../cli/millrace/bench/results/report.ts';
-import { benchBoth, takeFlags } from './against.ts';
-import { readOptions } from './options.ts';
-import { lineOf, type Round, record } from './report.ts';
+import type { SideRound } from '../cli/millrace/bench/results/suite-lines.ts';
+import { benchBoth } from './against.ts';
+import { readCount, readOptions, takeOptions } from './options.ts';
+import { lineOf, record } from './report.ts';
 import { runMain } from './run-main.ts';
 
 const usage = `usage: npm run bench:partitions -- [options]   an alias of \`millrace bench partitions\`
@@ -29,8 +31,8 @@ const storedNames: readonly (readonly [RegExp, string])[] = [
 ];
 
 await runMain(async () => {
-  const { counts, rest } = takeFlags(process.argv.slice(2), ['nodes', 'replicas']);
-  const { nodes = 1, replicas = 1 } = counts;
+  const { values, rest } = takeOptions(process.argv.slice(2), ['nodes', 'replicas']);
+  const [nodes, replicas] = ['nodes', 'replicas'].map((name) => readCount(`--${name}`, values[name] ?? '1'));
   const options = readOptions(['--partitions', '2000000', ...rest], hostname());
   if (options === null) return void process.stdout.write(usage);
   const shape = [`n=${options.partitions}`, ...(nodes === 1 ? [] : [`nodes=${nodes}`, `replicas=${replicas}`])];
@@ -51,7 +53,7 @@ await runMain(async () => {
   process.exitCode = await benchBoth([words], nodes, { ...options, peer: options.peer && nodes === 1, javaMemory });
   if (process.exitCode !== 0) return;
   const measured = readReport(`${out}.json`).measurements.filter(({ name }) => name.startsWith('Life cycle'));
-  const rounds = measured.map(({ cluster, rounds: [{ figures }] }): Round => {
+  const rounds = measured.map(({ cluster, rounds: [{ figures }] }): SideRound => {
     const renamed = Object.entries(figures).map(([name, value]) => {
       return [storedNames.find(([pattern]) => pattern.test(name))?.[1] ?? name, value];
     });

@@ -1,21 +1,18 @@
-/** One line of JSON a run for machines, one table for people. */
+/** What a scenario returns, and its line in the log of results. */
+
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { describeMachine } from '../cli/millrace/bench/cluster/process-stats.ts';
-import { ratio, type Spread, show, spread } from '../cli/millrace/bench/results/figures.ts';
-import { alignColumns } from '../cli/millrace/bench/results/tables.ts';
-import { describeCommit } from './commit.ts';
+import manifest from '#package.json' with { type: 'json' };
+import { describeMachine, fileSystemOf } from '../cli/millrace/bench/cluster/process-stats.ts';
+import { type Spread, spread } from '../cli/millrace/bench/results/figures.ts';
+import type { SideRound, SuiteLine } from '../cli/millrace/bench/results/suite-lines.ts';
+import { describeCommit } from '../test/support/nodes/commit.ts';
 import type { Options } from './options.ts';
+import { logRoot } from './peer/node-properties.ts';
 import type { TargetName } from './target.ts';
 
 /** What a round measured, by the figure's name (with its unit). */
 export type Figures = Readonly<Record<string, number>>;
-
-/** The turn of one side in a round. */
-export interface Round {
-  readonly target: TargetName;
-  readonly figures: Figures;
-}
 
 /** How a broker was warmed before its rounds counted. */
 export interface Warmth {
@@ -27,13 +24,11 @@ export interface Warmth {
 }
 
 export interface Rounds {
-  readonly rounds: readonly Round[];
+  readonly rounds: readonly SideRound[];
   /** Has no side where brokers were not warmed. */
   readonly warmth?: Readonly<Partial<Record<TargetName, Warmth>>>;
-  /** Turns that do not count, because a broker stalled in their round. */
-  readonly stalled?: readonly (Round & { readonly round: number; readonly hasStalled: boolean })[];
   /** Where both sinks were measured: the same rounds with the sink that stores. They are a result of their own. */
-  readonly withStoringSink?: readonly Round[];
+  readonly withStoringSink?: readonly SideRound[];
 }
 
 export interface Measured extends Rounds {
@@ -62,7 +57,7 @@ function summarize(run: RunResult): Summary {
 }
 
 /** The run's line for machines. `suite` is when the whole of it began: all its lines have the same. */
-export function lineOf(run: RunResult, options: Options, suite: string): object {
+export function lineOf(run: RunResult, options: Options, suite: string): SuiteLine {
   const summary = summarize(run);
   const ratios: Record<string, object> = {};
   for (const other of ['peer', 'sink'] as const) {
@@ -74,20 +69,23 @@ export function lineOf(run: RunResult, options: Options, suite: string): object 
   }
   // Local paths say nothing about the measurement, and results are committed.
   const { results: _results, logRoot: _logRoot, ...flags } = options;
-  return {
+  const line = {
     at: new Date().toISOString(),
     suite,
     workload: run.workload,
     ...describeCommit(),
     machine: describeMachine(),
+    version: manifest.version,
+    setup: `logs on ${fileSystemOf(logRoot(options.logRoot))}`,
+    peerName: run.peerName,
     flags,
     ...run.details,
     summary,
     ratios,
     warmth: run.warmth ?? {},
     rounds: run.rounds,
-    stalled: run.stalled,
   };
+  return line;
 }
 
 export function record(line: object, results: string): void {
@@ -95,31 +93,7 @@ export function record(line: object, results: string): void {
   appendFileSync(results, `${JSON.stringify(line)}\n`);
 }
 
-export function tableOf(run: RunResult): string {
-  const summary = summarize(run);
-  const names = [...new Set(Object.values(summary).flatMap((figures) => Object.keys(figures)))];
-  const { ours: oursCold, peer: peerCold } = run.warmth ?? {};
-  const hasCold = (oursCold ?? peerCold) !== undefined;
-  const rows = [['', 'ours', 'peer', 'sink', 'to peer', 'to sink', ...(hasCold ? ['ours cold', 'peer cold'] : [])]];
-  for (const name of names) {
-    const [ours, peer, sink] = (['ours', 'peer', 'sink'] as const).map((target) => summary[target]?.[name]);
-    const cold = hasCold ? [oursCold, peerCold].map((side) => show(side?.cold[name] ?? Number.NaN)) : [];
-    rows.push([name, cell(ours), cell(peer), cell(sink), times(ours, peer), times(ours, sink), ...cold]);
-  }
-  const lines = alignColumns(rows);
-  const stalled = (run.stalled ?? []).map(({ round, target, figures, hasStalled }) => {
-    const all = Object.entries(figures).map(([name, value]) => `${name} ${show(value)}`);
-    return `round ${round + 1} does not count, ${target}${hasStalled ? ' (stalled)' : ''}: ${all.join(', ')}`;
-  });
-  return `\n${run.workload}\n${[...lines, ...stalled].join('\n')}\n`;
-}
-
-function cell(figure: Spread | undefined): string {
-  return figure === undefined ? '' : `${show(figure.median)} (${show(figure.low)}-${show(figure.high)})`;
-}
-
-function times(ours: Spread | undefined, other: Spread | undefined): string {
-  if (ours === undefined || other === undefined) return '';
-  const { median, low, high } = ratio(ours, other);
-  return `${show(median)}x (${show(low)}-${show(high)})`;
+/** The ratio of the medians, and the ratios of opposite quartiles. */
+function ratio(ours: Spread, other: Spread): Omit<Spread, 'rounds'> {
+  return { median: ours.median / other.median, low: ours.low / other.high, high: ours.high / other.low };
 }

@@ -1,8 +1,8 @@
-/** Rounds of a measurement, what is measured in turn. */
-import { inTurn } from '../cli/millrace/bench/scenarios/rounds.ts';
+/** Runs a scenario, which is a function that measures one round, in the rounds of `millrace bench`. */
+import { hasSettled, measureAll, RoundSeries, warmUpAll } from '../cli/millrace/bench/scenarios/rounds.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
-import type { Figures, Round, Rounds, Warmth } from './report.ts';
+import type { Figures, Rounds, Warmth } from './report.ts';
 import type { TargetName } from './target.ts';
 
 /** What is measured, by the name that it has in the results. */
@@ -10,72 +10,65 @@ export interface Measurable {
   readonly name: TargetName;
 }
 
-export type Times = Pick<Options, 'rounds' | 'firstRounds'> & Partial<Pick<Options, 'warmSeconds'>>;
-type Measure<T> = (one: T, round: number) => Promise<Figures>;
+type Times = Pick<Options, 'rounds'> & Partial<Pick<Options, 'firstRounds' | 'warmSeconds'>>;
 
-const roundsThatAgree = 3;
-const widestAgreement = 1.05;
-/** A broker that is not steady after so many times the shortest warm-up is measured as it is. */
-const longestWarmUp = 3;
+/** The first figure of a round decides whether the warm-up is steady. */
+const levelOf = (figures: Figures): number => Object.values(figures)[0];
 
-/**
- * The figures of every round that counts; those before the first, with numbers below zero, only warm up. What is
- * `beside` needs no warmth, and has its turn at the end of each round that counts.
- */
+/** Rounds with negative numbers only warm up. A sink needs none of those. */
 export async function measuredRounds<T extends Measurable>(
   all: readonly T[],
-  times: Times,
+  { rounds, firstRounds = 0, warmSeconds = 0 }: Times,
   progress: Progress,
-  measure: Measure<T>,
-  beside: readonly T[] = [],
+  measure: (one: T, round: number) => Promise<Figures>,
+): Promise<Rounds & { readonly bySide: readonly Rounds[] }> {
+  const series = all.map(
+    (one) =>
+      new RoundSeries({
+        minWarmUpSeconds: one.name === 'sink' ? 0 : warmSeconds,
+        minWarmUpRounds: one.name === 'sink' ? 0 : firstRounds,
+        async run(round: number) {
+          progress.round(one.name, round, rounds);
+          const startMs = performance.now();
+          return { figures: await measure(one, round), seconds: (performance.now() - startMs) / 1000 };
+        },
+        secondsOf: ({ seconds }) => seconds,
+        levelOf: ({ figures }) => levelOf(figures),
+      }),
+  );
+  await warmUpAll(series);
+  await measureAll(series, rounds);
+  const bySide = series.map(
+    ({ measured, warmUp, warmUpRounds }, index): Rounds => ({
+      rounds: measured.map(({ figures }) => ({ target: all[index].name, figures })),
+      warmth: warmUp === undefined ? {} : { [all[index].name]: { ...warmUp, cold: warmUpRounds[0].figures } },
+    }),
+  );
+  return { ...joinedRounds(bySide), bySide };
+}
+
+/** For a scenario of Millrace alone that needs no warm-up. */
+export function ownRounds(
+  { rounds }: Times,
+  progress: Progress,
+  measure: (round: number) => Promise<Figures>,
 ): Promise<Rounds> {
-  const warmth = await warmUp(all, times, progress, measure);
-  const measured: Round[] = [];
-  for (let round = 0; round < times.rounds; round++) {
-    for (const one of [...inTurn(all, round), ...beside]) {
-      progress.round(one.name, round, times.rounds);
-      measured.push({ target: one.name, figures: await measure(one, round) });
-    }
-  }
-  return { rounds: measured, warmth };
+  return measuredRounds([{ name: 'ours' }], { rounds }, progress, (_, round) => measure(round));
 }
 
-/**
- * The first rounds, and then, where `warmSeconds` is not 0, more of them until each broker has worked for so long and
- * its last rounds agree: a Java virtual machine compiles for a minute or more what has become hot. A broker that is
- * warm is idle while the other goes on. The brokers must be fresh, because their first round is kept as first contact.
- */
-export async function warmUp<T extends Measurable>(
-  all: readonly T[],
-  { rounds, firstRounds, warmSeconds = 0 }: Times,
-  progress: Progress,
-  measure: Measure<T>,
-  nowMs: () => number = () => performance.now(),
-): Promise<Partial<Record<TargetName, Warmth>>> {
-  const scenarios = all.map((one) => ({ one, seconds: 0, turns: [] as Figures[] }));
-  const needsMore = ({ seconds, turns }: (typeof scenarios)[number]): boolean => {
-    if (turns.length < firstRounds || seconds < warmSeconds) return true;
-    return !isSteady(turns) && seconds < longestWarmUp * warmSeconds;
+export function joinedRounds(sides: readonly Rounds[]): Rounds {
+  return {
+    rounds: sides.flatMap(({ rounds }) => rounds),
+    warmth: Object.assign({}, ...sides.map(({ warmth }) => warmth)),
   };
-  for (let passed = 0; scenarios.some(needsMore); passed++) {
-    for (const timeline of inTurn(scenarios, passed).filter(needsMore)) {
-      progress.round(timeline.one.name, -1, rounds);
-      const startedMs = nowMs();
-      timeline.turns.push(await measure(timeline.one, -1 - passed));
-      timeline.seconds += (nowMs() - startedMs) / 1000;
-    }
-  }
-  if (warmSeconds === 0) return {};
-  return Object.fromEntries(scenarios.map(({ one, seconds, turns }) => [one.name, warmthOf(turns, seconds)]));
 }
 
-/** `turns`: the rounds that warmed a broker. */
-export function warmthOf(turns: readonly Figures[], seconds: number): Warmth {
-  return { seconds, isSteady: isSteady(turns), cold: turns[0] };
+/** For a warm-up that another program has run. */
+export function warmthOf(rounds: readonly Figures[], seconds: number): Warmth {
+  return { seconds, isSteady: hasSettled(rounds.map(levelOf)), cold: rounds[0] };
 }
 
-/** By the first figure. */
-function isSteady(turns: readonly Figures[]): boolean {
-  const last = turns.slice(-roundsThatAgree).map((figures) => Object.values(figures)[0]);
-  return last.length === roundsThatAgree && Math.max(...last) <= widestAgreement * Math.min(...last);
+/** The brokers that the options ask for. */
+export function sidesOf(options: Options): readonly { readonly name: 'ours' | 'peer' }[] {
+  return (['ours', 'peer'] as const).filter((name) => options[name]).map((name) => ({ name }));
 }

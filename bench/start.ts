@@ -1,9 +1,9 @@
 /** Time from exec to the first response, cold and warm, and memory idle and after load. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { residentMb } from '../cli/millrace/bench/cluster/process-stats.ts';
-import { inTurn } from '../cli/millrace/bench/scenarios/rounds.ts';
 import { startBroker } from './brokers.ts';
 import { produceFrames } from './load/frames.ts';
 import { runClient } from './load/run-client.ts';
@@ -14,13 +14,8 @@ import { logRoot, propertiesOf, writeNodeFiles } from './peer/node-properties.ts
 import { startOurs } from './peer/ours.ts';
 import type { Progress } from './progress.ts';
 import type { Figures, Measured } from './report.ts';
+import { measuredRounds, sidesOf } from './rounds.ts';
 import type { Target } from './target.ts';
-
-const asked = (options: Options, round: number) =>
-  inTurn(
-    (['ours', 'peer'] as const).filter((name) => options[name]),
-    round,
-  );
 
 /** After the first response there is still something to do. */
 const idleMs = 2000;
@@ -30,25 +25,19 @@ const idleMs = 2000;
  * Warm: the same directory and cache again, after a clean stop.
  */
 export async function runStart(options: Options, progress: Progress): Promise<Measured> {
-  const rounds: Measured['rounds'][number][] = [];
-  for (let round = 0; round < options.rounds; round++) {
-    for (const name of asked(options, round)) {
-      progress.round(name, round, options.rounds);
-      const files = await writeNodeFiles(logRoot(options.logRoot), propertiesOf(name, options));
-      const cache = mkdtempSync(join(tmpdir(), 'millrace-compile-cache-'));
-      try {
-        if (name === 'peer') formatApache(files);
-        const start = () => (name === 'ours' ? startOurs(files, cache) : startApache(files));
-        const cold = await timed(start);
-        const warm = await timed(start);
-        rounds.push({ target: name, figures: { 'cold ms': cold, 'warm ms': warm } });
-      } finally {
-        rmSync(cache, { recursive: true, force: true });
-        rmSync(files.directory, { recursive: true, force: true });
-      }
+  const rounds = await measuredRounds(sidesOf(options), { rounds: options.rounds }, progress, async ({ name }) => {
+    const files = await writeNodeFiles(logRoot(options.logRoot), propertiesOf(name, options));
+    const cache = mkdtempSync(join(tmpdir(), 'millrace-compile-cache-'));
+    try {
+      if (name === 'peer') formatApache(files);
+      const start = () => (name === 'ours' ? startOurs(files, cache) : startApache(files));
+      return { 'cold ms': await timed(start), 'warm ms': await timed(start) };
+    } finally {
+      rmSync(cache, { recursive: true, force: true });
+      rmSync(files.directory, { recursive: true, force: true });
     }
-  }
-  return { rounds, details: {} };
+  });
+  return { ...rounds, details: {} };
 }
 
 /** Starts, stops cleanly, and leaves the files. */
@@ -61,24 +50,21 @@ async function timed(start: () => Promise<Target>): Promise<number> {
 }
 
 /** It differs little from one round to the next: few of them will do where the whole suite is to be short. */
-export const memoryRounds = ({ rounds, full, workloads }: Options): number =>
+const memoryRounds = ({ rounds, full, workloads }: Options): number =>
   full || workloads.length > 0 ? rounds : Math.min(rounds, 5);
 
 /** The whole process: idle after a start, after a load of 64 KB batches, and at its highest. */
 export async function runMemory(options: Options, progress: Progress): Promise<Measured> {
-  const rounds: Measured['rounds'][number][] = [];
-  for (let round = 0; round < memoryRounds(options); round++) {
-    for (const name of asked(options, round)) {
-      progress.round(name, round, memoryRounds(options));
+  const rounds = await measuredRounds(
+    sidesOf(options),
+    { rounds: memoryRounds(options) },
+    progress,
+    async ({ name }) => {
       const { target } = await startBroker(name, options);
-      try {
-        rounds.push({ target: name, figures: await memoryRound(target, options) });
-      } finally {
-        await target.stop();
-      }
-    }
-  }
-  return { rounds, details: {} };
+      return memoryRound(target, options).finally(() => target.stop());
+    },
+  );
+  return { ...rounds, details: {} };
 }
 
 async function memoryRound(target: Target, options: Options): Promise<Figures> {

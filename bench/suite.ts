@@ -1,54 +1,53 @@
-/** Runs the steps of a plan, one after the other. What fails is told and passed over; the rest is measured all the same. */
-import { holdMemory } from './ballast.ts';
 import { runCommits, runGroup } from './groups.ts';
 import { runJavaTool } from './java-tools.ts';
 import { runLatency } from './latency.ts';
-import { loadRounds } from './load-rounds.ts';
-import type { Logbook } from './logbook.ts';
-import { loadOf, type Point } from './matrix/points.ts';
-import { refuseMemory } from './memory-disk.ts';
+import { allPoints, loadOf, type Point, pointName, shortPoints } from './matrix/points.ts';
 import { runMicro } from './micro.ts';
-import type { Options, WorkloadName } from './options.ts';
-import { logRoot } from './peer/node-properties.ts';
-import type { Step } from './plan.ts';
+import { longWorkloads, type Options, unusual, usual, type WorkloadName, workloadNames } from './options.ts';
 import type { Progress } from './progress.ts';
 import type { Measured } from './report.ts';
 import { runShare } from './share/share.ts';
-import { SharedBrokers } from './shared-brokers.ts';
 import { runStall } from './stall/stall.ts';
 import { runMemory, runStart } from './start.ts';
-import { runThroughput } from './throughput.ts';
+import type { Step } from './steps.ts';
+import { runLoad, runThroughput } from './throughput.ts';
 import { measureTransactions } from './transactions.ts';
 
-export async function runSteps(steps: readonly Step[], logbook: Logbook): Promise<void> {
-  if (steps.length === 0) return;
-  const { progress } = logbook;
-  for (const { options } of steps) if (options.isOnDisk) refuseMemory(logRoot(options.logRoot));
-  const release = await holdMemory(logRoot(steps[0].options.logRoot), steps[0].options.ballastGb);
-  const shared = new SharedBrokers();
-  try {
-    for (const step of steps) {
-      progress.begin(step.name);
-      const isDone = await logbook.take(step.name, step.options, () => runStep(step, shared, progress));
-      if (!isDone) await shared.stop();
-    }
-  } finally {
-    await shared.stop();
-    release();
-    progress.clear();
-  }
+/** The full suite also measures latency at these rates. */
+const otherRates = [500, 10_000, 20_000];
+
+export function planOf(options: Options): Step[] {
+  const isSuite = options.workloads.length === 0 && options.points.length === 0;
+  const suite = workloadNames.filter((name) => options.full || !longWorkloads.includes(name));
+  const points = isSuite ? (options.full ? allPoints() : shortPoints()) : options.points;
+  return [
+    ...(isSuite ? suite : options.workloads).map((workload) => workloadStep(workload, options)),
+    ...(isSuite && options.full ? otherRates : []).map((rate) => workloadStep('latency', { ...options, rate })),
+    ...points.map((point) => pointStep(point, { ...options, ...options.pointTimes })),
+  ].filter(({ name }) => name.includes(options.only));
 }
 
-async function runStep(step: Step, shared: SharedBrokers, progress: Progress): Promise<Measured | null> {
-  if ('point' in step.what) return runPoint(step.what.point, step.options, shared, progress);
-  await shared.stop();
-  return runWorkload(step.what.workload, step.options, progress);
+function workloadStep(workload: WorkloadName, options: Options): Step {
+  const rate = workload === 'latency' && options.rate !== usual.rate ? [`rate=${options.rate}`] : [];
+  const name = [workload, ...rate, ...unusual(options)].join(' ');
+  return { name, options, measure: (...args) => runWorkload(workload, ...args) };
 }
 
-async function runPoint(point: Point, options: Options, shared: SharedBrokers, progress: Progress): Promise<Measured> {
-  const brokers = await shared.nodes(options, progress);
-  const times = options.warmSeconds > 0 ? options : { ...options, firstRounds: 0 };
-  return { ...(await loadRounds(brokers, loadOf(point), times, progress)), details: { point } };
+function pointStep(point: Point, options: Options): Step {
+  // A point sets these four itself.
+  const others = unusual({
+    ...options,
+    connections: null,
+    inFlight: null,
+    partitions: usual.partitions,
+    acks: usual.acks,
+  });
+  const name = [pointName(point), ...others].join(' ');
+  return {
+    name,
+    options,
+    measure: async (...args) => ({ ...(await runLoad(loadOf(point), ...args)), details: { point } }),
+  };
 }
 
 function runWorkload(workload: WorkloadName, options: Options, progress: Progress): Promise<Measured | null> {

@@ -1,8 +1,9 @@
 /** A broker (or the sink) that a run measures, as a process of its own. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
+import { TestConnection } from '../test/support/clients/test-connection.ts';
 import { endWithUs } from './children.ts';
-import { WireClient } from './load/wire-client.ts';
 
 export type TargetName = 'ours' | 'peer' | 'sink';
 
@@ -12,8 +13,8 @@ export interface Target {
   readonly pid: number;
   /** Milliseconds from the start of the process to its first response to ApiVersions; null for the sink. */
   readonly startMs: number | null;
-  /** Ends it with SIGTERM and returns what it wrote. Its directory is removed unless it is to be kept. */
-  stop(keepFiles?: boolean): Promise<string>;
+  /** Ends it, by default with SIGTERM, and returns what it wrote. Its directory is removed unless it is to be kept. */
+  stop(keepFiles?: boolean, signal?: NodeJS.Signals): Promise<string>;
 }
 
 const keptOutputBytes = 4 * 1024 * 1024;
@@ -54,9 +55,9 @@ export function target(options: Launch, child: ChildProcess, output: () => strin
     port: options.port,
     pid: child.pid ?? -1,
     startMs,
-    async stop(keepFiles = false) {
+    async stop(keepFiles = false, signal = 'SIGTERM') {
       const giveUp = setTimeout(() => child.kill('SIGKILL'), stopTimeoutMs);
-      child.kill('SIGTERM');
+      child.kill(signal);
       await ended;
       clearTimeout(giveUp);
       if (!keepFiles) rmSync(options.directory, { recursive: true, force: true });
@@ -91,9 +92,9 @@ async function untilResponse(child: ChildProcess, port: number, output: () => st
 }
 
 async function respondsTo(port: number): Promise<boolean> {
-  let client: WireClient | undefined;
+  let client: TestConnection | undefined;
   try {
-    client = await WireClient.connect(port);
+    client = await TestConnection.connect(port);
     await client.call(18, 0, {});
     return true;
   } catch (error) {

@@ -22,7 +22,7 @@ const shapes: Partial<Record<WorkloadName, Shape>> = {
   connections: { ...produce, batch: { recordBytes: 100, records: 1 }, connections: 1000, inFlight: 5, rate: 10 },
 };
 
-export async function runThroughput(workload: WorkloadName, options: Options, progress: Progress): Promise<Measured> {
+export function runThroughput(workload: WorkloadName, options: Options, progress: Progress): Promise<Measured> {
   const shape = shapes[workload];
   if (shape === undefined) throw new Error(`${workload} is not a throughput workload`);
   const load: Load = {
@@ -33,6 +33,10 @@ export async function runThroughput(workload: WorkloadName, options: Options, pr
     acks: options.acks,
     topicConfigs: {},
   };
+  return runLoad(load, options, progress);
+}
+
+export async function runLoad(load: Load, options: Options, progress: Progress): Promise<Measured> {
   const brokers = await startBrokers(load.isFetch ? options : withUsedPages(options));
   let counters: Counters | null = null;
   let measured: Rounds;

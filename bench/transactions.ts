@@ -1,11 +1,10 @@
 /** Transactions a second, with one record each, and with a hundred records over ten partitions. */
-import { startBrokers, stopBrokers } from './brokers.ts';
+import { overRounds } from './brokers.ts';
 import { createTopic, deleteTopic } from './load/topics.ts';
 import { runTransactions, type TransactionLoad } from './load/transaction-client.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
 import type { Figures, Measured } from './report.ts';
-import { measuredRounds } from './rounds.ts';
 import type { Target } from './target.ts';
 
 export type TransactionWorkload = 'transactions' | 'transactions-100';
@@ -19,24 +18,18 @@ const shapes: Readonly<Record<TransactionWorkload, Pick<TransactionLoad, 'batch'
   'transactions-100': { batch: { recordBytes, records: 10 }, partitions: 10 },
 };
 
-export async function measureTransactions(
+export function measureTransactions(
   workload: TransactionWorkload,
   options: Options,
   progress: Progress,
 ): Promise<Measured> {
-  const brokers = await startBrokers(options);
-  try {
-    const targets = brokers.map(({ target }) => target);
-    const measured = await measuredRounds(targets, options, progress, (target, round) =>
-      transactionRound(target, workload, `${workload}${round}`, options),
-    );
-    return { ...measured, details: { ...shapes[workload], producers: options.connections ?? usualProducers } };
-  } finally {
-    await stopBrokers(brokers);
-  }
+  const details = { ...shapes[workload], producers: options.connections ?? usualProducers };
+  return overRounds(details, {}, options, progress, (target, round) =>
+    transactionRound(target, workload, `${workload}${round}`, options),
+  );
 }
 
-export async function transactionRound(
+async function transactionRound(
   target: Target,
   workload: TransactionWorkload,
   name: string,

@@ -5,7 +5,7 @@ export interface LayerTable {
   readonly pure: readonly string[];
   /** Folders whose files import each other without a cycle. */
   readonly acyclic: readonly string[];
-  /** Folder → folders that it may import; `engine/*` stands for all of the engine. */
+  /** Folder → folders and single files that it may import; `engine/*` stands for all of the engine. */
   readonly mayImport: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -27,7 +27,7 @@ export function layerViolations(table: LayerTable, paths: readonly string[], rea
         continue;
       }
       const targetLayer = layerOf(target);
-      if (targetLayer !== layer && !isAllowed(allowed, targetLayer)) {
+      if (targetLayer !== layer && !isAllowed(allowed, targetLayer) && !allowed.includes(target)) {
         violations.push(`${path}: ${layer} may not import ${targetLayer} (${specifier})`);
       }
     }

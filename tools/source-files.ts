@@ -22,7 +22,7 @@ export function readSource(path: string): string {
 /** The layer of a file: a subfolder of `engine`, `gateway` or `cli`, or else the first element of its path. */
 export function layerOf(path: string): string {
   const [first = path, second, ...rest] = path.split('/');
-  const hasParts = ['engine', 'gateway', 'cli', 'faults', 'mirror'].includes(first) && rest.length > 0;
+  const hasParts = ['engine', 'gateway', 'cli', 'faults', 'mirror', 'test'].includes(first) && rest.length > 0;
   return hasParts ? `${first}/${second}` : first;
 }
 

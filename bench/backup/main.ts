@@ -1,8 +1,11 @@
 /** `npm run bench:backup`: a backup of 1 GB (`--max-gb`), beside a copy of the same log files as the sink. */
-import { runParts } from '../run-parts.ts';
+import { runParts } from '../steps.ts';
 import { measureBackup } from './speed.ts';
 
-await runParts({
-  'backup-directory': (options, progress) => measureBackup('directory', options, progress),
-  'backup-s3': (options, progress) => measureBackup('s3', options, progress),
-});
+await runParts(
+  {
+    'backup-directory': (options, progress) => measureBackup('directory', options, progress),
+    'backup-s3': (options, progress) => measureBackup('s3', options, progress),
+  },
+  ['--rounds', '3'],
+);

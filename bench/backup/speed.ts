@@ -1,4 +1,5 @@
 /** How fast `millrace backup create` is, from its start to its end, and how fast the store takes the same bytes. */
+
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -14,7 +15,8 @@ import { startS3Server } from '../../test/support/nodes/s3-server.ts';
 import { tempDirFor } from '../../test/support/nodes/temp-dir.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
-import type { Measured } from '../report.ts';
+import type { Figures, Measured } from '../report.ts';
+import { measuredRounds } from '../rounds.ts';
 
 const topic = 'saved';
 const recordBytes = 10_000;
@@ -22,7 +24,7 @@ const program = join(import.meta.dirname, '../../bin/millrace.js');
 
 const isGiven = (flag: string): boolean => process.argv.some((word) => word.split('=')[0] === flag);
 
-/** Three rounds, unless `--rounds` says otherwise. No rounds for S3 where MinIO is missing. */
+/** There are no rounds for S3 if MinIO is missing. */
 export async function measureBackup(kind: 'directory' | 's3', options: Options, progress: Progress): Promise<Measured> {
   await using ends = new AsyncDisposableStack();
   const life = { after: (end: () => void | Promise<void>) => ends.defer(end) };
@@ -41,21 +43,21 @@ export async function measureBackup(kind: 'directory' | 's3', options: Options, 
   const clear = async (): Promise<void> => {
     for (const { key } of await Array.fromAsync(listAll(store, ''))) await store.delete(key);
   };
-  const rounds: Measured['rounds'][number][] = [];
-  const roundCount = isGiven('--rounds') ? options.rounds : 3;
-  for (let round = 0; round < roundCount; round++) {
-    progress.round('sink', round, roundCount);
+  const copy = async (): Promise<Figures> => {
     const startMs = performance.now();
     await inParallel(files, 4, async (name) => void (await store.put(name, fileBody(join(node.directory, name)))));
-    rounds.push({ target: 'sink', figures: { 'MB/s': sizeBytes / 1000 / (performance.now() - startMs) } });
-    await clear();
-    progress.round('ours', round, roundCount);
+    return { 'MB/s': sizeBytes / 1000 / (performance.now() - startMs) };
+  };
+  const backUpTwice = async (): Promise<Figures> => {
     const { ms, peakBytes } = await backUp();
-    const figures = { 'MB/s': sizeBytes / 1000 / ms, 'peak MB': peakBytes / 1e6, 'unchanged ms': (await backUp()).ms };
-    rounds.push({ target: 'ours', figures });
-    await clear();
-  }
-  return { rounds, details: { shape: { kind, sizeBytes, recordBytes, partitions: options.partitions } } };
+    return { 'MB/s': sizeBytes / 1000 / ms, 'peak MB': peakBytes / 1e6, 'unchanged ms': (await backUp()).ms };
+  };
+  const sides = [
+    { name: 'sink', run: copy },
+    { name: 'ours', run: backUpTwice },
+  ] as const;
+  const rounds = await measuredRounds(sides, { rounds: options.rounds }, progress, ({ run }) => run().finally(clear));
+  return { ...rounds, details: { shape: { kind, sizeBytes, recordBytes, partitions: options.partitions } } };
 }
 
 async function fill(bootstrap: string, sizeBytes: number, partitions: number): Promise<void> {

@@ -4,8 +4,8 @@ import type { AlterPartitionReassignmentsResponse } from '../../engine/protocol/
 import type { ListPartitionReassignmentsResponse } from '../../engine/protocol/generated/list-partition-reassignments-response.js';
 import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
 import type { UnregisterBrokerResponse } from '../../engine/protocol/generated/unregister-broker-response.js';
+import { NoResponse } from '../../test/support/clients/cluster-client.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
-import { NoResponse } from '../cluster/cluster-client.ts';
 import { batchOf } from '../load/batches.ts';
 import { createTopic, fillTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';

@@ -1,19 +1,17 @@
 /** Three nodes that are brokers and controllers, of ours or of the peer, with the same properties. */
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterShape } from '../../cli/millrace/cluster/layout.ts';
 import { type PreparedNode, prepareCluster } from '../../cli/millrace/cluster/prepare.ts';
+import { ClusterClient } from '../../test/support/clients/cluster-client.ts';
 import { freeRange } from '../../test/support/nodes/free-port.ts';
 import type { Options } from '../options.ts';
-import { classpath, flags, quietLog } from '../peer/apache.ts';
+import { brokerArgs } from '../peer/apache.ts';
 import { logRoot, propertiesOf } from '../peer/node-properties.ts';
 import { launch, type Target } from '../target.ts';
-import { ClusterClient } from './cluster-client.ts';
 
 export const clusterNodes = 3;
 
-/** As the peer is for one node; three of them have to fit. */
-const heap = ['-Xmx1G', '-Xms256M'];
 const entry = join(import.meta.dirname, '../../bin/millrace.js');
 /** Ports of the nodes, and of their metrics after them. */
 const portsWanted = 100 + 2 * clusterNodes;
@@ -23,14 +21,14 @@ export class BenchCluster {
   readonly nodes: readonly PreparedNode[];
   readonly client: ClusterClient;
   private readonly directory: string;
-  private readonly javaMemory: readonly string[];
+  private readonly javaMemory: readonly string[] | undefined;
   private readonly byNode = new Map<number, Target>();
 
   private constructor(
     name: 'ours' | 'peer',
     directory: string,
     nodes: readonly PreparedNode[],
-    javaMemory: readonly string[],
+    javaMemory: readonly string[] | undefined,
   ) {
     this.javaMemory = javaMemory;
     this.name = name;
@@ -48,9 +46,8 @@ export class BenchCluster {
   ): Promise<BenchCluster> {
     const directory = mkdtempSync(join(logRoot(options.logRoot), 'millrace-bench-'));
     const properties = {
-      // Room for the next round is made by deleting the topic of the last one, and old segments of this one.
+      // Room for the next round is made by deleting the topic of the last one.
       'log.segment.delete.delay.ms': '100',
-      'log.retention.check.interval.ms': '100',
       'log.initial.task.delay.ms': '100',
       'millrace.metrics.listener': '',
       ...propertiesOf(name, options),
@@ -61,7 +58,7 @@ export class BenchCluster {
       asked: { ...shape, basePort: await freeRange(portsWanted) },
       overrides: Object.entries(properties),
     });
-    const cluster = new BenchCluster(name, directory, nodes, options.javaMemory ?? heap);
+    const cluster = new BenchCluster(name, directory, nodes, options.javaMemory);
     try {
       const first = nodes.filter(({ nodeId }) => !later.includes(nodeId));
       await Promise.all(first.map(({ nodeId }) => cluster.startNode(nodeId)));
@@ -94,27 +91,13 @@ export class BenchCluster {
 
   async stop(): Promise<void> {
     this.client.close();
-    // Apache Kafka's brokers wait for minutes if no controller is left to release them.
-    for (const areBrokers of [true, false]) {
-      const nodes = this.nodes.filter(({ isBroker }) => isBroker === areBrokers);
-      await Promise.all(nodes.map(({ nodeId }) => this.byNode.get(nodeId)?.stop(true)));
-    }
+    // The data is thrown away, and a controlled shutdown of all of Apache Kafka's nodes can take minutes.
+    await Promise.all(this.targets.map((target) => target.stop(true, 'SIGKILL')));
     rmSync(this.directory, { recursive: true, force: true });
   }
 
-  private command({ file, directory }: PreparedNode): { readonly command: string; readonly args: readonly string[] } {
+  private command({ file }: PreparedNode): { readonly command: string; readonly args: readonly string[] } {
     if (this.name === 'ours') return { command: process.execPath, args: [entry, file] };
-    const log = `${directory}.log4j2.properties`;
-    writeFileSync(log, quietLog);
-    const args = [
-      ...this.javaMemory,
-      ...flags,
-      `-Dlog4j2.configurationFile=${log}`,
-      '-cp',
-      classpath(),
-      'kafka.Kafka',
-      file,
-    ];
-    return { command: 'java', args };
+    return { command: 'java', args: [...brokerArgs(this.directory, this.javaMemory), file] };
   }
 }

@@ -1,14 +1,10 @@
 /** `npm run bench -- cluster`: three nodes of ours and three of the peer, in turn. */
 import { hostname } from 'node:os';
-import { exitOnSignals } from '../children.ts';
-import { Logbook } from '../logbook.ts';
-import { withMemoryDisk } from '../memory-disk.ts';
-import { type Options, readOptions, usualWarmSeconds } from '../options.ts';
-import { brokersOf, listOf, type Planned, unusual, warmingSeconds } from '../plan.ts';
+import { type Options, readOptions, unusual, usualWarmSeconds } from '../options.ts';
 import type { Figures } from '../report.ts';
-import { measuredRounds } from '../rounds.ts';
-import { SharedBrokers } from '../shared-brokers.ts';
-import type { BenchCluster } from './cluster.ts';
+import { measuredRounds, sidesOf } from '../rounds.ts';
+import { type Measure, runSteps, type Step } from '../steps.ts';
+import { BenchCluster } from './cluster.ts';
 import { catchUp, controllerFailover, leaderFailover } from './failover.ts';
 import { clusterLatencyRound, inFlight, memoryRound, produceRound, usualConnections } from './load.ts';
 
@@ -50,57 +46,30 @@ ${Object.keys(workloads)
 
 export async function clusterCommand(args: readonly string[]): Promise<void> {
   const asked = readOptions(['--warm', String(usualWarmSeconds), ...args], hostname());
-  if (asked === null) {
-    process.stdout.write(usage);
-    return;
-  }
-  await withMemoryDisk(asked, async (options) => {
-    const steps = clusterSteps(options);
-    if (options.list) return void process.stdout.write(listOf(steps));
-    if (steps.length === 0) throw new Error(`nothing has ${options.only} in its name\n${usage}`);
-    exitOnSignals();
-    const logbook = new Logbook();
-    logbook.progress.plan(steps);
-    await runClusters(steps, logbook);
-    logbook.close();
-  });
+  if (asked === null) process.stdout.write(usage);
+  else await runSteps(clusterSteps(asked));
 }
 
-export interface ClusterStep extends Planned {
-  readonly workload: string;
+export function clusterSteps(asked: Options): Step[] {
+  return Object.entries(workloads)
+    .filter(([workload]) => workload.includes(asked.only))
+    .map(([workload, round]) => ({
+      name: [workload, ...unusual(asked)].join(' '),
+      options: isLoad(workload) ? asked : { ...asked, warmSeconds: 0 },
+      measure: onClusters(round),
+    }));
 }
 
-/** Estimates, in seconds. */
-const startSeconds = 12;
-const besideLoadSeconds = 1.5;
-const otherRoundSeconds = 12;
-
-export function clusterSteps(asked: Options): ClusterStep[] {
-  const chosen = Object.keys(workloads).filter((name) => name.includes(asked.only));
-  return chosen.map((workload) => {
-    const options = isLoad(workload) ? asked : { ...asked, warmSeconds: 0 };
-    const each = isLoad(workload) ? options.seconds + options.warmUpSeconds + besideLoadSeconds : otherRoundSeconds;
-    const seconds = brokersOf(options) * (startSeconds + warmingSeconds(options, each) + options.rounds * each);
-    return { workload, name: [workload, ...unusual(options)].join(' '), options, seconds };
-  });
-}
-
-export async function runClusters(steps: readonly ClusterStep[], logbook: Logbook): Promise<void> {
-  const { progress } = logbook;
-  const shared = new SharedBrokers();
-  const details = { shape: { connections: usualConnections, inFlight, replicas: 3 } };
-  try {
-    for (const { workload, name, options } of steps) {
-      progress.begin(name);
-      const round = (cluster: BenchCluster, number: number): Promise<Figures> =>
-        workloads[workload](cluster, `${workload.replaceAll(/[^a-z0-9]/g, '-')}-${number}`, options);
-      const isDone = await logbook.take(name, options, async () => {
-        return { ...(await measuredRounds(await shared.threeNodes(options), options, progress, round)), details };
-      });
-      if (!isDone) await shared.stop();
-    }
-  } finally {
-    progress.clear();
-    await shared.stop();
-  }
+/** Runs a scenario on three nodes of each broker. */
+export function onClusters(round: RunRound): Measure {
+  return async (options, progress) => {
+    await using stack = new AsyncDisposableStack();
+    const clusters: BenchCluster[] = [];
+    for (const { name } of sidesOf(options))
+      clusters.push(stack.adopt(await BenchCluster.start(name, options), (cluster) => cluster.stop()));
+    const rounds = await measuredRounds(clusters, options, progress, (cluster, number) =>
+      round(cluster, `round${number}`, options),
+    );
+    return { ...rounds, details: { shape: { connections: usualConnections, inFlight, replicas: 3 } } };
+  };
 }

@@ -3,11 +3,11 @@ import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CreateTopicsResponse } from '../../engine/protocol/generated/create-topics-response.js';
 import type { ProduceResponse } from '../../engine/protocol/generated/produce-response.js';
+import { type ClusterClient, NoResponse } from '../../test/support/clients/cluster-client.ts';
 import { batchOf } from '../load/batches.ts';
 import type { Topic } from '../load/topic.ts';
 import { deleteTopic } from '../load/topics.ts';
 import type { BenchCluster } from './cluster.ts';
-import { type ClusterClient, NoResponse } from './cluster-client.ts';
 
 const createTopics = { key: 19, version: 7 };
 /** By the topic's id, as the load is. */

@@ -1,5 +1,7 @@
 /** How late a consumer gets delayed records, and whether it gets each once, while a broker is killed and started again. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { percentile } from '../../cli/millrace/bench/results/figures.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { delayHeader } from '../../engine/protocol/delay-headers.ts';
 import { TestCluster } from '../../test/support/nodes/cluster.ts';
@@ -7,6 +9,7 @@ import { until } from '../../test/support/nodes/until.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Measured } from '../report.ts';
+import { ownRounds } from '../rounds.ts';
 
 const topic = 'delayed';
 const recordsPerMinute = 100_000;
@@ -19,19 +22,12 @@ const timeoutMs = 60_000;
 const aimMs = 10;
 
 const nowMs = (): number => performance.timeOrigin + performance.now();
-const isGiven = (flag: string): boolean => process.argv.some((word) => word.split('=')[0] === flag);
 
-/** Three rounds of a minute, unless `--rounds` or `--seconds` say otherwise. */
 export async function measureDelays(nodes: number, options: Options, progress: Progress): Promise<Measured> {
-  const spanMs = isGiven('--seconds') ? options.seconds * 1000 : 60_000;
+  const spanMs = options.seconds * 1000;
   const count = Math.round((recordsPerMinute * spanMs) / 60_000);
-  const roundCount = isGiven('--rounds') ? options.rounds : 3;
-  const rounds: Measured['rounds'][number][] = [];
-  while (rounds.length < roundCount) {
-    progress.round('ours', rounds.length, roundCount);
-    rounds.push({ target: 'ours', figures: await oneRound(nodes, count, spanMs, options) });
-  }
-  return { rounds, details: { shape: { nodes, count, spanMs, recordBytes } } };
+  const rounds = await ownRounds(options, progress, () => oneRound(nodes, count, spanMs, options));
+  return { ...rounds, details: { shape: { nodes, count, spanMs, recordBytes } } };
 }
 
 async function oneRound(nodes: number, count: number, spanMs: number, options: Options): Promise<Figures> {
@@ -61,18 +57,16 @@ async function oneRound(nodes: number, count: number, spanMs: number, options: O
     receive(client, dueMs, firstMs + spanMs),
     restart(),
   ]);
-  const all = Float64Array.from(lateMs.values()).sort();
+  const all = [...lateMs.values()];
   const isBeside = (index: number): boolean => dueMs[index]! < killedMs - aimMs || dueMs[index]! > backMs + afterMs;
-  const beside = Float64Array.from([...lateMs].flatMap(([index, ms]) => (isBeside(index) ? [ms] : []))).sort();
-  const at = (sorted: Float64Array, share: number): number =>
-    sorted[Math.ceil(share * sorted.length) - 1] ?? Number.NaN;
+  const beside = [...lateMs].flatMap(([index, ms]) => (isBeside(index) ? [ms] : []));
   return {
-    'p99 late ms': at(all, 0.99),
-    'p50 late ms': at(all, 0.5),
-    'most late ms': at(all, 1),
-    'p99 late, without the restart ms': at(beside, 0.99),
-    'p99 late in the log ms': at(Float64Array.from(appendedMs).sort(), 0.99),
-    'least late ms': all[0] ?? Number.NaN,
+    'p99 late ms': percentile(all, 99),
+    'p50 late ms': percentile(all, 50),
+    'most late ms': percentile(all, 100),
+    'p99 late, without the restart ms': percentile(beside, 99),
+    'p99 late in the log ms': percentile(appendedMs, 99),
+    'least late ms': percentile(all, 0),
     'more than 10 ms late %': (100 * all.filter((ms) => ms > aimMs).length) / count,
     'restart ms': backMs - killedMs,
     'lost records': count - lateMs.size,

@@ -1,10 +1,11 @@
 /** Members of classic groups. */
+
 import type { HeartbeatResponse } from '../../engine/protocol/generated/heartbeat-response.js';
 import type { JoinGroupResponse } from '../../engine/protocol/generated/join-group-response.js';
 import type { SyncGroupResponse } from '../../engine/protocol/generated/sync-group-response.js';
+import { TestConnection } from '../../test/support/clients/test-connection.ts';
 import { connectAll } from './group-client.ts';
 import { pause, waitTimeoutMs } from './waiting.ts';
-import { WireClient } from './wire-client.ts';
 
 const joinGroup = { key: 11, version: 7 };
 const heartbeat = { key: 12, version: 4 };
@@ -35,13 +36,13 @@ export async function stableAfterMs(port: number, groupIds: readonly string[], c
 }
 
 /** When the group became stable. */
-async function untilStable(groupId: string, clients: readonly WireClient[], beatMs: number): Promise<number> {
+async function untilStable(groupId: string, clients: readonly TestConnection[], beatMs: number): Promise<number> {
   /** For each member, the generation of its assignment. */
   const generations = new Array<number>(clients.length).fill(-1);
   const isStable = () => generations.every((one) => one >= 0 && one === generations[0]);
   const endMs = performance.now() + waitTimeoutMs;
   let stableMs = Number.NaN;
-  const member = async (client: WireClient, index: number): Promise<void> => {
+  const member = async (client: TestConnection, index: number): Promise<void> => {
     let memberId = '';
     while (Number.isNaN(stableMs)) {
       if (performance.now() > endMs) throw new Error(`${groupId} is not stable after ${waitTimeoutMs} ms`);
@@ -70,7 +71,7 @@ export async function longestBeatMs(
   everyMs: number,
   over: Promise<unknown>,
 ): Promise<number> {
-  const client = await WireClient.connect(port);
+  const client = await TestConnection.connect(port);
   try {
     const { memberId } = await join(client, groupId, '');
     const joined = await join(client, groupId, memberId);
@@ -94,14 +95,14 @@ export async function longestBeatMs(
   }
 }
 
-function join(client: WireClient, groupId: string, memberId: string): Promise<JoinGroupResponse> {
+function join(client: TestConnection, groupId: string, memberId: string): Promise<JoinGroupResponse> {
   const protocols = [{ name: 'range', metadata: new Uint8Array(40) }];
   const times = { sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 30_000 };
   const body = { groupId, ...times, memberId, groupInstanceId: null, protocolType: 'consumer', protocols };
   return client.call(joinGroup.key, joinGroup.version, body);
 }
 
-async function sync(client: WireClient, groupId: string, joined: JoinGroupResponse): Promise<number> {
+async function sync(client: TestConnection, groupId: string, joined: JoinGroupResponse): Promise<number> {
   const { generationId, memberId, protocolName, members } = joined;
   const assignments = members.map((one) => ({ memberId: one.memberId, assignment: new Uint8Array(40) }));
   const protocol = { protocolType: 'consumer', protocolName };
@@ -111,7 +112,7 @@ async function sync(client: WireClient, groupId: string, joined: JoinGroupRespon
   return errorCode;
 }
 
-async function beat(client: WireClient, groupId: string, generationId: number, memberId: string): Promise<number> {
+async function beat(client: TestConnection, groupId: string, generationId: number, memberId: string): Promise<number> {
   const body = { groupId, generationId, memberId, groupInstanceId: null };
   return (await client.call<HeartbeatResponse>(heartbeat.key, heartbeat.version, body)).errorCode;
 }

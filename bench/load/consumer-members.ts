@@ -1,9 +1,10 @@
 /** Members of groups of the consumer protocol (KIP-848), with heartbeats as Java's consumer sends them. */
+
 import type { ConsumerGroupHeartbeatResponse } from '../../engine/protocol/generated/consumer-group-heartbeat-response.js';
+import type { TestConnection } from '../../test/support/clients/test-connection.ts';
 import { connectAll } from './group-client.ts';
 import type { Topic } from './topic.ts';
 import { pause, waitTimeoutMs } from './waiting.ts';
-import type { WireClient } from './wire-client.ts';
 
 const consumerGroupHeartbeat = { key: 68, version: 1 };
 
@@ -34,7 +35,7 @@ export async function balancedAfterMs(
 }
 
 /** The members of a group share a connection: no response waits for another one. */
-async function untilBalanced(client: WireClient, topic: Topic, groupId: string, count: number): Promise<number> {
+async function untilBalanced(client: TestConnection, topic: Topic, groupId: string, count: number): Promise<number> {
   const share = topic.partitions / count;
   const members = Array.from({ length: count }, (): Member => {
     return { memberId: crypto.randomUUID(), epoch: 0, partitions: [] };
@@ -62,7 +63,7 @@ async function untilBalanced(client: WireClient, topic: Topic, groupId: string, 
   return balancedMs;
 }
 
-async function beat(client: WireClient, topic: Topic, groupId: string, member: Member) {
+async function beat(client: TestConnection, topic: Topic, groupId: string, member: Member) {
   const { memberId, epoch, partitions } = member;
   const owned = partitions.length === 0 ? [] : [{ topicId: topic.id, partitions }];
   const response = await client.call<ConsumerGroupHeartbeatResponse>(

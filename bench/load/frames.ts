@@ -1,8 +1,8 @@
 /** Requests built before a run, and the responses to them that the sink gives. */
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { type Batch, type BatchShape, batchOf } from './batches.ts';
+import { encodeFrame, encodeResponse } from './encoding.ts';
 import type { Topic } from './topic.ts';
-import { encodeFrame, encodeResponse } from './wire-client.ts';
 
 /** The client holds them all. */
 const maxFrameBytes = 512 * 1024 * 1024;
@@ -76,7 +76,7 @@ export async function multiPartitionFrames(
   return { frames, responses: [], errorAt: acks === 0 ? 0 : whereTheyDiffer(good, bad) };
 }
 
-export function produceFrame(topic: Topic, index: number, records: Uint8Array, acks: number): Promise<Buffer> {
+function produceFrame(topic: Topic, index: number, records: Uint8Array, acks: number): Promise<Buffer> {
   return produceRequest(topic, [{ index, records }], acks);
 }
 

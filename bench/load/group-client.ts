@@ -1,10 +1,12 @@
 /** Clients of groups, and groups without members, which the benchmarks use to commit many offsets. */
+
 import type { FindCoordinatorResponse } from '../../engine/protocol/generated/find-coordinator-response.js';
 import type { OffsetCommitResponse } from '../../engine/protocol/generated/offset-commit-response.js';
+import { TestConnection } from '../../test/support/clients/test-connection.ts';
+import { encodeFrame, encodeResponse } from './encoding.ts';
 import { type FrameSet, whereTheyDiffer } from './frames.ts';
 import type { Topic } from './topic.ts';
 import { pause, waitTimeoutMs } from './waiting.ts';
-import { encodeFrame, encodeResponse, WireClient } from './wire-client.ts';
 
 const offsetCommit = { key: 8, version: 8 };
 const findCoordinator = { key: 10, version: 4 };
@@ -13,11 +15,11 @@ const askAgainMs = 20;
 /** A listener's backlog holds no more, and a broker resets connections beyond it. */
 const connectsAtOnce = 40;
 
-export async function connectAll(port: number, count: number): Promise<WireClient[]> {
-  const clients: WireClient[] = [];
+export async function connectAll(port: number, count: number): Promise<TestConnection[]> {
+  const clients: TestConnection[] = [];
   while (clients.length < count) {
     const some = Array.from({ length: Math.min(count - clients.length, connectsAtOnce) }, () =>
-      WireClient.connect(port),
+      TestConnection.connect(port),
     );
     clients.push(...(await Promise.all(some)));
   }
@@ -47,7 +49,7 @@ export async function commitFrames(topic: Topic, connections: number, groups: re
 
 /** Looks for the coordinators of the groups, which makes the offsets topic, and waits until all take commits. */
 export async function untilCoordinated(port: number, topic: Topic, groups: readonly string[]): Promise<void> {
-  const client = await WireClient.connect(port);
+  const client = await TestConnection.connect(port);
   try {
     await until('the coordinators', async () => {
       const body = { keyType: 0, coordinatorKeys: [...groups] };

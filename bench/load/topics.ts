@@ -1,15 +1,16 @@
 /** Topics of a run: made before it, filled where it reads, deleted after it. */
-import type { ApiVersionsResponse } from '../../engine/protocol/generated/api-versions-response.js';
+
 import type { CreateTopicsResponse } from '../../engine/protocol/generated/create-topics-response.js';
 import type { DeleteTopicsResponse } from '../../engine/protocol/generated/delete-topics-response.js';
 import type { ListOffsetsResponse } from '../../engine/protocol/generated/list-offsets-response.js';
 import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
+import type { ProduceResponse } from '../../engine/protocol/generated/produce-response.js';
+import { inParallel } from '../../operations/backup/in-parallel.ts';
+import { TestConnection } from '../../test/support/clients/test-connection.ts';
 import type { Batch } from './batches.ts';
-import { produceFrame } from './frames.ts';
 import type { Topic } from './topic.ts';
-import { WireClient } from './wire-client.ts';
 
-const apiVersions = { key: 18, version: 0 };
+const produce = { key: 0, version: 13 };
 const createTopics = { key: 19, version: 7 };
 const deleteTopics = { key: 20, version: 6 };
 const metadata = { key: 3, version: 12 };
@@ -23,7 +24,7 @@ export async function createTopic(
   partitions: number,
   configs: Readonly<Record<string, string>> = {},
 ): Promise<Topic> {
-  const client = await WireClient.connect(port);
+  const client = await TestConnection.connect(port);
   try {
     const pairs = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
     const body = {
@@ -41,7 +42,7 @@ export async function createTopic(
   }
 }
 
-async function untilLed(client: WireClient, name: string, partitions: number): Promise<void> {
+async function untilLed(client: TestConnection, name: string, partitions: number): Promise<void> {
   const body = { topics: [{ name }], allowAutoTopicCreation: false, includeTopicAuthorizedOperations: false };
   for (let round = 0; round < 500; round++) {
     const { topics } = await client.call<MetadataResponse>(metadata.key, metadata.version, body);
@@ -53,7 +54,7 @@ async function untilLed(client: WireClient, name: string, partitions: number): P
 }
 
 /** Leaders are named before they serve: asks each partition until it responds. */
-async function untilServed(client: WireClient, name: string, count: number): Promise<void> {
+async function untilServed(client: TestConnection, name: string, count: number): Promise<void> {
   for (let round = 0; round < 500; round++) {
     if ((await latestOffsets(client, name, count)).every((one) => one.errorCode === 0)) return;
     await new Promise((resolve) => setTimeout(resolve, 20));
@@ -61,7 +62,7 @@ async function untilServed(client: WireClient, name: string, count: number): Pro
   throw new Error(`${name} is not served`);
 }
 
-async function latestOffsets(client: WireClient, name: string, count: number) {
+async function latestOffsets(client: TestConnection, name: string, count: number) {
   const partitions = Array.from({ length: count }, (_, partitionIndex) => ({
     partitionIndex,
     currentLeaderEpoch: -1,
@@ -74,7 +75,7 @@ async function latestOffsets(client: WireClient, name: string, count: number) {
 
 /** Throws unless the end offsets of the topic's partitions add up to `expected`. */
 export async function checkRecordCount(port: number, topic: Topic, expected: number): Promise<void> {
-  const client = await WireClient.connect(port);
+  const client = await TestConnection.connect(port);
   try {
     const partitions = await latestOffsets(client, topic.name, topic.partitions);
     const failed = partitions.find(({ errorCode }) => errorCode !== 0);
@@ -87,7 +88,7 @@ export async function checkRecordCount(port: number, topic: Topic, expected: num
 }
 
 export async function deleteTopic(port: number, topic: Topic): Promise<void> {
-  const client = await WireClient.connect(port);
+  const client = await TestConnection.connect(port);
   try {
     const body = { topics: [{ name: null, topicId: topic.id }], timeoutMs: 30_000 };
     const { responses } = await client.call<DeleteTopicsResponse>(deleteTopics.key, deleteTopics.version, body);
@@ -97,46 +98,20 @@ export async function deleteTopic(port: number, topic: Topic): Promise<void> {
   }
 }
 
-/** Writes the batch to each partition several times. Nodes lead the partitions in turn. */
-export async function fillTopic(
-  port: number | readonly number[],
-  topic: Topic,
-  batch: Batch,
-  batches: number,
-): Promise<void> {
-  const ports = typeof port === 'number' ? [port] : port;
-  await Promise.all(ports.map((each, node) => fillOf(each, node, ports.length, topic, batch, batches)));
-}
-
-async function fillOf(
-  port: number,
-  node: number,
-  nodes: number,
-  topic: Topic,
-  batch: Batch,
-  batches: number,
-): Promise<void> {
-  const client = await WireClient.connect(port);
-  try {
-    for (let index = node; index < topic.partitions; index += nodes) {
-      const frame = await produceFrame(topic, index, batch.bytes, -1);
-      for (let at = 0; at < batches; at += 8) {
-        const some = Math.min(8, batches - at);
-        await Promise.all(Array.from({ length: some }, () => client.send(frame)));
-      }
-    }
-  } finally {
-    client.close();
-  }
-}
-
-/** Whether the broker names an API in its response to ApiVersions. */
-export async function names(port: number, apiKey: number): Promise<boolean> {
-  const client = await WireClient.connect(port);
-  try {
-    const { apiKeys } = await client.call<ApiVersionsResponse>(apiVersions.key, apiVersions.version, {});
-    return apiKeys.some((one) => one.apiKey === apiKey);
-  } finally {
-    client.close();
-  }
+/** Writes the batch to each partition several times. */
+export async function fillTopic(port: number, topic: Topic, batch: Batch, batches: number): Promise<void> {
+  const client = await TestConnection.connect(port);
+  const write = async (index: number): Promise<void> => {
+    const topicData = [{ topicId: topic.id, partitionData: [{ index, records: batch.bytes }] }];
+    const { responses } = await client.call<ProduceResponse>(produce.key, produce.version, {
+      acks: -1,
+      timeoutMs: 30_000,
+      topicData,
+    });
+    const [{ errorCode }] = responses[0].partitionResponses;
+    if (errorCode !== 0) throw new Error(`filling ${topic.name}-${index}: error ${errorCode}`);
+  };
+  await inParallel(Array(topic.partitions * batches).keys(), 8, (at) => write(Math.floor(at / batches))).finally(() =>
+    client.close(),
+  );
 }

@@ -1,4 +1,5 @@
 /** Transactional producers: see transactions.c. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,12 +10,13 @@ import type { FindCoordinatorResponse } from '../../engine/protocol/generated/fi
 import type { InitProducerIdResponse } from '../../engine/protocol/generated/init-producer-id-response.js';
 import { batchCrc, computeBatchCrc } from '../../engine/protocol/records/batch-view.ts';
 import { checksum } from '../../native-bindings/checksum.ts';
+import { TestConnection } from '../../test/support/clients/test-connection.ts';
 import { compile } from '../compile.ts';
 import { type BatchShape, transactionalBatch } from './batches.ts';
+import { encodeFrame, encodeResponse } from './encoding.ts';
 import { whereTheyDiffer } from './frames.ts';
 import { runProgram } from './run-program.ts';
 import type { Topic } from './topic.ts';
-import { encodeFrame, encodeResponse, WireClient } from './wire-client.ts';
 
 /** From these versions on, a client need not add partitions, and EndTxn returns its next epoch (KIP-890). */
 const produce = { key: 0, version: 13 };
@@ -80,7 +82,7 @@ export async function runTransactions(
 
 /** Gets a producer id for each transactional id. The first request creates the coordinators' topic. */
 async function startProducers(port: number, name: string, count: number): Promise<Producer[]> {
-  const client = await WireClient.connect(port);
+  const client = await TestConnection.connect(port);
   try {
     const ids = Array.from({ length: count }, (_, index) => `${name}-${index}`);
     await untilCodeIs0('the coordinators', async () => {

@@ -2,12 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuSeconds } from '../../cli/millrace/bench/cluster/process-stats.ts';
 import { until } from '../../test/support/nodes/until.ts';
-import { holdMemory } from '../ballast.ts';
 import { batchOf } from '../load/batches.ts';
 import type { Topic } from '../load/topic.ts';
 import { createTopic, fillTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';
-import { logRoot } from '../peer/node-properties.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Measured } from '../report.ts';
 import { measuredRounds } from '../rounds.ts';
@@ -69,8 +67,6 @@ async function measureRound(source: Site, side: Side, bytes: number): Promise<Fi
 export async function measureCopying(given: Options, progress: Progress): Promise<Measured> {
   // The deleted records of one round make room for the next.
   const options = { ...given, properties: { 'log.retention.check.interval.ms': '500', ...given.properties } };
-  using ends = new DisposableStack();
-  ends.defer(await holdMemory(logRoot(options.logRoot), options.ballastGb));
   await using source = await startSite('peer', options);
   await using mirrored = await startSite('ours', options);
   await using target = await startSite('ours', options);

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { percentile } from '../../cli/millrace/bench/results/figures.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import type { Figures } from '../report.ts';
@@ -37,6 +38,6 @@ export async function mirrorLatency(
   };
   await Promise.all([write(), read()]);
   // A record can arrive before its acknowledgement does.
-  const sorted = readMs.map((atMs, index) => Math.max(0, atMs - acknowledgedMs[index]!)).sort();
-  return { 'p50 ms': sorted[Math.floor(count * 0.5)]!, 'p99 ms': sorted[Math.floor(count * 0.99)]! };
+  const timesMs = readMs.map((atMs, index) => Math.max(0, atMs - acknowledgedMs[index]!));
+  return { 'p50 ms': percentile(timesMs, 50), 'p99 ms': percentile(timesMs, 99) };
 }

@@ -1,5 +1,5 @@
 /** `npm run bench:mirror`: a mirror beside MirrorMaker 2, which is the peer here, and with 100,000 partitions. */
-import { runParts } from '../run-parts.ts';
+import { runParts } from '../steps.ts';
 import { measureCopying } from './copying.ts';
 import { measurePartitions } from './partitions.ts';
 

@@ -1,17 +1,13 @@
 /** `npm run bench:openmessaging`: the OpenMessaging benchmark with its own driver for Kafka, at both programs in turn. */
 import { hostname, tmpdir } from 'node:os';
 import { parseArgs } from 'node:util';
-import { inTurn } from '../../cli/millrace/bench/scenarios/rounds.ts';
-import { holdMemory } from '../ballast.ts';
-import { exitOnSignals } from '../children.ts';
-import { Logbook } from '../logbook.ts';
-import { placesOf, refuseMemory, withMemoryDisk } from '../memory-disk.ts';
-import { type Options, readOptions } from '../options.ts';
-import { logRoot } from '../peer/node-properties.ts';
-import { brokersOf, listOf, type Planned, unusual } from '../plan.ts';
-import type { Measured, Round, Warmth } from '../report.ts';
+import { placesOf } from '../memory-disk.ts';
+import { type Options, readOptions, unusual, wordsOf } from '../options.ts';
+import type { Progress } from '../progress.ts';
+import type { Measured, Warmth } from '../report.ts';
+import { measuredRounds, sidesOf } from '../rounds.ts';
 import { runMain } from '../run-main.ts';
-import { namesOf } from '../shared-brokers.ts';
+import { runSteps, type Step } from '../steps.ts';
 import { type Benchmark, findBenchmark } from './installation.ts';
 import { runTrial, type Trial } from './run.ts';
 
@@ -19,7 +15,7 @@ import { runTrial, type Trial } from './run.ts';
 const usualPairs = ['max-rate-1-topic-16-partitions-1kb:kafka-throughput', '1-topic-16-partitions-1kb:kafka-latency'];
 
 const usage = `usage: npm run bench:openmessaging -- --source DIR [options]   needs Java; about half an hour
-  --list               what would be run, and about how long it takes
+  --list               what would be run
   --workload W:D       a file of its workloads/ and one of its driver-kafka/, without .yaml; may be repeated. By default
 ${usualPairs.map((pair) => `                         ${pair}\n`).join('')}  --on memory|disk     only there
   --disk DIR           a directory on a disk (${tmpdir()})
@@ -30,13 +26,6 @@ ${usualPairs.map((pair) => `                         ${pair}\n`).join('')}  --on
   --source DIR         the unpacked binary distribution of the benchmark, with lib/, workloads/ and driver-kafka/
   --no-ours --no-peer --ballast-gb N --results FILE   as of \`npm run bench\`
 `;
-
-/** An estimate, for brokers and benchmark to start and to end. */
-const besideSeconds = 25;
-
-interface TrialStep extends Planned {
-  readonly trial: Trial;
-}
 
 await runMain(async () => {
   const { values } = parseArgs({
@@ -66,54 +55,36 @@ await runMain(async () => {
   };
   const rate = values.rate === undefined ? null : whole('rate', 1);
   const shape = { nodes: whole('nodes', 1), warmMinutes: whole('warm-minutes', 0), minutes: whole('minutes', 1), rate };
-  const given = [
-    ...(['rounds', 'ballast-gb', 'results'] as const).flatMap((flag) => [`--${flag}`, values[flag]]),
-    ...(['no-ours', 'no-peer'] as const).filter((flag) => values[flag]).map((flag) => `--${flag}`),
-  ];
+  const given = wordsOf(values, ['rounds', 'ballast-gb', 'results', 'no-ours', 'no-peer', 'list']);
+  // A missing installation fails the command, not each of its steps.
+  if (!values.list) findBenchmark(values.source);
   const steps = placesOf(values.on).flatMap((place) => {
     const options = readOptions([...given, ...(place === 'disk' ? ['--disk', values.disk] : [])], hostname())!;
-    return values.workload.map((pair) => stepOf(pair, shape, options));
+    return values.workload.map((pair) => stepOf(pair, shape, options, values.source));
   });
-  if (values.list) return void process.stdout.write(listOf(steps));
-  if (values.on !== 'memory') refuseMemory(values.disk);
-  exitOnSignals();
-  await runAll(steps, findBenchmark(values.source));
+  await runSteps(steps);
 });
 
-function stepOf(pair: string, shape: Omit<Trial, 'workload' | 'driver'>, options: Options): TrialStep {
+function stepOf(pair: string, shape: Omit<Trial, 'workload' | 'driver'>, options: Options, source?: string): Step {
   const [workload, driver] = pair.split(':');
   if (driver === undefined) throw new Error(`--workload takes WORKLOAD:DRIVER, such as ${usualPairs[0]}`);
-  const { nodes, rate, warmMinutes, minutes } = shape;
+  const { nodes, rate } = shape;
   const besides = [...(nodes === 1 ? [] : [`nodes=${nodes}`]), ...(rate === null ? [] : [`rate=${rate}`])];
   const name = ['openmessaging', workload, driver, ...besides, ...unusual(options)].join(' ');
-  const seconds = options.rounds * brokersOf(options) * (60 * (warmMinutes + minutes) + besideSeconds);
-  return { name, options, seconds, trial: { workload, driver, ...shape } };
+  return {
+    name,
+    options,
+    measure: (...args) => measure({ workload, driver, ...shape }, findBenchmark(source), ...args),
+  };
 }
 
-async function runAll(steps: readonly TrialStep[], benchmark: Benchmark): Promise<void> {
-  const logbook = new Logbook();
-  logbook.progress.plan(steps);
-  for (const step of steps) {
-    logbook.progress.begin(step.name);
-    await withMemoryDisk(step.options, async (options) => {
-      const release = await holdMemory(logRoot(options.logRoot), options.ballastGb);
-      await logbook.take(step.name, options, () => measure(step.trial, benchmark, options));
-      release();
-    });
-  }
-  logbook.close();
-}
-
-async function measure(trial: Trial, benchmark: Benchmark, options: Options): Promise<Measured> {
-  const rounds: Round[] = [];
+async function measure(trial: Trial, benchmark: Benchmark, options: Options, progress: Progress): Promise<Measured> {
   const warmth: Partial<Record<'ours' | 'peer', Warmth>> = {};
-  for (let round = 0; round < options.rounds; round++) {
-    for (const target of inTurn(namesOf(options), round)) {
-      const ran = await runTrial(target, trial, benchmark, options);
-      rounds.push({ target, figures: ran.figures });
-      // One run that was not steady makes the result doubtful.
-      if (ran.warmth !== null && warmth[target]?.isSteady !== false) warmth[target] = ran.warmth;
-    }
-  }
+  const { rounds } = await measuredRounds(sidesOf(options), { rounds: options.rounds }, progress, async ({ name }) => {
+    const ran = await runTrial(name, trial, benchmark, options);
+    // One run that was not steady makes the result doubtful.
+    if (ran.warmth !== null && warmth[name]?.isSteady !== false) warmth[name] = ran.warmth;
+    return ran.figures;
+  });
   return { rounds, warmth, details: { trial } };
 }

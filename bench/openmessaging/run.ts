@@ -28,6 +28,7 @@ export interface Trial {
 }
 
 const brokerProperties = {
+  'log.retention.check.interval.ms': '100',
   // As in the benchmark's own deployment, because its batches are up to 1 MiB.
   'message.max.bytes': '10485760',
   'replica.fetch.max.bytes': '10485760',

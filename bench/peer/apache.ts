@@ -1,6 +1,6 @@
 /** Apache Kafka as the peer: its jars from Maven Central, with the flags that its own start script gives the JVM. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { apacheKafkaClasspath } from '../../test/support/apache/apache-kafka.ts';
 import { launch, type Target } from '../target.ts';
@@ -44,7 +44,7 @@ export function formatApache(files: NodeFiles): void {
     '-t',
     'bWlsbHJhY2UtYmVuY2gtMQ',
   ];
-  const done = spawnSync('java', [...logFlag(files), ...args, '-c', files.file], { encoding: 'utf8' });
+  const done = spawnSync('java', [logFlag(files.directory), ...args, '-c', files.file], { encoding: 'utf8' });
   if (done.status !== 0) throw new Error(`formatting failed: ${done.stdout}${done.stderr}`);
 }
 
@@ -57,7 +57,7 @@ export function startApache(
   return launch({
     name: 'peer',
     command: 'java',
-    args: [...memory, ...flags, ...logFlag(files), '-cp', classpath(), 'kafka.Kafka', files.file],
+    args: [...brokerArgs(files.directory, memory), files.file],
     env,
     port: files.port,
     directory: files.directory,
@@ -67,17 +67,22 @@ export function startApache(
 
 /** Writes an installation for `millrace bench --against-home` into the directory. */
 export function writeApacheHome(directory: string, memory: readonly string[] = heap): void {
-  const config = join(directory, 'log4j2.properties');
   mkdirSync(join(directory, 'bin'), { recursive: true });
-  // This logger says when the node has started.
-  writeFileSync(config, `${quietLog}logger.server.name = kafka.server.KafkaRaftServer\nlogger.server.level = info\n`);
-  const args = [...memory, ...flags, `-Dlog4j2.configurationFile=${config}`, '-cp', classpath(), 'kafka.Kafka'];
-  const quoted = args.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+  const quoted = brokerArgs(directory, memory)
+    .map((word) => `'${word.replaceAll("'", "'\\''")}'`)
+    .join(' ');
   writeFileSync(join(directory, 'bin/kafka-server-start.sh'), `#!/bin/sh\nexec java ${quoted} "$@"\n`, { mode: 0o755 });
 }
 
-function logFlag(files: NodeFiles): string[] {
-  const config = join(files.directory, 'log4j2.properties');
-  writeFileSync(config, quietLog);
-  return [`-Dlog4j2.configurationFile=${config}`];
+/** The arguments of `java` before the properties file. It writes the logging configuration into the directory. */
+export function brokerArgs(directory: string, memory: readonly string[] = heap): string[] {
+  return [...memory, ...flags, logFlag(directory), '-cp', classpath(), 'kafka.Kafka'];
+}
+
+function logFlag(directory: string): string {
+  const config = join(directory, 'log4j2.properties');
+  // This logger says when the node has started.
+  const text = `${quietLog}logger.server.name = kafka.server.KafkaRaftServer\nlogger.server.level = info\n`;
+  if (!existsSync(config)) writeFileSync(config, text);
+  return `-Dlog4j2.configurationFile=${config}`;
 }

@@ -1,8 +1,10 @@
 /** `npm run bench:queue`: `millrace/queue` beside BullMQ, which is the peer here. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { percentile } from '../../cli/millrace/bench/results/figures.ts';
 import type { Figures } from '../report.ts';
 import { measuredRounds } from '../rounds.ts';
-import { runParts } from '../run-parts.ts';
+import { runParts } from '../steps.ts';
 import { type OpenQueue, startBullMq, startMillraceQueue } from './contenders.ts';
 
 const concurrency = 100;
@@ -44,8 +46,7 @@ async function latency(queue: OpenQueue): Promise<Figures> {
     adds.push(queue.add({ addedMs: performance.now(), text }));
   }
   await Promise.all([...adds, arrived.promise]);
-  micros.sort((a, b) => a - b);
-  return { 'p50 us': micros[timedCount * 0.5]!, 'p99 us': micros[timedCount * 0.99]! };
+  return { 'p50 us': percentile(micros, 50), 'p99 us': percentile(micros, 99) };
 }
 
 await runParts(

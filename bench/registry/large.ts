@@ -1,6 +1,8 @@
 /** A registry with very many schemas, and a console with very many topics. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { percentile } from '../../cli/millrace/bench/results/figures.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { startBrowser } from '../../test/clients/browser.ts';
@@ -53,7 +55,7 @@ export async function measureManySchemas(options: Options, progress: Progress): 
       for (; timesUs.length < registrationsInRound; nextSchema++) {
         timesUs.push(await http.ask(`/subjects/new-${nextSchema}/versions`, { schema: schemaOf(nextSchema) }));
       }
-      return { 'start ms': startMs, 'register p50 us': timesUs.sort((a, b) => a - b)[registrationsInRound >> 1] };
+      return { 'start ms': startMs, 'register p50 us': percentile(timesUs, 50) };
     } finally {
       gateway.kill();
       await ended;

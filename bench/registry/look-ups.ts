@@ -1,5 +1,7 @@
 /** Schemas that one client looks up, one after the other over one connection. */
+
 import { Agent, request } from 'node:http';
+import { percentile } from '../../cli/millrace/bench/results/figures.ts';
 import { freePort } from '../../test/support/nodes/free-port.ts';
 import { until } from '../../test/support/nodes/until.ts';
 import { startBroker, stopBrokers } from '../brokers.ts';
@@ -85,7 +87,5 @@ async function repeat(
   const timesUs: number[] = [];
   const endMs = performance.now() + (seconds * 1000) / 2;
   while (performance.now() < endMs) timesUs.push(await lookUp(timesUs.length % schemas));
-  timesUs.sort((a, b) => a - b);
-  const at = (share: number): number => timesUs[Math.floor(share * timesUs.length)];
-  return { [`${name} p50 us`]: at(0.5), [`${name} p99 us`]: at(0.99) };
+  return { [`${name} p50 us`]: percentile(timesUs, 50), [`${name} p99 us`]: percentile(timesUs, 99) };
 }

@@ -1,6 +1,6 @@
 /** `npm run bench:security`: what encryption and authentication cost. */
 import { usualWarmSeconds } from '../options.ts';
-import { runParts } from '../run-parts.ts';
+import { runParts } from '../steps.ts';
 import { measureAuthentication } from './authentication.ts';
 import { measureTls } from './tls.ts';
 

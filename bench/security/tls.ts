@@ -11,8 +11,7 @@ import { formatApache, startApache } from '../peer/apache.ts';
 import { startOurs } from '../peer/ours.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Measured } from '../report.ts';
-import { measuredRounds } from '../rounds.ts';
-import { namesOf } from '../shared-brokers.ts';
+import { measuredRounds, sidesOf } from '../rounds.ts';
 import type { Target } from '../target.ts';
 import { writeSecureFiles } from './node-files.ts';
 
@@ -42,7 +41,7 @@ export async function measureTls(options: Options, progress: Progress): Promise<
   const certificates = new TrialCertificates();
   const input = join(certificates.directory, 'records');
   writeFileSync(input, `${'x'.repeat(recordBytes - 1)}\n`.repeat(records));
-  const nodes = await Promise.all(namesOf(options).map((name) => start(name, options, certificates)));
+  const nodes = await Promise.all(sidesOf(options).map(({ name }) => start(name, options, certificates)));
 
   async function step(node: Node, args: readonly string[]): Promise<[seconds: number, cpu: number]> {
     const connection = ['-b', `localhost:${node.securePort}`, '-X', 'security.protocol=SSL'];

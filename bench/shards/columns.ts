@@ -13,7 +13,6 @@ export interface Column {
 }
 
 export const defaultColumns = '1,4,16,cores=16,cores=64,kafka';
-export const oneShardLabel = 'shards=1';
 
 /** Parses a list such as `1,4,4@../before,cores=64,default,kafka`. */
 export function parseColumns(list: string): Column[] {

@@ -1,19 +1,24 @@
 /** `npm run bench -- shards`: what fixed loads cost Millrace with different numbers of shards, and Apache Kafka. */
+
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { monitorMachine } from '../../cli/millrace/bench/cluster/host-noise.ts';
+import { reportLines } from '../../cli/millrace/bench/results/tables.ts';
 import { kcatPath } from '../../test/support/clients/kcat.ts';
-import { holdMemory } from '../ballast.ts';
 import { exitOnSignals } from '../children.ts';
-import { withMemoryDisk } from '../memory-disk.ts';
-import { logRoot } from '../peer/node-properties.ts';
+import { pause } from '../load/waiting.ts';
 import { canStartOurs } from '../peer/ours.ts';
 import { Progress } from '../progress.ts';
 import { record } from '../report.ts';
-import { measureRows } from './measure.ts';
+import { measuredRounds } from '../rounds.ts';
+import { withLogRoot } from '../steps.ts';
 import { readShardsOptions, type ShardsOptions, usage } from './options.ts';
-import { linesOf } from './results.ts';
+import { linesOf, type RowResult, reportOfRow } from './results.ts';
+import { isLoad, type RowName, rounds } from './rows.ts';
 import { externalSide, type Side, startSide, withTopic } from './side.ts';
-import { tableOfRow } from './table.ts';
+
+/** A broker compiles code and collects garbage for some seconds after a start or a load. */
+const maxSettleSeconds = 10;
 
 export async function shardsCommand(args: readonly string[]): Promise<void> {
   const options = readShardsOptions(args, hostname());
@@ -22,7 +27,7 @@ export async function shardsCommand(args: readonly string[]): Promise<void> {
   exitOnSignals();
   const { external } = options;
   if (external !== null) await report([externalSide(external.port, external.pid)], options);
-  else await withMemoryDisk(options.suite, (suite) => startAndReport({ ...options, suite }));
+  else await withLogRoot(options.suite, (suite) => startAndReport({ ...options, suite }));
 }
 
 function checkPrerequisites({ rows, columns, external }: ShardsOptions): void {
@@ -34,7 +39,6 @@ function checkPrerequisites({ rows, columns, external }: ShardsOptions): void {
 }
 
 async function startAndReport(options: ShardsOptions): Promise<void> {
-  const release = await holdMemory(logRoot(options.suite.logRoot), options.suite.ballastGb);
   const sides: Side[] = [];
   try {
     for (const column of options.columns) {
@@ -47,18 +51,38 @@ async function startAndReport(options: ShardsOptions): Promise<void> {
     await report(sides, options);
   } finally {
     await Promise.all(sides.map((side) => side.stop()));
-    release();
   }
 }
 
 async function report(sides: readonly Side[], options: ShardsOptions): Promise<void> {
   const startedAt = new Date().toISOString();
   const progress = new Progress(process.stderr);
-  for await (const result of measureRows(sides, options, progress)) {
+  for (const row of options.rows) {
+    progress.begin(row);
+    const result = await measureRow(sides, row, options, progress);
     progress.clear();
-    process.stdout.write(tableOfRow(result.row, result.cells));
-    for (const doubt of result.doubts) process.stdout.write(`Not reliable: ${doubt}.\n`);
+    process.stdout.write(`\n${reportLines(reportOfRow(result)).join('\n')}\n`);
     if (options.external !== null) continue;
     for (const line of linesOf(result, options, startedAt)) record(line, options.suite.results);
   }
+}
+
+/** Each side is suspended except during its own rounds. */
+async function measureRow(
+  sides: readonly Side[],
+  row: RowName,
+  { rows, suite, rateFactor }: ShardsOptions,
+  progress: Progress,
+): Promise<RowResult> {
+  const whileRunning = <T>(side: Side, work: () => Promise<T>): Promise<T> =>
+    side.resume().then(work).finally(side.suspend);
+  const settle = () => pause(1000 * Math.min(suite.warmSeconds, maxSettleSeconds));
+  if (!isLoad(row)) await Promise.all(sides.map((side) => whileRunning(side, settle)));
+  const noise = monitorMachine();
+  const times = { rounds: suite.rounds, warmSeconds: isLoad(row) ? suite.warmSeconds / rows.filter(isLoad).length : 0 };
+  const named = sides.map((side) => ({ name: side.column.name, side }));
+  const { bySide } = await measuredRounds(named, times, progress, ({ side }) =>
+    whileRunning(side, () => rounds[row](side, { seconds: suite.seconds, rateFactor })),
+  );
+  return { row, cells: bySide.map((own, index) => ({ ...own, column: sides[index].column })), doubts: noise() };
 }

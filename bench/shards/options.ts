@@ -1,6 +1,6 @@
 /** What `npm run bench -- shards …` takes. */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
-import { type Options, readCount, readOptions, usualWarmSeconds } from '../options.ts';
+import { type Options, readCount, readOptions, usualWarmSeconds, wordsOf } from '../options.ts';
 import { type Column, defaultColumns, parseColumns } from './columns.ts';
 import { type RowName, rowNames } from './rows.ts';
 
@@ -19,7 +19,7 @@ export const usage = `usage: npm run bench -- shards [options]   the broker's co
                         latency     end to end at 1,000 records a second
                         rest-after  as rest, after the loads
   --warm S            seconds of warm-up for each column, divided among the chosen loads (${usualWarmSeconds})
-  --rounds N          rounds of each column, in turn (3)
+  --rounds N          rounds of each column, in turn (3; a verdict needs 5)
   --seconds S         length of a round (2)
   --rate-factor X     multiplies the fixed rates (1)
   --port P --pid PID  start no broker, and put the load on the one at 127.0.0.1:P. Nothing is recorded
@@ -63,13 +63,12 @@ export function readShardsOptions(args: readonly string[], host: string): Shards
   for (const name of ['seconds', 'rate-factor'] as const) {
     if (!(Number(values[name]) > 0)) throw new Error(`--${name} must be a positive number, not "${values[name]}"`);
   }
-  const passedOn = suiteFlags.flatMap((name) => [values[name] ?? []].flat().map((value) => `--${name}=${value}`));
   return {
     columns: parseColumns(values.shards ?? defaultColumns),
     rows: rowNames.filter((row) => rows.includes(row)),
     rateFactor: Number(values['rate-factor']),
     external: readExternal(values),
-    suite: readOptions(passedOn, host)!,
+    suite: readOptions(wordsOf(values, suiteFlags), host)!,
   };
 }
 

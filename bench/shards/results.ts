@@ -1,14 +1,17 @@
 /** The lines of JSON of one row: one for each column of Millrace, with Apache Kafka's rounds as its peer. */
 
-import { describeCommit } from '../commit.ts';
-import { doubtsOf } from '../doubts.ts';
-import { lineOf, type Warmth } from '../report.ts';
+import type { BenchReport } from '../../cli/millrace/bench/results/report.ts';
+import { warmUpWarnings } from '../../cli/millrace/bench/scenarios/rounds.ts';
+import { reportHeader } from '../../cli/millrace/bench/session.ts';
+import { describeCommit } from '../../test/support/nodes/commit.ts';
+import { lineOf, type Rounds } from '../report.ts';
+import { joinedRounds } from '../rounds.ts';
+import type { Column } from './columns.ts';
 import type { ShardsOptions } from './options.ts';
-import type { Cell } from './table.ts';
 
 export interface RowResult {
   readonly row: string;
-  readonly cells: readonly (Cell & { readonly warmth: Warmth | undefined })[];
+  readonly cells: readonly (Rounds & { readonly column: Column })[];
   /** Signs that the machine was busy during the row. */
   readonly doubts: readonly string[];
 }
@@ -23,21 +26,30 @@ export function linesOf({ row, cells, doubts }: RowResult, options: ShardsOption
     ...Object.entries(properties).map(([key, value]) => `${key}=${value}`),
   ];
   return (cells.length === peers.length ? peers : cells.filter((cell) => !peers.includes(cell))).map((cell) => {
-    const sides = [...new Set([cell, ...peers])];
     const { label, checkout } = cell.column;
     const run = {
       workload: [`fixed-load ${row}`, label, ...settings].join(' '),
-      rounds: cell.rounds.flatMap((_, round) =>
-        sides.map((side) => ({ target: side.column.name, figures: side.rounds[round] })),
-      ),
-      warmth: Object.fromEntries(sides.flatMap(({ column, warmth }) => (warmth ? [[column.name, warmth]] : []))),
+      ...joinedRounds([...new Set([cell, ...peers])]),
       details: checkout === undefined ? {} : describeCommit(checkout),
     };
     return {
       ...lineOf(run, options.suite, startedAt),
       // Only the options that apply to this command, none of which is a path.
       flags: { rounds, seconds, warmSeconds, rateFactor, ballastGb, largePages, properties },
-      doubts: [...doubts, ...doubtsOf({ rounds: run.rounds })],
+      doubts,
     };
   });
+}
+
+/** Each column is a cluster of the report. */
+export function reportOfRow({ row, cells, doubts }: RowResult): BenchReport {
+  const measurements = cells.map(({ column, rounds, warmth }) => ({
+    name: row,
+    cluster: column.label,
+    workload: '',
+    rounds: rounds.map(({ figures }) => ({ startedAtMs: 0, endedAtMs: 0, figures })),
+    warnings: warmUpWarnings(warmth?.[column.name]),
+  }));
+  const clusters = cells.map(({ column }) => ({ name: column.label, clusterId: '', brokers: 1 }));
+  return { ...reportHeader(), clusters, measurements, timelines: [], warnings: doubts, failures: [] };
 }

@@ -1,9 +1,11 @@
 /** What a queue costs: records a second through a share group, the time from lock to acknowledgement, and fairness. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuSeconds } from '../../cli/millrace/bench/cluster/process-stats.ts';
+import { percentile } from '../../cli/millrace/bench/results/figures.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { setShareGroupOffsets } from '../../client/share-groups.ts';
-import { overRounds } from '../groups.ts';
+import { overRounds } from '../brokers.ts';
 import { batchOf } from '../load/batches.ts';
 import type { Topic } from '../load/topic.ts';
 import { createTopic, fillTopic } from '../load/topics.ts';
@@ -155,7 +157,9 @@ async function lockAndAccept({ members, limit, options, backlog, cpuUs }: ShareR
     }
   };
   await Promise.all(members.map(work));
-  timesUs.sort();
-  const at = (part: number): number => timesUs[Math.floor(part * (total - 1))];
-  return { 'p50 us': at(0.5), 'p99 us': at(0.99), 'broker CPU us/lock': cpuUs() / total };
+  return {
+    'p50 us': percentile(timesUs, 50),
+    'p99 us': percentile(timesUs, 99),
+    'broker CPU us/lock': cpuUs() / total,
+  };
 }

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { describeMachine } from '../../cli/millrace/bench/cluster/process-stats.ts';
-import { describeCommit } from '../commit.ts';
+import { describeCommit } from '../../test/support/nodes/commit.ts';
 import { soakChart } from './chart.ts';
 import type { Timeline } from './soak.ts';
 import { complaintsOf, summaryOf, verdictOf } from './stability.ts';

@@ -17,16 +17,15 @@ import type { Options } from '../options.ts';
 import type { NodeFiles } from '../peer/node-properties.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Measured } from '../report.ts';
-import { type Measurable, measuredRounds } from '../rounds.ts';
-import { namesOf } from '../shared-brokers.ts';
+import { type Measurable, measuredRounds, sidesOf } from '../rounds.ts';
 
 const stallMs = 500;
 const everyMs = 2000;
 /** A round sees some stalls. */
-export const stallRoundSeconds = 3 * (everyMs / 1000);
-export const stallWarmUpSeconds = 1;
+const stallRoundSeconds = 3 * (everyMs / 1000);
+const stallWarmUpSeconds = 1;
 /** A round takes long: where the whole suite is to be short there is time for two. */
-export const stallRounds = ({ rounds, full, workloads }: Options): number =>
+const stallRounds = ({ rounds, full, workloads }: Options): number =>
   full || workloads.length > 0 ? rounds : Math.min(rounds, 2);
 /** In each directory. */
 const topicsEach = 3;
@@ -58,7 +57,7 @@ export async function runStall(options: Options, progress: Progress): Promise<Me
   const properties = { 'group.initial.rebalance.delay.ms': '0', 'offsets.topic.num.partitions': '8' };
   await using ends = new AsyncDisposableStack();
   const sides: Side[] = [];
-  for (const name of namesOf(options)) {
+  for (const { name } of sidesOf(options)) {
     const broker = await startBroker(name, options, properties, { logDirectories: 2, env: surroundings });
     ends.defer(async () => void (await broker.target.stop()));
     sides.push({ name, broker, topics: await topicsByDirectory(broker) });

@@ -1,4 +1,5 @@
 /** One consumer reads a partition that lies only in the bucket; curl reads the same objects, one after the other. */
+
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { NodeClient } from '../../test/support/clients/calls.ts';
@@ -10,7 +11,8 @@ import { createTopic, fillTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Measured } from '../report.ts';
-import { bucketOf, roundCountOf, type Stage, segmentBytes, shape, startStage } from './stage.ts';
+import { ownRounds } from '../rounds.ts';
+import { bucketOf, type Stage, segmentBytes, shape, startStage } from './stage.ts';
 
 const name = 'old';
 const partitionBytes = 1024 * 1024;
@@ -37,12 +39,10 @@ export async function measureReading(options: Options, progress: Progress): Prom
   await untilOnlyTiered(wire, name, 0, endOffset);
   const logs = (await bucketOf(stage, ends).list('', null)).objects.filter(({ key }) => key.endsWith('.log'));
   const frames = await fetchFrames({ topic, connections: 1, partitionBytes, batch, batches: batchCount });
-  const rounds: Measured['rounds'][number][] = [];
-  for (const count = roundCountOf(options); rounds.length < count; ) {
-    progress.round('ours', rounds.length, count);
+  const rounds = await ownRounds(options, progress, async (number) => {
     const plainRate = await curlRate(stage, logs);
     const startMs = performance.now();
-    await batchesBetween(wire, name, [((1 + rounds.length) * 1500 * batch.records) % endOffset, endOffset]).next();
+    await batchesBetween(wire, name, [((1 + number) * 1500 * batch.records) % endOffset, endOffset]).next();
     const firstMs = performance.now() - startMs;
     const once = { warmUpMs: 0, durationMs: 20_000, maxBytes: batchCount * batch.bytes.length };
     const round = await runClient(node, frames, {
@@ -55,16 +55,15 @@ export async function measureReading(options: Options, progress: Progress): Prom
     });
     if (round.errors > 0) throw new Error(`${round.errors} fetches have failed`);
     const rate = round.bytesReceived / round.seconds / 1e6;
-    const figures = {
+    return {
       'of the plain client %': (100 * rate) / plainRate,
       'consumer MB/s': rate,
       'plain client MB/s': plainRate,
       'first answer ms': firstMs,
       'broker CPU s/GB': round.brokerCpuSeconds / (round.allBytesReceived / 1e9),
     };
-    rounds.push({ target: 'ours', figures });
-  }
-  return { rounds, details: { shape: { ...shape, totalBytes, segmentBytes } } };
+  });
+  return { ...rounds, details: { shape: { ...shape, totalBytes, segmentBytes } } };
 }
 
 async function curlRate({ server, bucket }: Stage, objects: readonly { key: string; sizeBytes: number }[]) {

@@ -10,16 +10,6 @@ import type { Options } from '../options.ts';
 export const shape = { recordBytes: 1000, batchBytes: 64 * 1024 };
 export const segmentBytes = 64 * 1024 * 1024;
 
-const isGiven = (flag: string): boolean => process.argv.some((word) => word.split('=')[0] === flag);
-
-export function roundCountOf(options: Options): number {
-  return isGiven('--rounds') ? options.rounds : 5;
-}
-
-export function secondsOf(options: Options): number {
-  return isGiven('--seconds') ? options.seconds : 3;
-}
-
 export async function startStage(options: Options, ends: AsyncDisposableStack) {
   const server = await startS3Server({ skip: () => {} });
   if (server === null) throw new Error('minio is not installed');

@@ -1,4 +1,5 @@
 /** Producers at full speed, to a topic that is tiered and to one that is not, in turn. */
+
 import { lookUp } from '../../test/support/clients/tier-calls.ts';
 import { until } from '../../test/support/nodes/until.ts';
 import { batchOf } from '../load/batches.ts';
@@ -8,7 +9,8 @@ import { createTopic, deleteTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Measured } from '../report.ts';
-import { bucketOf, roundCountOf, secondsOf, segmentBytes, shape, startStage } from './stage.ts';
+import { ownRounds } from '../rounds.ts';
+import { bucketOf, segmentBytes, shape, startStage } from './stage.ts';
 
 const partitions = 2;
 const connections = 4;
@@ -25,7 +27,7 @@ export async function measureUpload(options: Options, progress: Progress): Promi
     const configs = { 'segment.bytes': String(segmentBytes), 'remote.storage.enable': String(isTiered) };
     const topic = await createTopic(node.port, name, partitions, configs);
     const frames = await produceFrames({ topic, connections, shape, acks: 1 });
-    const times = { warmUpMs: 300, durationMs: secondsOf(options) * 1000, maxBytes };
+    const times = { warmUpMs: 300, durationMs: options.seconds * 1000, maxBytes };
     const round = await runClient(node, frames, { connections, threads: 1, inFlight: 4, acks: 1, gather: 1, ...times });
     let tieredCount = 0;
     for (let at = 0; at < partitions; at++) tieredCount += (await lookUp(wire, name, at, -5)).offset + 1;
@@ -35,18 +37,15 @@ export async function measureUpload(options: Options, progress: Progress): Promi
     return { rate: round.bytesSent / round.seconds / 1e6, tieredRate: tieredBytes / round.allSeconds / 1e6 };
   };
   await produce('warm-up', true);
-  const rounds: Measured['rounds'][number][] = [];
-  for (const count = roundCountOf(options); rounds.length < count; ) {
-    progress.round('ours', rounds.length, count);
-    const off = await produce(`off-${rounds.length}`, false);
-    const on = await produce(`on-${rounds.length}`, true);
-    const figures = {
+  const rounds = await ownRounds(options, progress, async (number) => {
+    const off = await produce(`off-${number}`, false);
+    const on = await produce(`on-${number}`, true);
+    return {
       'with copying %': (100 * on.rate) / off.rate,
       'without copying MB/s': off.rate,
       'with copying MB/s': on.rate,
       'copied meanwhile MB/s': on.tieredRate,
     };
-    rounds.push({ target: 'ours', figures });
-  }
-  return { rounds, details: { shape: { ...shape, partitions, connections, segmentBytes } } };
+  });
+  return { ...rounds, details: { shape: { ...shape, partitions, connections, segmentBytes } } };
 }

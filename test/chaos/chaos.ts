@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { CreateTopicsResponse } from '#engine/protocol/generated/create-topics-response.js';
-import { ClusterClient, NoResponse } from '../../bench/cluster/cluster-client.ts';
+import { ClusterClient, NoResponse } from '../support/clients/cluster-client.ts';
 import { versions } from '../support/clients/messages.ts';
 import { mountSmall, unmount } from '../support/nodes/small-file-system.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode, errorName } from '#engine/protocol/errors.ts';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
-import { type ClusterClient, NoResponse } from '../../bench/cluster/cluster-client.ts';
+import { type ClusterClient, NoResponse } from '../support/clients/cluster-client.ts';
 import { fetchMessage, recordsIn, versions } from '../support/clients/messages.ts';
 import type { SeenRecord } from './history.ts';
 import type { Recorder } from './recorder.ts';

@@ -3,7 +3,7 @@ import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '#engine/base/random.ts';
-import { type ClusterClient, NoResponse } from '../../bench/cluster/cluster-client.ts';
+import { type ClusterClient, NoResponse } from '../support/clients/cluster-client.ts';
 import { pick } from '../support/samples/seeded-random.ts';
 import type { ChaosCluster } from './cluster.ts';
 import { TimeLimit } from './time-limit.ts';

@@ -1,6 +1,6 @@
 /** Producers and consumers of one topic, on a cluster of whichever programs; in the end all that they saw is checked. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ClusterClient } from '../../bench/cluster/cluster-client.ts';
+import { ClusterClient } from '../support/clients/cluster-client.ts';
 import { checkHistory } from './checkers/all.ts';
 import { type LibraryName, libraries } from './clients/all.ts';
 import { LibraryLoad } from './clients/library-load.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { parseRuns, valuesOf } from '../../tools/figures/runs.ts';
+import { parseLines, roundValues } from '../../cli/millrace/bench/results/suite-lines.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
@@ -21,7 +21,7 @@ async function briefly(t: TestContext, claim: string) {
     ...['--on', 'memory', '--memory', directory, '--ballast-gb', '0', '--results', results, '--out', page],
   );
   assert.equal(code, 0, stderr);
-  return { runs: parseRuns(readFileSync(results, 'utf8')), stdout, page };
+  return { runs: parseLines(readFileSync(results, 'utf8')), stdout, page };
 }
 
 test('two claims give a table, a page and result lines', async (t) => {
@@ -31,23 +31,22 @@ test('two claims give a table, a page and result lines', async (t) => {
     runs.map(({ workload }) => workload),
     ['claim transactions', 'claim transactions-100'],
   );
-  for (const run of runs) assert.ok(valuesOf(run, 'ours', 'transactions/s')[0] > 0, run.workload);
-  assert.match(stdout, /^\| transactions of one record, transactions\/s \| [\d,.]+ \|/m);
-  assert.match(readFileSync(page, 'utf8'), /<svg[\s\S]*transactions of one record/);
+  for (const run of runs) assert.ok(roundValues(run, 'ours', 'transactions/s')[0] > 0, run.workload);
+  assert.match(stdout, /^claim transactions\n.*\n +transactions\/s +[\d,.]+$/m);
+  assert.match(readFileSync(page, 'utf8'), /<h2>claim transactions-100/);
 });
 
 test('a claim with acks=1 waits for its followers', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const [run] = (await briefly(t, 'producer-acks-1')).runs;
-  const [replicated, accepted] = ['records/s', 'accepted records/s'].map((name) => valuesOf(run, 'ours', name)[0]);
+  const [replicated, accepted] = ['records/s', 'accepted records/s'].map((name) => roundValues(run, 'ours', name)[0]);
   assert.ok(replicated > 0 && replicated < accepted, `${replicated} replicated, ${accepted} accepted`);
 });
 
-test('the list has every claim with its time, and a wrong name gives one line and status 2', async () => {
+test('the list has every claim, and a wrong name gives one line and status 2', async () => {
   const { code, stdout } = await claims('--list');
   assert.equal(code, 0);
-  assert.match(stdout, /^growth +\d+ (s|min) /m);
-  assert.match(stdout, /^all +(\d+ h )?\d+ min$/m);
+  assert.match(stdout, /^claim growth$[\s\S]*^claim growth disk$/m);
   for (const args of [
     ['--only', 'nothing'],
     ['--on', 'paper'],

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { startBroker } from '../../bench/brokers.ts';
 import { readOptions } from '../../bench/options.ts';
-import { parseRuns, valuesOf } from '../../tools/figures/runs.ts';
+import { parseLines, roundValues } from '../../cli/millrace/bench/results/suite-lines.ts';
 import { requireKcat } from '../support/clients/kcat.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
@@ -26,10 +26,10 @@ test('two columns are warmed and measured in turn, and leave only their results 
     ...['--ballast-gb', '0', '--results', results, '--log-root', directory],
   );
   assert.equal(code, 0, stderr);
-  assert.match(stdout, /^produce +shards=1 +shards=2@.*\nbroker CPU s\/GB .*\n {2}to one shard +[\d.,]+x$/m);
+  assert.match(stdout, /^produce\n +shards=1 +shards=2@.*\n +broker CPU \(s\/GB\) .*[\d.,]+× +inconclusive$/m);
   const text = readFileSync(results, 'utf8');
   assert.ok(!text.includes(directory) && !text.includes(`"${root}`) && !text.includes(`@${root}`), text);
-  const runs = parseRuns(text);
+  const runs = parseLines(text);
   assert.deepEqual(
     runs.map(({ workload }) => workload.split('@')[0]),
     rows.flatMap((row) => [`fixed-load ${row} shards=1`, `fixed-load ${row} shards=2`]),
@@ -39,12 +39,12 @@ test('two columns are warmed and measured in turn, and leave only their results 
     [runs[5], 'us'],
   ] as const) {
     const [total, busiest, main] = ['broker', 'busiest thread', 'main thread'].map(
-      (part) => valuesOf(run, 'ours', `${part} CPU ${unit}`)[0],
+      (part) => roundValues(run, 'ours', `${part} CPU ${unit}`)[0],
     );
     assert.ok(total >= busiest && busiest >= main && busiest > 0, `${run.workload}: ${[total, busiest, main]}`);
     assert.ok(run.warmth?.ours !== undefined);
   }
-  assert.ok(valuesOf(runs[1], 'ours', 'RSS MB')[0] > 0 && valuesOf(runs[7], 'ours', 'p99 ms')[0] > 0);
+  assert.ok(roundValues(runs[1], 'ours', 'RSS MB')[0] > 0 && roundValues(runs[7], 'ours', 'p99 ms')[0] > 0);
   assert.deepEqual(readdirSync(directory), ['results.jsonl']);
 });
 
@@ -59,7 +59,7 @@ test('kcat reads from a broker that is already running, and nothing is recorded'
       ...['--rows', 'kcat', '--warm', '0', '--results', results],
     );
     assert.equal(code, 0, stderr);
-    assert.match(stdout, /^kcat +external\nbroker CPU s\/GB +[\d.]*[1-9]/m);
+    assert.match(stdout, /^kcat\n +external\n +broker CPU \(s\/GB\) +[\d.]*[1-9]/m);
     assert.ok(!existsSync(results));
   } finally {
     await target.stop();

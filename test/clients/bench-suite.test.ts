@@ -1,9 +1,13 @@
 /** The bench suite end to end, as small as it can be: a node of ours, the sink, and the load between them. */
+
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { parseRuns, valuesOf } from '../../tools/figures/runs.ts';
+import { isInMemory } from '../../bench/memory-disk.ts';
+import { readPublished } from '../../bench/published/runs.ts';
+import { parseLines, roundValues } from '../../cli/millrace/bench/results/suite-lines.ts';
+import { renderHeadlines } from '../../tools/figures/tables.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
@@ -24,7 +28,7 @@ test('a tiny run against a node of ours and the sink: lines, a comparison, a pag
   assert.equal(code, 0, stderr);
   const lines = readFileSync(results, 'utf8');
   assert.equal(stdout, lines);
-  const runs = parseRuns(lines);
+  const runs = parseLines(lines);
   const point = 'produce batch=10 codec=lz4 flush=1 keyed=yes';
   assert.deepEqual(
     runs.map(({ workload }) => workload),
@@ -33,16 +37,16 @@ test('a tiny run against a node of ours and the sink: lines, a comparison, a pag
   assert.equal(runs[0].suite, runs[1].suite);
   for (const run of runs) {
     for (const target of ['ours', 'sink'] as const) {
-      const values = valuesOf(run, target, 'records/s');
+      const values = roundValues(run, target, 'records/s');
       assert.ok(values.length === 2 && values.every((value) => value > 0), `${run.workload}, ${target}: ${values}`);
     }
   }
   assert.doesNotMatch(stderr, /Warning/);
-  assert.match(stderr, /^\[1\/2\] produce-1, about .*\n\[2\/2\] produce batch=10/);
+  assert.match(stderr, /^\[1\/2\] produce-1\n\[2\/2\] produce batch=10/);
 
-  const compared = await bench('compare', results, results, '--fail', '--alpha', '1', '--all');
+  const compared = await bench('compare', results, results, '--alpha', '1', '--all');
   assert.equal(compared.code, 0, compared.stderr);
-  assert.match(compared.stdout, / 0 better, 0 unclear, \d+ same\n$/);
+  assert.match(compared.stdout, / 0 better, 0 worse, /);
   const page = join(directory, 'page.html');
   assert.equal((await bench('report', results, '--out', page)).code, 0);
   assert.match(readFileSync(page, 'utf8'), /<svg[\s\S]*produce batch=10 codec=lz4/);
@@ -70,10 +74,10 @@ test('one of two directories stalls, a tiny run: who writes there notices, heart
       ],
     );
     assert.equal(code, 0, stderr);
-    const [run] = parseRuns(readFileSync(results, 'utf8'));
-    const [stalled] = valuesOf(run, 'ours', 'longest in the stalling directory ms');
-    const [other] = valuesOf(run, 'ours', 'p99 us');
-    const [beat] = valuesOf(run, 'ours', 'longest heartbeat ms');
+    const [run] = parseLines(readFileSync(results, 'utf8'));
+    const [stalled] = roundValues(run, 'ours', 'longest in the stalling directory ms');
+    const [other] = roundValues(run, 'ours', 'p99 us');
+    const [beat] = roundValues(run, 'ours', 'longest heartbeat ms');
     assert.ok(stalled > 250, `${stalled} ms`);
     assert.ok(other > 0 && beat > 0, `${other} us, ${beat} ms`);
     if (beat < stalled) break;
@@ -101,12 +105,12 @@ test('the sink that stores what is produced and sends what is fetched from files
     ...['--log-root', directory],
   );
   assert.equal(code, 0, stderr);
-  const runs = parseRuns(readFileSync(results, 'utf8'));
+  const runs = parseLines(readFileSync(results, 'utf8'));
   assert.deepEqual(
     runs.map(({ workload }) => workload),
     ['produce-1 sink=stores', 'fetch sink=stores'],
   );
-  for (const run of runs) assert.ok(valuesOf(run, 'sink', 'MB/s')[0] > 0, run.workload);
+  for (const run of runs) assert.ok(roundValues(run, 'sink', 'MB/s')[0] > 0, run.workload);
   assert.deepEqual(readdirSync(directory), ['results.jsonl']);
 });
 
@@ -120,9 +124,9 @@ test('a tiny run against a cluster of ours: a load, a fail-over, and latency', a
     const ran = await bench('cluster', '--only', only, ...small, '--results', results, '--log-root', directory);
     assert.equal(ran.code, 0, ran.stderr);
   }
-  const runs = parseRuns(readFileSync(results, 'utf8'));
-  const [produced] = valuesOf(runs[0], 'ours', 'records/s');
-  const [failedOver] = valuesOf(runs[1], 'ours', 'controller killed, topic made ms');
+  const runs = parseLines(readFileSync(results, 'utf8'));
+  const [produced] = roundValues(runs[0], 'ours', 'records/s');
+  const [failedOver] = roundValues(runs[1], 'ours', 'controller killed, topic made ms');
   assert.ok(produced > 0 && failedOver > 0, `${produced} records/s, ${failedOver} ms`);
 });
 
@@ -139,13 +143,13 @@ test('groups: commits are taken, and members of both protocols share the partiti
     ...['--rounds', '2', '--first-rounds', '0', '--seconds', '0.2', '--warm-up', '0.05', '--ballast-gb', '0'],
   );
   assert.equal(code, 0, stderr);
-  const [commits, group, consumers] = parseRuns(readFileSync(results, 'utf8'));
+  const [commits, group, consumers] = parseLines(readFileSync(results, 'utf8'));
   for (const [run, figure] of [
     [commits, 'commits/s'],
     [group, 'stable after ms'],
     [consumers, 'stable after ms'],
   ] as const) {
-    const values = valuesOf(run, 'ours', figure);
+    const values = roundValues(run, 'ours', figure);
     assert.ok(values.length === 2 && values.every((value) => value > 0), `${figure}: ${values}`);
   }
 });
@@ -156,15 +160,15 @@ test('micro-benchmarks are a workload of the suite, and can be compared like the
     ...['--workload', 'micro', '--rounds', '2', '--seconds', '0.04', '--ballast-gb', '0', '--results', results],
   );
   assert.equal(ran.code, 0, ran.stderr);
-  const [run] = parseRuns(readFileSync(results, 'utf8'));
+  const [run] = parseLines(readFileSync(results, 'utf8'));
   assert.equal(run.workload, 'micro');
   const figures = Object.keys(run.rounds![0].figures);
   for (const part of ['crc32c', 'Produce request', 'descriptor', 'a Fetch of one partition']) {
     const figure = figures.find((name) => name.includes(part));
-    assert.ok(figure?.endsWith(' ns') && valuesOf(run, 'ours', figure).length === 2, `${part}: ${figures}`);
+    assert.ok(figure?.endsWith(' ns') && roundValues(run, 'ours', figure).length === 2, `${part}: ${figures}`);
   }
   const compared = await bench('compare', results, results, '--alpha', '1');
-  assert.match(compared.stdout, new RegExp(` ${figures.length} same\n$`));
+  assert.match(compared.stdout, new RegExp(` ${figures.length} figures: 0 better, 0 worse`));
 });
 
 test('what cannot be done is one line and status 2; a regression is status 1 where that is asked for', async (t) => {
@@ -174,6 +178,7 @@ test('what cannot be done is one line and status 2; a regression is status 1 whe
     ['compare'],
     ['report', 'absent'],
     ['--only', 'x'],
+    ['figures', 'nothing'],
   ]) {
     const { code, stderr } = await bench(...args);
     assert.equal(code, 2, args.join(' '));
@@ -185,7 +190,7 @@ test('what cannot be done is one line and status 2; a regression is status 1 whe
     const figures = { 'MB/s': value };
     const summary = { ours: { 'MB/s': { median: value, low: value, high: value, rounds: 7 } } };
     const rounds = Array.from({ length: 7 }, () => ({ target: 'ours', figures }));
-    const machine = { cpu: 'A CPU', cores: 2 };
+    const machine = { cpu: 'A CPU', cores: 2, memoryMb: 1024, system: 'linux', node: 'v26' };
     writeFileSync(
       file,
       `${JSON.stringify({ at: '2026', workload: 'fetch', commit: 'abc', machine, summary, rounds })}\n`,
@@ -195,4 +200,14 @@ test('what cannot be done is one line and status 2; a regression is status 1 whe
   assert.equal((await bench('compare', before, after)).code, 0);
   assert.equal((await bench('compare', before, after, '--fail')).code, 1);
   assert.equal((await bench('compare', after, before, '--fail')).code, 0);
+});
+
+test('a renewal stores a report that fills its row, and is skipped the next time', async (t) => {
+  const directory = tempDirFor(t);
+  const words = ['figures', 'start', '--no-peer', '--rounds', '1', '--to', directory, '--disk', directory];
+  const { code, stderr } = await bench(...words);
+  if (isInMemory(directory)) return assert.match(stderr, /is in memory/);
+  assert.equal(code, 0, stderr);
+  assert.match(renderHeadlines(readPublished(directory), 'english'), /^\| Startup.* \| [\d,.]+ \| not measured \|/m);
+  assert.match((await bench(...words, 'fleet', '--go-on', '--list')).stdout, /^fleet .*\n$/);
 });

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ClusterClient } from '../../bench/cluster/cluster-client.ts';
 import { untilInSync } from '../chaos/faults.ts';
 import { Load } from '../chaos/load.ts';
 import { readReplicaLog } from '../chaos/replica-logs.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { isTopicMade, listTopics } from '../support/clients/calls.ts';
+import { ClusterClient } from '../support/clients/cluster-client.ts';
 import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually, waitTimeoutMs } from '../support/nodes/until.ts';

@@ -1,45 +1,13 @@
-/** The figures and charts of the docs and of the first pages from results/. Run it to write them; with --check it only tells whether that is needed. */
+/** Writes the tables of the results page and the READMEs from results/. With --check, it only says if they are stale. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readPublished } from '../../bench/published/runs.ts';
 import { readSource, repositoryRoot } from '../source-files.ts';
-import { renderHeadlines } from './headlines.ts';
-import { renderJobQueue } from './job-queue.ts';
-import { renderMirrorCopying, renderMirrorPartitions } from './mirror.ts';
-import { renderOverview, renderWeakSpots } from './overview.ts';
-import { overviewChart } from './overview-charts.ts';
-import { partitionChart, readPartitionReports, renderPartitions } from './partitions.ts';
-import { renderFigures } from './render.ts';
-import { readReports, renderReports } from './reports.ts';
-import { type Run, readRuns } from './runs.ts';
-import { renderProjection, renderShards } from './shards.ts';
+import { kafkaRows, mirrorRows, queueRows } from './rows.ts';
 import { renderSoaks } from './soaks.ts';
+import { renderHeadlines, renderResults } from './tables.ts';
 
-interface Part {
-  readonly page: string;
-  /** The word of the two markers that the figures stand between. */
-  readonly marker: string;
-  readonly render: (runs: readonly Run[]) => string;
-}
-
-const parts: readonly Part[] = [
-  { page: 'docs/reference/performance.md', marker: 'figures', render: () => renderReports(readReports()) },
-  {
-    page: 'docs/reference/performance.md',
-    marker: 'partitions',
-    render: () => renderPartitions(readPartitionReports()),
-  },
-  { page: 'docs/reference/performance.md', marker: 'mirror', render: renderMirrorCopying },
-  { page: 'docs/reference/performance.md', marker: 'mirrored partitions', render: renderMirrorPartitions },
-  { page: 'docs/reference/benchmarks.md', marker: 'weak spots', render: renderWeakSpots },
-  { page: 'docs/reference/benchmarks.md', marker: 'overview', render: renderOverview },
-  { page: 'docs/reference/benchmarks.md', marker: 'shards', render: renderShards },
-  { page: 'docs/reference/benchmarks.md', marker: 'projection', render: renderProjection },
-  { page: 'docs/reference/benchmarks.md', marker: 'figures', render: renderFigures },
-  { page: 'docs/reference/benchmarks.md', marker: 'job queue', render: renderJobQueue },
-  { page: 'docs/reference/benchmarks.md', marker: 'soaks', render: () => renderSoaks() },
-  { page: 'README.md', marker: 'headline', render: (runs) => renderHeadlines(runs, 'english') },
-  { page: 'README.zh-CN.md', marker: 'headline', render: (runs) => renderHeadlines(runs, 'chinese') },
-];
+const resultsPage = 'docs/reference/performance.md';
 
 /** `text` with `figures` between the markers. */
 export function withFigures(text: string, marker: string, figures: string): string {
@@ -50,20 +18,24 @@ export function withFigures(text: string, marker: string, figures: string): stri
   return `${text.slice(0, from + begin.length)}\n${figures}\n${text.slice(to)}`;
 }
 
-/** What each page and chart is to hold, by its path in the repository. */
-export function freshFiles(runs: readonly Run[]): Map<string, string> {
+/** The text of each page, by its path in the repository. */
+export function freshFiles(reports = readPublished()): Map<string, string> {
   const files = new Map<string, string>();
-  for (const { page, marker, render } of parts) {
-    files.set(page, withFigures(files.get(page) ?? readSource(page), marker, render(runs)));
+  for (const [page, marker, figures] of [
+    [resultsPage, 'figures', renderResults(kafkaRows, reports, 'Apache Kafka')],
+    [resultsPage, 'mirror', renderResults(mirrorRows, reports, 'MirrorMaker 2')],
+    [resultsPage, 'job queue', renderResults(queueRows, reports, 'BullMQ')],
+    [resultsPage, 'soaks', renderSoaks()],
+    ['README.md', 'headline', renderHeadlines(reports, 'english')],
+    ['README.zh-CN.md', 'headline', renderHeadlines(reports, 'chinese')],
+  ]) {
+    files.set(page, withFigures(files.get(page) ?? readSource(page), marker, figures));
   }
-  for (const kind of ['costs', 'throughput'] as const)
-    files.set(`docs/pictures/${kind}.svg`, overviewChart(kind, runs));
-  files.set('docs/pictures/partitions.svg', partitionChart(readPartitionReports()));
   return files;
 }
 
 if (import.meta.main) {
-  for (const [file, fresh] of freshFiles(readRuns())) {
+  for (const [file, fresh] of freshFiles()) {
     const path = join(repositoryRoot, file);
     if (!process.argv.includes('--check')) {
       writeFileSync(path, fresh);

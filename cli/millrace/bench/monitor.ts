@@ -63,7 +63,7 @@ export class Monitor implements Disposable {
     this.out.write(`\r\x1b[K${printable(line).slice(0, (this.out.columns || 120) - 1)}`);
   }
 
-  private clear(): void {
+  clear(): void {
     if (this.isShown) this.out.write('\r\x1b[K');
     this.isShown = false;
   }

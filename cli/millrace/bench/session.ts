@@ -8,7 +8,7 @@ import type { Streams } from '../../kit/command.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { isConfirmed } from '../../kit/confirm.ts';
 import { LocalNodes } from './cluster/local-nodes.ts';
-import { currentCommit, describeMachine, fileSystemOf } from './cluster/process-stats.ts';
+import { currentCommit, describeMachine, fileSystemOf, machineText } from './cluster/process-stats.ts';
 import {
   type BenchTarget,
   connectTarget,
@@ -218,13 +218,12 @@ export class Session {
 
 /** The fields of a report that say when, where and with which code a run starts. */
 export function reportHeader() {
-  const { cpu, cores, memoryMb, system, node } = describeMachine();
   return {
     format: 1,
     version: manifest.version,
     commit: currentCommit(),
     startedAt: new Date().toISOString(),
-    generators: [`${cpu} × ${cores}, ${Math.round(memoryMb / 1024)} GB, ${system}, Node ${node}`],
+    generators: [machineText(describeMachine())],
   } as const;
 }
 

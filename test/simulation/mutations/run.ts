@@ -5,7 +5,7 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { describeCommit } from '../../../bench/commit.ts';
+import { describeCommit } from '../../support/nodes/commit.ts';
 import { findMutation, kindOf } from './find-mutation.ts';
 import { type Mutation, mutations } from './list.ts';
 

@@ -1,8 +1,8 @@
 /** Long runs of the crash tests leave one JSON line each, as benchmarks do. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeCommit } from '../../../bench/commit.ts';
 import { describeMachine } from '../../../cli/millrace/bench/cluster/process-stats.ts';
+import { describeCommit } from './commit.ts';
 
 const file = join(import.meta.dirname, '../../../results/recovery.jsonl');
 

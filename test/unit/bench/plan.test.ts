@@ -1,21 +1,16 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { longWorkloads, readOptions, workloadNames } from '../../../bench/options.ts';
-import { pagePlanOf } from '../../../bench/page-figures.ts';
-import { planOf } from '../../../bench/plan.ts';
-import { tempDirFor } from '../../support/nodes/temp-dir.ts';
+import { planOf } from '../../../bench/suite.ts';
+import '../../support/nodes/no-cloud-credentials.ts';
 
 const plan = (...args: string[]) => planOf(readOptions(args, 'host')!);
 const namesOf = (...args: string[]) => plan(...args).map(({ name }) => name);
 
-test('the short suite has every workload but long ones, and takes about twenty minutes', () => {
+test('the short suite has every workload but long ones', () => {
   const steps = plan();
   const names = steps.map(({ name }) => name);
   for (const name of workloadNames) assert.equal(names.includes(name), !longWorkloads.includes(name), name);
-  const minutes = steps.reduce((sum, { seconds }) => sum + seconds, 0) / 60;
-  assert.ok(minutes > 10 && minutes < 22, `${minutes} minutes`);
 });
 
 test('the whole suite has all of the short one, more rates and more points; no name stands twice', () => {
@@ -45,22 +40,5 @@ test('a load that is not the usual one has results of its own', () => {
 test('points have seven rounds like workloads, and shorter ones', () => {
   const [workload, point] = plan('--workload', 'fetch', '--point', 'acks=1');
   assert.deepEqual([workload.options.rounds, point.options.rounds], [7, 7]);
-  assert.ok(workload.seconds > point.seconds);
-});
-
-test('figures are chosen by name, and an interrupted run goes on with what has no recent warm result', (t) => {
-  const results = join(tempDirFor(t), 'results.jsonl');
-  const line = (workload: string, at: string, warmSeconds: number): string =>
-    `${JSON.stringify({ workload, at, flags: { warmSeconds }, summary: { ours: {}, peer: {} } })}\n`;
-  const [today, yesterday] = ['2026-01-02T10:00Z', '2026-01-01T10:00Z'];
-  writeFileSync(results, line('fetch', today, 60) + line('latency', today, 0) + line('produce-1', yesterday, 60));
-  const chosen = (...args: string[]): string[] =>
-    pagePlanOf(['--results', results, ...args], Date.parse('2026-01-02T11:00Z'))!.nodes.map(({ name }) => name);
-  assert.deepEqual(chosen('produce-1m disk', 'commits'), ['produce-1m disk', 'commits']);
-  assert.deepEqual(
-    chosen('--go-on'),
-    chosen().filter((name) => name !== 'fetch'),
-  );
-  assert.ok(chosen('--rest').every((name) => !chosen().includes(name)));
-  assert.throws(() => chosen('nothing'), /there is no figure nothing/);
+  assert.ok(workload.options.seconds > point.options.seconds);
 });

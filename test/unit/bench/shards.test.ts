@@ -1,20 +1,19 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { test } from 'node:test';
+import { encodeResponse } from '../../../bench/load/encoding.ts';
 import { multiPartitionFrames } from '../../../bench/load/frames.ts';
-import { encodeResponse } from '../../../bench/load/wire-client.ts';
 import { readOptions } from '../../../bench/options.ts';
 import { propertiesOf } from '../../../bench/peer/node-properties.ts';
-import { planOf } from '../../../bench/plan.ts';
 import { parseColumns } from '../../../bench/shards/columns.ts';
 import { readShardsOptions } from '../../../bench/shards/options.ts';
-import { linesOf } from '../../../bench/shards/results.ts';
-import { tableOfRow } from '../../../bench/shards/table.ts';
+import { linesOf, reportOfRow } from '../../../bench/shards/results.ts';
 import { usageBetween } from '../../../bench/shards/thread-cpu.ts';
+import { planOf } from '../../../bench/suite.ts';
+import { tablesOf } from '../../../cli/millrace/bench/results/tables.ts';
 import { decodeProduceRequest } from '../../../engine/protocol/generated/produce-request.js';
 import { decodeRequestHeader } from '../../../engine/protocol/generated/request-header.js';
 import { Reader } from '../../../engine/protocol/reader.ts';
-import { parseRuns } from '../../../tools/figures/runs.ts';
 
 const fourShards = { 'num.io.threads': '4', 'millrace.shards.max': '4', 'millrace.shards.min': '4' };
 
@@ -91,36 +90,31 @@ const cells = [
   { column: one, rounds: [1, 2, 3].map((cpu) => ({ 'broker CPU us': cpu, 'main thread CPU us': 0.5 })) },
   { column: four, rounds: [6, 6, 6].map((cpu) => ({ 'broker CPU us': cpu, 'main thread CPU us': 1 })) },
   { column: kafka, rounds: [4, 4, 40].map((cpu) => ({ 'broker CPU us': cpu })) },
-].map((cell) => ({ ...cell, warmth: undefined }));
+].map(({ column, rounds }) => ({ column, rounds: rounds.map((figures) => ({ target: column.name, figures })) }));
 
-test('the table has medians, and ratios to the reference columns that were measured', () => {
-  assert.deepEqual(tableOfRow('one-record', cells).split('\n'), [
-    '',
-    'one-record               shards=1  shards=4     kafka',
-    'broker CPU us         2 (1.5-2.5)   6 (6-6)  4 (4-22)',
-    '  to Apache Kafka            0.5x      1.5x',
-    '  to one shard                           3x        2x',
-    'main thread CPU us  0.5 (0.5-0.5)   1 (1-1)',
-    '',
-  ]);
-  assert.doesNotMatch(tableOfRow('one-record', cells.slice(1)), /one shard/);
+test('the table has the median of each column, and its ratio to the first', () => {
+  const [{ rows }] = tablesOf(reportOfRow({ row: 'one-record', cells, doubts: [] }));
+  assert.deepEqual(rows[0], ['broker CPU (µs)', '2', '6', '4 (2×)', '0.333×', 'inconclusive']);
 });
 
 test('each column of Millrace is a line of results with Apache Kafka as its peer, and without paths', () => {
-  const args = ['--log-root', '/some/logs', '--results', '/some/file', '--rate-factor', '2'];
+  const args = ['--log-root', import.meta.dirname, '--results', '/some/file', '--rate-factor', '2'];
   const textOf = (chosen: typeof cells): string =>
     linesOf({ row: 'one-record', cells: chosen, doubts: [] }, readShardsOptions(args, 'host')!, 'now')
       .map((line) => JSON.stringify(line))
       .join('\n');
   const mediansOf = (chosen: typeof cells) =>
-    parseRuns(textOf(chosen)).map(({ workload, summary }) => [
-      workload,
-      ...[summary.ours, summary.peer].map((figures) => figures?.['broker CPU us'].median),
-    ]);
+    textOf(chosen)
+      .split('\n')
+      .map((line) => JSON.parse(line))
+      .map(({ workload, summary }) => [
+        workload,
+        ...[summary.ours, summary.peer].map((figures) => figures?.['broker CPU us'].median),
+      ]);
   assert.deepEqual(mediansOf(cells), [
     ['fixed-load one-record shards=1 rate-factor=2', 2, 4],
     ['fixed-load one-record shards=4 rate-factor=2', 6, 4],
   ]);
   assert.deepEqual(mediansOf(cells.slice(2)), [['fixed-load one-record kafka rate-factor=2', undefined, 4]]);
-  assert.doesNotMatch(textOf(cells), /\/some/);
+  assert.doesNotMatch(textOf(cells), /\/some|unit/);
 });

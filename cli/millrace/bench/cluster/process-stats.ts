@@ -62,6 +62,16 @@ export function describeMachine() {
   };
 }
 
+export function machineText({
+  cpu,
+  cores,
+  memoryMb,
+  system,
+  node,
+}: Omit<ReturnType<typeof describeMachine>, 'congestionControl'>): string {
+  return `${cpu} × ${cores}, ${Math.round(memoryMb / 1024)} GB, ${system}, Node ${node}`;
+}
+
 export function fileSystemOf(directory: string): string {
   return fileSystems[statfsSync(directory).type.toString(16)] ?? 'an unknown file system';
 }

@@ -1,4 +1,4 @@
-/** Medians, spreads and ratios. */
+/** Medians, percentiles and units. */
 
 export interface Spread {
   readonly median: number;
@@ -13,19 +13,17 @@ export function spread(values: readonly number[]): Spread {
   return { median: at(sorted, 0.5), low: at(sorted, 0.25), high: at(sorted, 0.75), rounds: sorted.length };
 }
 
+/** The value that `percent` of all do not exceed, for samples that are small enough to keep. NaN if there is none. */
+export function percentile(values: Iterable<number>, percent: number): number {
+  const sorted = Float64Array.from(values).sort();
+  return sorted[Math.max(0, Math.ceil((percent * sorted.length) / 100) - 1)] ?? Number.NaN;
+}
+
 function at(sorted: readonly number[], share: number): number {
   const position = share * (sorted.length - 1);
   const below = Math.floor(position);
   const above = Math.ceil(position);
   return sorted[below] + (sorted[above] - sorted[below]) * (position - below);
-}
-
-/** The ratio of the medians, and the ratios of opposite quartiles. */
-export function ratio(
-  ours: Spread,
-  other: Spread,
-): { readonly median: number; readonly low: number; readonly high: number } {
-  return { median: ours.median / other.median, low: ours.low / other.high, high: ours.high / other.low };
 }
 
 /** Rates are better when they are higher; times, memory and CPU when they are lower. */

@@ -1,8 +1,10 @@
 /** The results of a run, as they are written to JSON. Figures are named with their unit last: `p99 ms`. */
+
 import { readFileSync, statSync } from 'node:fs';
 import * as json from '../../../../engine/base/json-shapes.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import type { Buckets } from '../load/histogram.ts';
+import { parseLines, reportOfLines } from './suite-lines.ts';
 
 export type Figures = Readonly<Record<string, number>>;
 
@@ -54,6 +56,7 @@ export interface Measurement {
 export interface MeasuredCluster {
   readonly name: string;
   readonly clusterId: string;
+  /** It is 0 if it was not recorded. */
   readonly brokers: number;
   /** For the benchmark's own nodes: their security, file system and overrides. */
   readonly setup?: string | undefined;
@@ -137,7 +140,7 @@ export function readReport(path: string): BenchReport {
 /** Throws CommandError. */
 export function parseReport(text: string, name: string): BenchReport {
   try {
-    return reportShape(JSON.parse(text));
+    return name.endsWith('.jsonl') ? reportOfLines(parseLines(text)) : reportShape(JSON.parse(text));
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof json.ShapeError)) throw error;
     const fault = error instanceof json.ShapeError ? `${error.path || 'it'} ${error.message}` : error.message;

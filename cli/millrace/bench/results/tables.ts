@@ -41,9 +41,14 @@ function tableOf(title: string, columns: Measurement[], namesClusters: boolean, 
     const found = verdicts.find((each) => each.figure === figure);
     return found === undefined ? ['', ''] : [`${show(found.ratio)}×`, verdictTexts[found.verdict]];
   };
+  // Further columns have no verdict, and show their multiple of the first instead.
+  const multipleOf = (figure: string, index: number): string => {
+    const multiple = summaries[index][figure] / summaries[0][figure];
+    return isPair && index > 1 && Number.isFinite(multiple) ? ` (${show(multiple)}×)` : '';
+  };
   const rows = figures.map((figure) => [
     labelOf(figure),
-    ...columns.map((column, index) => cellOf(column, figure, summaries[index][figure])),
+    ...columns.map((column, index) => cellOf(column, figure, summaries[index][figure]) + multipleOf(figure, index)),
     ...(isPair ? comparison(figure) : []),
   ]);
   const heads = columns.map(({ cluster, partitionCount }) => {
@@ -108,7 +113,8 @@ export function factsOf({ clusters, generators, measurements, version, commit, s
   const checked = `${countText(records, 'record')} checked: ${show(lost)} lost, ${show(duplicates)} duplicated${order}`;
   return [
     ...clusters.map(
-      ({ name, brokers, setup }) => `Cluster: ${name}, ${countText(brokers, 'broker')}${setup ? `, ${setup}` : ''}`,
+      ({ name, brokers, setup }) =>
+        `Cluster: ${name}${brokers > 0 ? `, ${countText(brokers, 'broker')}` : ''}${setup ? `, ${setup}` : ''}`,
     ),
     ...generators.map((generator) => `Generator: ${generator}`),
     `Run: Millrace ${version}${commit ? ` (${commit})` : ''}, ${startedAt}`,
@@ -147,7 +153,7 @@ export function reportLines(report: BenchReport, significance?: Significance): s
 }
 
 /** Aligns the first column to the left and the others to the right. */
-export function alignColumns(rows: readonly (readonly string[])[]): string[] {
+function alignColumns(rows: readonly (readonly string[])[]): string[] {
   const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)));
   return rows.map((row) =>
     row.map((text, column) => (column === 0 ? text.padEnd(widths[0]) : text.padStart(widths[column]))).join('  '),

@@ -55,6 +55,8 @@ export interface RoundOutcome extends Omit<ThreadOutcome, 'partitions'> {
   readonly drain: Phase | null;
   readonly besideFigures: Figures;
   readonly threads: number;
+  /** How long the brokers had load, including the writing of a backlog. */
+  readonly loadSeconds: number;
 }
 
 /** Throws CommandError, KafkaError or NoResponse. The topics of a round that fails are left to the caller. */
@@ -75,6 +77,7 @@ export async function runRound(context: RoundContext, target: BenchTarget, plan:
   signal.throwIfAborted();
   const sizes = { maxBytes, backlogBytes, earlierRecords: topics.records / partitions.length };
   await generator.prepare({ ...times, ...sizes, bootstrap, properties, workload, partitions, isConcurrent });
+  const preparedAtMs = Date.now();
   if (backlogBytes !== undefined) {
     tell('writing the backlog');
     await generator.fill();
@@ -100,8 +103,9 @@ export async function runRound(context: RoundContext, target: BenchTarget, plan:
   topics.records += produce.records;
   if (plan.topics === undefined) await topics.delete();
   const isShortened = plan.maxBytes === undefined && outcome.isShortened;
+  const loadSeconds = (consume.endedAtMs - preparedAtMs) / 1000;
   const threads = generator.threadCount;
-  return { ...outcome, isShortened, produce, consume, replicationSeconds, drain, besideFigures, threads };
+  return { ...outcome, isShortened, produce, consume, replicationSeconds, drain, besideFigures, threads, loadSeconds };
 }
 
 async function timed({ local }: BenchTarget, run: () => Promise<Phase>): Promise<TimedPhase> {

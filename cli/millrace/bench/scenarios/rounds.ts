@@ -43,12 +43,6 @@ export class RoundSeries<Outcome> {
       : { seconds: this.warmUpSeconds, isSteady: this.isSteady() };
   }
 
-  get warnings(): string[] {
-    return this.warmUp?.isSteady === false
-      ? ['the warm-up ended before its rounds agreed within 10%. Try a longer warm-up.']
-      : [];
-  }
-
   async run(round: number): Promise<void> {
     const outcome = await this.contender.run(round);
     (round < 0 ? this.warmUpRounds : this.measured).push(outcome);
@@ -56,9 +50,19 @@ export class RoundSeries<Outcome> {
   }
 
   private isSteady(): boolean {
-    const last = this.warmUpRounds.slice(-roundsThatAgree).map((each) => this.contender.levelOf(each));
-    return last.length === roundsThatAgree && Math.max(...last) <= maxDisagreement * Math.min(...last);
+    return hasSettled(this.warmUpRounds.slice(-roundsThatAgree).map((each) => this.contender.levelOf(each)));
   }
+}
+
+export function hasSettled(levels: readonly number[]): boolean {
+  const last = levels.slice(-roundsThatAgree);
+  return last.length === roundsThatAgree && Math.max(...last) <= maxDisagreement * Math.min(...last);
+}
+
+export function warmUpWarnings(warmUp: Measurement['warmUp']): string[] {
+  return warmUp?.isSteady === false
+    ? ['the warm-up ended before its rounds agreed within 10%. Try a longer warm-up.']
+    : [];
 }
 
 /** A side that is warm idles while the others go on. */

@@ -10,7 +10,7 @@ import type { Session } from '../session.ts';
 import { describeWorkload, isSustained, latencyOf, roundOf, type ScenarioKind, warningsOf } from './figures.ts';
 import { type RoundContext, type RoundOutcome, type RoundPlan, runRound } from './round.ts';
 import { RoundTopics } from './round-topics.ts';
-import { measureAll, RoundSeries, warmUpAll } from './rounds.ts';
+import { measureAll, RoundSeries, warmUpAll, warmUpWarnings } from './rounds.ts';
 
 /** The minimum warm-up for a workload that differs from the last one only in its rate, as a share of the first. */
 const laterWarmUpShare = 0.2;
@@ -148,7 +148,7 @@ export class Runner {
           startAtMs: at,
         });
       },
-      secondsOf: ({ produce, consume }) => (consume.endedAtMs - produce.startedAtMs) / 1000,
+      secondsOf: ({ loadSeconds }) => loadSeconds,
       levelOf: (outcome) => {
         const { figures } = roundOf(kind, workload, outcome);
         // The linger dominates the latency of such a load, so CPU time is the better sign of a compiler at work.
@@ -185,7 +185,7 @@ function measurementOf(
     cluster: target.facts.name,
     workload: `${backlogBytes === undefined ? '' : `a backlog of ${sizeText(backlogBytes)}, `}${describeWorkload(workload)}`,
     rounds: measured.map((outcome) => roundOf(kind, workload, outcome)),
-    warnings: [...warningsOf(kind, workload, measured), ...side.warnings, ...warnings],
+    warnings: [...warningsOf(kind, workload, measured), ...warmUpWarnings(warmUp), ...warnings],
     warmUp,
     latency: latencies.length > 0 ? joinedLatency(latencies) : undefined,
     verified: totalOf(checks),

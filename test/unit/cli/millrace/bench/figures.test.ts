@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ratio, show, spread } from '../../../../../cli/millrace/bench/results/figures.ts';
+import { percentile, show, spread } from '../../../../../cli/millrace/bench/results/figures.ts';
 
 test('median and quartiles', () => {
   assert.deepEqual(spread([5, 1, 3]), { median: 3, low: 2, high: 4, rounds: 3 });
   assert.deepEqual(spread([7]), { median: 7, low: 7, high: 7, rounds: 1 });
 });
 
-test('a ratio is that of the medians, its spread that of opposite quartiles', () => {
-  const ours = { median: 8, low: 6, high: 10, rounds: 3 };
-  const other = { median: 4, low: 2, high: 5, rounds: 3 };
-  assert.deepEqual(ratio(ours, other), { median: 2, low: 1.2, high: 5 });
+test('a percentile is the value that this share of all does not exceed', () => {
+  assert.deepEqual(
+    [0, 50, 51, 100].map((percent) => percentile([10, -1, 9, 200], percent)),
+    [-1, 9, 10, 200],
+  );
+  assert.ok(Number.isNaN(percentile([], 50)));
 });
 
 test('figures are shown with three digits', () => {

@@ -1,8 +1,8 @@
 /** Asks nodes of a cluster that may be dead, paused or unreachable. */
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import type { DescribeQuorumResponse } from '../../engine/protocol/generated/describe-quorum-response.js';
-import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
-import { WireClient } from '../load/wire-client.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { DescribeQuorumResponse } from '../../../engine/protocol/generated/describe-quorum-response.js';
+import type { MetadataResponse } from '../../../engine/protocol/generated/metadata-response.js';
+import { TestConnection } from './test-connection.ts';
 
 /** There was no response: nobody knows whether the request was carried out. */
 export class NoResponse extends Error {
@@ -22,7 +22,7 @@ const lookupTimeoutMs = 1500;
 
 export class ClusterClient {
   private readonly ports: ReadonlyMap<number, number>;
-  private readonly connections = new Map<number, Promise<WireClient>>();
+  private readonly connections = new Map<number, Promise<TestConnection>>();
   private readonly leaders = new Map<string, number>();
   /**
    * By topic's id and partition, the newest that was heard of: a node that was unreachable, or paused, tells of an
@@ -130,12 +130,12 @@ export class ClusterClient {
     return this.call<Response>(nodeId, key, version, message, lookupTimeoutMs);
   }
 
-  private connection(nodeId: number): Promise<WireClient> {
+  private connection(nodeId: number): Promise<TestConnection> {
     const known = this.connections.get(nodeId);
     if (known !== undefined) return known;
     const port = this.ports.get(nodeId);
     if (port === undefined) throw new Error(`there is no node ${nodeId}`);
-    const connecting = WireClient.connect(port);
+    const connecting = TestConnection.connect(port);
     this.connections.set(nodeId, connecting);
     return connecting;
   }

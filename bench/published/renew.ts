@@ -1,0 +1,98 @@
+/** `npm run bench -- figures`: measures the published runs, and writes the results page and the READMEs. */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { hostname, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { readReport } from '../../cli/millrace/bench/results/report.ts';
+import { reportHeader } from '../../cli/millrace/bench/session.ts';
+import { clusterSteps } from '../cluster/command.ts';
+import { refuseMemory } from '../memory-disk.ts';
+import { readOptions, usualWarmSeconds, wordsOf } from '../options.ts';
+import { runSteps } from '../steps.ts';
+import { planOf } from '../suite.ts';
+import { originOf, type PublishedRun, publishedDirectory, publishedRuns, readPublished } from './runs.ts';
+
+const usage = `usage: npm run bench -- figures [NAME …] [options]   renews docs/reference/performance.md and the READMEs
+  NAME                only these runs; the default is every comparison with Apache Kafka, in about an hour
+  --list              the runs, with their minutes and commands
+  --go-on             skips the runs that have a result from this commit and machine
+  --disk DIR          a directory on a disk (${tmpdir()})
+  --to DIR            stores the results there, and leaves the pages as they are
+  --rounds N --seconds S --warm S   replace each run's own; the pages state them
+  --no-peer           measures only Millrace, and publishes nothing
+  --rest              the suite's workloads instead, warm and unpublished; a NAME may also be one of those
+  --ballast-gb N --results FILE   for those workloads, as in the suite
+`;
+const root = join(import.meta.dirname, '../..');
+const text = { type: 'string' } as const;
+const flag = { type: 'boolean', default: false } as const;
+const flags = { help: flag, list: flag, rest: flag, 'go-on': flag, 'no-peer': flag };
+const texts = { to: text, rounds: text, seconds: text, warm: text, 'ballast-gb': text, results: text };
+const options = { ...flags, ...texts, disk: { ...text, default: tmpdir() } };
+const parse = (args: readonly string[]) => parseArgs({ args: [...args], allowPositionals: true, options });
+type Values = ReturnType<typeof parse>['values'];
+
+export async function figuresCommand(args: readonly string[]): Promise<void> {
+  const { values, positionals: names } = parse(args);
+  if (values.help) return void process.stdout.write(usage);
+  const others = names.filter((name) => !publishedRuns.some((run) => run.name === name));
+  if (others.length > 0 || values.rest) await runUnpublished(others, values);
+  const stored = readPublished(values.to);
+  const origin = originOf(reportHeader());
+  const chosen = publishedRuns
+    .filter(({ name, isFeature }) => (names.length > 0 ? names.includes(name) : !isFeature && !values.rest))
+    .filter(({ name }) => !(values['go-on'] && stored.has(name) && originOf(stored.get(name)!) === origin));
+  if (values.list) {
+    for (const { name, minutes, command } of chosen)
+      process.stdout.write(`${name.padEnd(16)}${String(minutes).padStart(2)} min  node bench/${command}\n`);
+    return;
+  }
+  refuseMemory(values.disk);
+  // Nodes start from the bundle, as those of a release do.
+  if (values.to === undefined) runScript('tools/bundle.ts');
+  for (const run of chosen) {
+    process.stderr.write(`Measuring ${run.name}, for about ${run.minutes} minutes\n`);
+    measure(run, values);
+    if (values.to === undefined) runScript('tools/figures/main.ts');
+  }
+}
+
+/** A run that fails leaves its stored result as it is. */
+function measure({ name, command, warmSeconds }: PublishedRun, values: Values): void {
+  const [[script, ...own], call] = command.split(' -- ').map((part) => part.split(' '));
+  const scratch = mkdtempSync(join(tmpdir(), 'millrace-figures-'));
+  const file = join(scratch, call === undefined ? 'result.jsonl' : 'result.json');
+  const timing = call?.[0] === 'partitions' ? [] : wordsOf(values, ['rounds', 'seconds']);
+  const shared = [`--warm=${values.warm ?? warmSeconds}`, ...wordsOf(values, ['disk', 'no-peer'])];
+  const output = call === undefined ? ['--results', file] : ['--', ...call, '--out', file];
+  try {
+    if (!runScript(`bench/${script}`, ...own, ...shared, ...output, ...timing)) return;
+    const directory = values.to ?? (values['no-peer'] ? scratch : publishedDirectory);
+    mkdirSync(directory, { recursive: true });
+    // The time series would be most of the file.
+    writeFileSync(join(directory, `${name}.json`), `${JSON.stringify({ ...readReport(file), timelines: [] })}\n`);
+  } finally {
+    rmSync(scratch, { recursive: true });
+  }
+}
+
+function runScript(script: string, ...args: string[]): boolean {
+  const { status } = spawnSync(process.execPath, [join(root, script), ...args], { stdio: 'inherit' });
+  if (status !== 0) process.exitCode = 1;
+  return status === 0;
+}
+
+async function runUnpublished(names: readonly string[], values: Values): Promise<void> {
+  const given = wordsOf(values, ['rounds', 'seconds', 'warm', 'ballast-gb', 'results', 'list', 'no-peer']);
+  const [inMemory, onDisk] = [[], ['--disk', values.disk]].map((disk) => {
+    const suite = readOptions(['--full', `--warm=${usualWarmSeconds}`, ...given, ...disk], hostname())!;
+    return [...planOf(suite), ...clusterSteps(suite)];
+  });
+  const named = names.map((name) => {
+    const step = [...inMemory, ...onDisk].find((each) => each.name === name);
+    if (step === undefined) throw new Error(`there is no figure ${name}: see --list, and --rest --list`);
+    return step;
+  });
+  await runSteps(named.length > 0 ? named : inMemory.filter(({ name }) => !name.includes('batch=')));
+}

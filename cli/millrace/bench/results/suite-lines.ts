@@ -1,0 +1,127 @@
+/** The lines that the benchmarks of a checkout append to their log, one for each workload, and their reports. */
+
+import * as json from '../../../../engine/base/json-shapes.ts';
+import { machineText } from '../cluster/process-stats.ts';
+import { warmUpWarnings } from '../scenarios/rounds.ts';
+import type { BenchReport, Figures, Measurement } from './report.ts';
+
+const sides = ['ours', 'peer', 'sink'] as const;
+export type SideName = (typeof sides)[number];
+
+export interface SideRound {
+  readonly target: SideName;
+  readonly figures: Figures;
+}
+
+export interface SuiteLine {
+  readonly at: string;
+  /** When the command started. All its lines have the same time. */
+  readonly suite?: string | undefined;
+  readonly workload: string;
+  readonly version?: string | undefined;
+  readonly commit: string;
+  readonly dirty?: boolean | undefined;
+  readonly machine: Parameters<typeof machineText>[0];
+  readonly setup?: string | undefined;
+  /** The default is Apache Kafka. */
+  readonly peerName?: string | undefined;
+  readonly rounds: readonly SideRound[];
+  /** Rounds that earlier releases left out of their medians. */
+  readonly stalled?: readonly SideRound[] | undefined;
+  readonly warmth?: Readonly<Partial<Record<SideName, Measurement['warmUp']>>> | undefined;
+  readonly doubts?: readonly string[] | undefined;
+}
+
+/** A figure that was not a number has become null in JSON. */
+const figures: json.Shape<Figures> = (value) => {
+  const entries = Object.entries(json.mapOf(json.orNull(json.number))(value));
+  return Object.fromEntries(entries.flatMap(([name, each]) => (each === null ? [] : [[name, each]])));
+};
+const rounds = json.listOf(json.fields<SideRound>({ target: json.oneOf(...sides), figures }));
+const maybeText = json.optional(json.text);
+
+const lineShape = json.fields<SuiteLine>({
+  at: json.text,
+  suite: maybeText,
+  workload: (value) => currentWorkloadName(json.text(value)),
+  version: maybeText,
+  commit: json.text,
+  dirty: json.optional(json.flag),
+  machine: json.fields({
+    cpu: json.text,
+    cores: json.number,
+    memoryMb: json.number,
+    system: json.text,
+    node: json.text,
+  }),
+  setup: maybeText,
+  peerName: maybeText,
+  rounds,
+  stalled: json.optional(rounds),
+  warmth: json.optional(json.mapOf(json.fields({ seconds: json.number, isSteady: json.flag }))),
+  doubts: json.optional(json.listOf(json.text)),
+});
+
+/** Older results and command lines may use the deprecated name of a workload. */
+export function currentWorkloadName(name: string): string {
+  return name === 'log-ins' ? 'authentication' : name;
+}
+
+/** Skips the lines of crash tests, which have no summary. Throws SyntaxError or ShapeError. */
+export function parseLines(text: string): SuiteLine[] {
+  const values = text.split('\n').flatMap((line) => (line.trim() === '' ? [] : [JSON.parse(line)]));
+  return values.filter((value) => value?.summary !== undefined).map(lineShape);
+}
+
+export function roundValues({ rounds }: SuiteLine, side: SideName, figure: string): number[] {
+  return rounds.flatMap(({ target, figures }) => (target === side ? (figures[figure] ?? []) : []));
+}
+
+export function newestLines(lines: readonly SuiteLine[]): Map<string, SuiteLine> {
+  return new Map(lines.toSorted((a, b) => a.at.localeCompare(b.at)).map((line) => [line.workload, line]));
+}
+
+/** Has the newest line of each workload. Throws ShapeError if there is none. */
+export function reportOfLines(all: readonly SuiteLine[]): BenchReport {
+  const lines = [...newestLines(all).values()];
+  if (lines.length === 0) throw new json.ShapeError('has no results');
+  const distinct = (of: (line: SuiteLine) => string): string[] => [...new Set(lines.map(of))];
+  const measurements = sides.flatMap((side) => lines.flatMap((line) => measurementOf(line, side) ?? []));
+  const setup = distinct((line) => line.setup ?? 'an unrecorded setup').join(' or ');
+  return {
+    format: 1,
+    version: distinct(({ version = 'of an unrecorded version' }) => version).join(', '),
+    commit: distinct(({ commit, dirty }) => `${commit}${dirty ? '-dirty' : ''}`).join(', '),
+    startedAt: lines[0].suite ?? lines[0].at,
+    generators: distinct(({ machine }) => machineText(machine)),
+    clusters: [...new Set(measurements.map(({ cluster }) => cluster))].map((name) => ({
+      name,
+      clusterId: '',
+      brokers: 0,
+      setup,
+    })),
+    measurements,
+    timelines: [],
+    warnings: [],
+    failures: [],
+  };
+}
+
+function measurementOf(line: SuiteLine, side: SideName): Measurement | null {
+  const own = [...line.rounds, ...(line.stalled ?? [])].filter(({ target }) => target === side);
+  if (own.length === 0) return null;
+  const warmUp = line.warmth?.[side];
+  const isCold = side === 'peer' && warmUp === undefined && !/start|memory|failover|killed/.test(line.workload);
+  return {
+    name: line.workload,
+    cluster: { ours: 'Millrace', peer: line.peerName ?? 'Apache Kafka', sink: 'sink' }[side],
+    workload: '',
+    rounds: own.map((round) => ({ startedAtMs: 0, endedAtMs: 0, figures: round.figures })),
+    warnings: [
+      ...(line.doubts ?? []),
+      ...warmUpWarnings(warmUp),
+      ...(isCold ? ['there was no warm-up, which flatters Millrace.'] : []),
+    ],
+    warmUp,
+  };
+}

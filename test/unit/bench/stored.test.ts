@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { comparedLines, storedLines } from '../../../bench/stored.ts';
+import { pageOf } from '../../../cli/millrace/bench/results/page.ts';
+import { parseReport, readReport } from '../../../cli/millrace/bench/results/report.ts';
+import { reportOfLines, type SideName, type SuiteLine } from '../../../cli/millrace/bench/results/suite-lines.ts';
+import { tablesOf, warningsOf } from '../../../cli/millrace/bench/results/tables.ts';
+import '../../support/nodes/no-cloud-credentials.ts';
+
+const machine = { cpu: 'A CPU', cores: 2, memoryMb: 16_000, system: 'linux', node: 'v26' };
+const full = [100, 102, 98, 101, 99, 103, 97];
+const half = full.map((value) => value / 2);
+
+function line(values: Partial<Record<SideName, number[]>>, workload = 'fetch', figure = 'MB/s'): SuiteLine {
+  const rounds = Object.entries(values).flatMap(([side, all]) =>
+    all.map((value) => ({ target: side as SideName, figures: { [figure]: value } })),
+  );
+  return { at: '2026-01-01', workload, commit: 'abc', machine, rounds };
+}
+
+function verdicts(before: SuiteLine[], after: SuiteLine[], isAbsolute = false): string[] {
+  return tablesOf(comparedLines(before, after, isAbsolute)).flatMap((table) =>
+    table.verdicts.map((each) => `${each.figure}: ${each.verdict}`),
+  );
+}
+
+test('what slows both brokers alike is no change, unless the figures are compared as they are', () => {
+  const [before, after] = [full, half].map((values) => [line({ ours: values, peer: values })]);
+  assert.deepEqual(verdicts(before, after), ['ratio to the peer in MB/s: same']);
+  assert.deepEqual(verdicts(before, after, true), ['MB/s: worse']);
+  for (const peer of [[], half.slice(1)])
+    assert.deepEqual(verdicts(before, [line({ ours: half, peer })]), ['MB/s: worse']);
+});
+
+test("a workload that only one run has is named, and the client's cost is not judged", () => {
+  const client = line({ ours: full, peer: full }, 'fetch', 'client CPU s/GB');
+  assert.deepEqual(verdicts([client], [client]), []);
+  assert.deepEqual(comparedLines([client, line({ ours: full }, 'gone')], [client], false).warnings, [
+    'gone: only before has it.',
+  ]);
+});
+
+test('a report has the newest line of a workload with its stalled rounds, and says if the peer was cold', () => {
+  const newer = { ...line({ ours: full, peer: full }), at: '2027', stalled: line({ ours: [1] }).rounds };
+  const report = reportOfLines([newer, line({ ours: [5] })]);
+  assert.deepEqual(
+    report.measurements.map(({ rounds }) => rounds.length),
+    [8, 7],
+  );
+  assert.match(warningsOf(report).join(), /Apache Kafka: there was no warm-up/);
+});
+
+test('the results of earlier releases still load, and damaged lines are refused', () => {
+  const workloads = new Set(storedLines().map(({ workload }) => workload));
+  assert.ok(workloads.size > 100 && workloads.has('authentication') && !workloads.has('log-ins'));
+  for (const path of ['../../../results/vm.jsonl', '../../../results/format-1.json']) {
+    assert.match(pageOf(readReport(join(import.meta.dirname, path))), /Millrace against Apache Kafka/);
+  }
+  for (const text of ['', 'null', '{', '{"summary":{}}'])
+    assert.throws(() => parseReport(text, 'a.jsonl'), /is not a result file/);
+});

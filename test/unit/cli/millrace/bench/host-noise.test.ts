@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readTicks, ticksOfOthers } from '../../../../../cli/millrace/bench/cluster/host-noise.ts';
+
+test('the ticks of /proc/stat: guests are in the time of users already', () => {
+  assert.deepEqual(readTicks('cpu  100 1 50 800 40 2 7 10 99 0\ncpu0 1 2 3\n'), { all: 1010, stolen: 10 });
+});
+
+test('other programs are those that do not descend from the bench', () => {
+  const all = new Map([
+    [1, { parent: 0, ticks: 1 }],
+    [2, { parent: 1, ticks: 10 }],
+    [3, { parent: 2, ticks: 100 }],
+    [4, { parent: 3, ticks: 1000 }],
+    [5, { parent: 1, ticks: 10_000 }],
+  ]);
+  assert.equal(ticksOfOthers(all, 2), 10_001);
+});

@@ -1,0 +1,126 @@
+/** The rows of the results page. */
+
+export interface ResultRow {
+  /** One of the published runs, the start of a measurement's name in it, and a figure of that measurement. */
+  readonly run: string;
+  readonly measurement: string;
+  readonly figure: string;
+  readonly english: string;
+  /** Every comparison with Apache Kafka needs it, because the README shows whichever is worst. */
+  readonly chinese: string;
+  readonly isHeadline: boolean;
+}
+
+type Labelled = readonly [key: string, english: string, chinese?: string | undefined, isHeadline?: boolean];
+
+function rows(run: string, [measurement, english, chinese]: Labelled, ...figures: Labelled[]): ResultRow[] {
+  return figures.map(([figure, ownEnglish, ownChinese, isHeadline = false]) => {
+    return {
+      run,
+      measurement,
+      figure,
+      english: `${english}: ${ownEnglish}`,
+      chinese: chinese === undefined ? '' : `${chinese}：${ownChinese}`,
+      isHeadline,
+    };
+  });
+}
+
+const headline = ([key, english, chinese]: Labelled): Labelled => [key, english, chinese, true];
+const rate = (figure: string): Labelled => [figure, 'throughput', '吞吐量'];
+const cpu = (figure: string): Labelled => [figure, 'CPU time', 'CPU 时间'];
+const memory = (figure: string): Labelled => [figure, 'memory', '内存'];
+const produceP99 = (figure: string): Labelled => [figure, 'produce p99', '生产 p99'];
+const p50: Labelled = ['p50 ms', 'end-to-end p50', '端到端 p50'];
+const p99: Labelled = ['p99 ms', 'end-to-end p99', '端到端 p99'];
+const cores = cpu('broker CPU cores');
+const lifeCycle: Labelled[] = [
+  ['create s', 'creation', '创建'],
+  memory('memory of all nodes MB'),
+  ['controlled shutdown of all nodes s', 'controlled shutdown', '受控关闭'],
+  headline(['restart, until the partitions in use are served s', 'restart', '重启']),
+];
+
+export const kafkaRows: readonly ResultRow[] = [
+  rows(
+    'fleet',
+    ['Fleet at 300 ', 'Fleet, 300 records/s', 'Fleet，每秒 300 条'],
+    ...[cores, p99, memory('broker memory MB')].map(headline),
+  ),
+  rows('fleet-search', ['Fleet at 3,000 ', 'Fleet, 3,000 records/s', 'Fleet，每秒 3,000 条'], cores, p99),
+  rows(
+    'fleet-search',
+    ['Highest rate', 'Fleet, p99 within 50 ms', 'Fleet，p99 不超过 50 ms'],
+    headline(rate('records/s')),
+  ),
+  rows(
+    'produce',
+    ['Produce', 'Produce, 128 KiB batches', '生产，128 KiB 批次'],
+    headline(rate('produced MB/s')),
+    cpu('broker CPU for producing s/GB'),
+  ),
+  rows('single-records', ['produce-1', 'Produce, single records', '生产，单条消息'], headline(rate('requests/s'))),
+  rows('java-producer', ['java-produce', 'Java producer', 'Java 生产者'], rate('records/s')),
+  rows(
+    'replicated',
+    ['Four producers', 'Produce and consume, 3 replicas', '生产并消费，3 副本'],
+    headline(rate('MB/s')),
+  ),
+  rows('backlog', ['Backlog', 'Draining a backlog', '消费积压'], rate('consumed MB/s'), produceP99('produce p99 ms')),
+  rows('latency', ['Latency', 'Latency, 2,000 records/s', '延迟，每秒 2,000 条'], p50, headline(p99)),
+  rows('neighbours', ['A small topic', 'A small topic alone', '单独的小主题'], p99),
+  rows('neighbours', ['Beside bulk', 'A small topic beside bulk producers', '与批量生产者共存的小主题'], p99),
+  rows('neighbours', ['Beside a reconnect', 'A small topic beside a reconnect storm', '重连风暴中的小主题'], p99),
+  rows('connections', ['claim connections-5000', '5,000 clients', '5,000 个客户端'], produceP99('p99 us')),
+  rows(
+    'failover',
+    ['cluster-failover leader', 'Leader killed', 'leader 被终止'],
+    headline(['leader killed, produced ms', 'until a write succeeds', '直到写入成功']),
+  ),
+  rows(
+    'failover',
+    ['cluster-failover controller', 'Controller killed', '控制器被终止'],
+    ['controller killed, topic made ms', 'until a topic is created', '直到主题创建成功'],
+  ),
+  rows('start', ['start', 'Startup', '启动'], headline(['warm ms', 'until the first response', '直到首次响应'])),
+  rows('partitions-1', ['Life cycle', '2,000,000 partitions, 1 replica', '2,000,000 个分区，1 副本'], ...lifeCycle),
+  rows(
+    'partitions-3',
+    ['Life cycle', '2,000,000 partitions, 3 replicas', '2,000,000 个分区，3 副本'],
+    ...lifeCycle,
+    ['kill -9 of a node, until its partitions in use are served s', 'failover', '故障转移'],
+    ['its restart, until it leads and serves again s', 'rejoin', '重新加入'],
+  ),
+].flat();
+
+export const queueRows: readonly ResultRow[] = rows(
+  'queue',
+  ['job-queue', 'Jobs'],
+  ['concurrency 1 jobs/s', 'processed at concurrency 1'],
+  ['concurrency 10 jobs/s', 'processed at concurrency 10'],
+  ['processed jobs/s', 'processed at concurrency 100'],
+  ['added jobs/s', 'added'],
+  ['p50 us', 'from `add` to the handler, p50'],
+  ['p99 us', 'from `add` to the handler, p99'],
+);
+
+export const mirrorRows: readonly ResultRow[] = [
+  ...rows(
+    'mirror',
+    ['mirror-copying', '6 partitions'],
+    rate('MB/s'),
+    cpu('CPU s/GB'),
+    ['source CPU s/GB', 'CPU time of the source'],
+    p50,
+    p99,
+  ),
+  ...rows(
+    'mirror',
+    ['mirror-partitions', '100,000 partitions'],
+    ['start s', 'until all are `MIRRORING`'],
+    memory('memory MB'),
+    ['idle CPU %', 'idle CPU time, of one core'],
+    p99,
+    ['promote s', '`mirror promote`'],
+  ),
+];

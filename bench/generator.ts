@@ -2,7 +2,7 @@
 import { connectTarget } from '../cli/millrace/bench/cluster/target.ts';
 import { Generator } from '../cli/millrace/bench/load/generator.ts';
 import { defaultWorkload, type Workload } from '../cli/millrace/bench/load/workload.ts';
-import { type RoundOutcome, runRound } from '../cli/millrace/bench/scenarios/round.ts';
+import { type LoadOutcome, runRound } from '../cli/millrace/bench/scenarios/round.ts';
 import { threadsOf } from '../cli/millrace/bench/settings.ts';
 import type { Options } from './options.ts';
 
@@ -17,7 +17,7 @@ export async function generatorRound(
   load: Partial<Workload>,
   isConcurrent: boolean,
   { seconds, warmUpSeconds, maxGb = 4, threads = 1 }: RoundTimes,
-): Promise<RoundOutcome> {
+): Promise<LoadOutcome> {
   generator ??= new Generator(Math.min(threads, threadsOf({})));
   const workload = { ...defaultWorkload, isIdempotent: false, ...load, replicas: load.replicas ?? ports.length };
   const leadInSeconds = workload.rate === null ? 0 : warmUpSeconds;

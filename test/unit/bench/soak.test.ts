@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { soakChart } from '../../../bench/soak/chart.ts';
 import type { Timeline } from '../../../bench/soak/soak.ts';
 import { complaintsOf, verdictOf } from '../../../bench/soak/stability.ts';
+import '../../support/nodes/no-cloud-credentials.ts';
 
 /** One series, sampled every ten seconds. */
 function scenarioOf(name: string, valueAt: (sample: number) => number, count = 400): Timeline {

@@ -57,6 +57,6 @@ test('the results of earlier releases still load, and damaged lines are refused'
   for (const path of ['../../../results/vm.jsonl', '../../../results/format-1.json']) {
     assert.match(pageOf(readReport(join(import.meta.dirname, path))), /Millrace against Apache Kafka/);
   }
-  for (const text of ['', 'null', '{', '{"summary":{}}'])
+  for (const text of ['', 'null', '{', '{"summary":{"ours":{}}}'])
     assert.throws(() => parseReport(text, 'a.jsonl'), /is not a result file/);
 });

@@ -15,7 +15,7 @@ import {
 } from '../../../../engine/protocol/records/batch-view.ts';
 import { BatchWalk } from '../../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
-import { type FetchPosition, LoadFetchSession } from './fetch-session.ts';
+import { type ConsumerPosition, LoadFetchSession } from './fetch-session.ts';
 import { LeaderConnections } from './leaders.ts';
 import type { Ledger } from './ledger.ts';
 import type { LoadMembership } from './membership.ts';
@@ -34,7 +34,7 @@ export interface ConsumerContext {
 }
 
 export class LoadConsumer {
-  readonly positions: readonly FetchPosition[];
+  readonly positions: readonly ConsumerPosition[];
   private readonly context: ConsumerContext;
   private readonly ledger: Ledger;
   private readonly membership: LoadMembership | null;
@@ -133,7 +133,7 @@ export class LoadConsumer {
     const nowMs = performance.now();
     refuseError(response.errorCode, 'Fetch');
     tally.throttled(response.throttleTimeMs);
-    const advanced: FetchPosition[] = [];
+    const advanced: ConsumerPosition[] = [];
     for (const { topic, topicId, partitions } of response.responses) {
       for (const data of partitions) {
         const position = session.find(topic === '' ? topicId : topic, data.partitionIndex);
@@ -151,7 +151,7 @@ export class LoadConsumer {
   }
 
   private read(
-    position: FetchPosition,
+    position: ConsumerPosition,
     { errorCode: code, highWatermark, records }: PartitionData,
     nowMs: number,
   ): void {

@@ -5,7 +5,7 @@ import type { LoadPartition } from './workload.ts';
 const partitionMaxBytes = 1024 * 1024;
 const noSessionEpoch = -1;
 
-export interface FetchPosition {
+export interface ConsumerPosition {
   /** The index in the thread's partitions. */
   readonly slot: number;
   readonly partition: LoadPartition;
@@ -15,16 +15,16 @@ export interface FetchPosition {
 
 export class LoadFetchSession {
   readonly leader: number;
-  readonly positions: FetchPosition[];
+  readonly positions: ConsumerPosition[];
   /** It is 0 while the broker keeps no session. */
   id = 0;
   /** When the last response without errors arrived. */
   fetchedAtMs = Number.NEGATIVE_INFINITY;
   private epoch: number;
-  private advanced: FetchPosition[] = [];
-  private readonly byTopic = new Map<string, Map<number, FetchPosition>>();
+  private advanced: ConsumerPosition[] = [];
+  private readonly byTopic = new Map<string, Map<number, ConsumerPosition>>();
 
-  constructor(leader: number, positions: FetchPosition[], isIncremental: boolean) {
+  constructor(leader: number, positions: ConsumerPosition[], isIncremental: boolean) {
     this.leader = leader;
     this.positions = positions;
     this.epoch = isIncremental ? 0 : noSessionEpoch;
@@ -52,11 +52,11 @@ export class LoadFetchSession {
     return { sessionId: this.id, sessionEpoch: noSessionEpoch, topics: [] };
   }
 
-  find(topicNameOrId: string, partition: number): FetchPosition | undefined {
+  find(topicNameOrId: string, partition: number): ConsumerPosition | undefined {
     return this.byTopic.get(topicNameOrId)?.get(partition);
   }
 
-  responded(sessionId: number, advanced: FetchPosition[], nowMs: number): void {
+  responded(sessionId: number, advanced: ConsumerPosition[], nowMs: number): void {
     this.fetchedAtMs = nowMs;
     this.advanced = advanced;
     this.id = sessionId;

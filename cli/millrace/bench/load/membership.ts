@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KnownCluster } from '../../../../client/cluster.ts';
 import { GroupMember } from '../../../../client/group-member.ts';
-import type { FetchPosition } from './fetch-session.ts';
+import type { ConsumerPosition } from './fetch-session.ts';
 
 const commitIntervalMs = 5000;
 const timeouts = { sessionTimeoutMs: 45_000, heartbeatMs: 3000, rebalanceTimeoutMs: 300_000 };
@@ -10,7 +10,7 @@ const timeouts = { sessionTimeoutMs: 45_000, heartbeatMs: 3000, rebalanceTimeout
 /** Its methods throw KafkaError or NoResponse. */
 export class LoadMembership {
   /** Like librdkafka and franz-go, it commits only the offsets that have advanced. */
-  readonly uncommitted = new Set<FetchPosition>();
+  readonly uncommitted = new Set<ConsumerPosition>();
   private readonly member: GroupMember;
   private readonly topic: string;
 

@@ -67,10 +67,10 @@ export function currentWorkloadName(name: string): string {
   return name === 'log-ins' ? 'authentication' : name;
 }
 
-/** Skips the lines of crash tests, which have no summary. Throws SyntaxError or ShapeError. */
+/** Skips the lines of crash tests and fuzzers, which measure no side. Throws SyntaxError or ShapeError. */
 export function parseLines(text: string): SuiteLine[] {
   const values = text.split('\n').flatMap((line) => (line.trim() === '' ? [] : [JSON.parse(line)]));
-  return values.filter((value) => value?.summary !== undefined).map(lineShape);
+  return values.filter((value) => sides.some((side) => value?.summary?.[side] !== undefined)).map(lineShape);
 }
 
 export function roundValues({ rounds }: SuiteLine, side: SideName, figure: string): number[] {

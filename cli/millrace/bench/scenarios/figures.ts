@@ -7,7 +7,7 @@ import type { Workload } from '../load/workload.ts';
 import { show, spread } from '../results/figures.ts';
 import type { Figures, Measurement, Round } from '../results/report.ts';
 import { latencyFigures } from '../results/summary.ts';
-import type { RoundOutcome, TimedPhase } from './round.ts';
+import type { LoadOutcome, TimedPhase } from './round.ts';
 
 /**
  * `produce`, `consume` and `throughput` all consume after producing, and report one of the two or both. In `end-to-end`
@@ -23,7 +23,7 @@ const sustainedShare = 0.95;
 /** A produce latency above both of these is reported as a stall. */
 const stall = { minMs: 1000, timesP10: 20 };
 
-export function roundOf(kind: ScenarioKind, workload: Workload, outcome: RoundOutcome): Round {
+export function roundOf(kind: ScenarioKind, workload: Workload, outcome: LoadOutcome): Round {
   const { startedAtMs, endedAtMs } = kind === 'consume' ? outcome.consume : outcome.produce;
   const { valueBytes, sentBytes, throttleMs, produce } = outcome;
   const figures = {
@@ -37,13 +37,13 @@ export function roundOf(kind: ScenarioKind, workload: Workload, outcome: RoundOu
 }
 
 /** End-to-end latencies only mean something at a fixed rate and without a backlog. */
-export function latencyOf(kind: ScenarioKind, { rate }: Workload, outcome: RoundOutcome): Measurement['latency'] {
+export function latencyOf(kind: ScenarioKind, { rate }: Workload, outcome: LoadOutcome): Measurement['latency'] {
   if (kind === 'consume' || (kind === 'end-to-end' && rate === null)) return undefined;
   return { endToEnd: kind === 'end-to-end' ? outcome.endToEndLatency : [], produce: outcome.produceLatency };
 }
 
 /** The first figure decides whether the warm-up is steady. */
-function figuresOf(kind: ScenarioKind, workload: Workload, outcome: RoundOutcome): Figures {
+function figuresOf(kind: ScenarioKind, workload: Workload, outcome: LoadOutcome): Figures {
   const { produce, consume } = outcome;
   // The lines of a payload file differ in size.
   const recordBytes = (outcome.valueBytes * workload.subscriptions) / Math.max(1, consume.records + outcome.lost);
@@ -95,15 +95,15 @@ function brokerCpuOf({ brokerCpuSeconds, records, startedAtMs, endedAtMs }: Time
 }
 
 /** Whether the cluster kept up with a fixed rate. A round that ends in a short stall has still kept up. */
-export function isSustained(outcomes: readonly RoundOutcome[]): boolean {
+export function isSustained(outcomes: readonly LoadOutcome[]): boolean {
   const shares = outcomes.map(({ plannedSeconds, produce }) => plannedSeconds / produce.seconds);
   // The disk limit also stops the records that were only lingering.
-  const isSent = ({ unsent, isShortened, produce }: RoundOutcome): boolean =>
+  const isSent = ({ unsent, isShortened, produce }: LoadOutcome): boolean =>
     unsent <= (isShortened ? (1 - sustainedShare) * produce.records : 0);
   return outcomes.every(isSent) && spread(shares).median >= sustainedShare;
 }
 
-export function warningsOf(kind: ScenarioKind, workload: Workload, outcomes: readonly RoundOutcome[]): string[] {
+export function warningsOf(kind: ScenarioKind, workload: Workload, outcomes: readonly LoadOutcome[]): string[] {
   const warnings = workload.rate === null ? busyWarnings(kind, workload, outcomes) : rateWarnings(kind, outcomes);
   if (outcomes.some(({ isShortened }) => isShortened)) {
     warnings.push('rounds ended early, at the disk limit or at two million unread batches. Raise --max-disk.');
@@ -128,7 +128,7 @@ export function warningsOf(kind: ScenarioKind, workload: Workload, outcomes: rea
   return warnings;
 }
 
-function busyWarnings(kind: ScenarioKind, workload: Workload, outcomes: readonly RoundOutcome[]): string[] {
+function busyWarnings(kind: ScenarioKind, workload: Workload, outcomes: readonly LoadOutcome[]): string[] {
   const isBusy = (phase: 'produce' | 'consume'): boolean =>
     spread(outcomes.map((each) => each[phase].utilization)).median > maxUtilization;
   const phases = { produce: ['produce'], consume: ['consume'], throughput: ['produce', 'consume'] } as const;
@@ -147,7 +147,7 @@ function busyWarnings(kind: ScenarioKind, workload: Workload, outcomes: readonly
   ];
 }
 
-function rateWarnings(kind: ScenarioKind, outcomes: readonly RoundOutcome[]): string[] {
+function rateWarnings(kind: ScenarioKind, outcomes: readonly LoadOutcome[]): string[] {
   const isBusy = spread(outcomes.map(({ produce }) => produce.utilization)).median > maxUtilization;
   const cause = isBusy ? ' The generator was saturated, and may have been the limit.' : '';
   const warnings = isSustained(outcomes) ? [] : [`the rate was not sustained, so a backlog grew.${cause}`];

@@ -46,7 +46,7 @@ export interface TimedPhase extends Phase {
   readonly brokerMemoryMb: number | null;
 }
 
-export interface RoundOutcome extends Omit<ThreadOutcome, 'partitions'> {
+export interface LoadOutcome extends Omit<ThreadOutcome, 'partitions'> {
   readonly produce: TimedPhase;
   readonly consume: TimedPhase;
   /** Without acks=all: the time from the last acknowledgement until all in-sync replicas had all records. */
@@ -60,7 +60,7 @@ export interface RoundOutcome extends Omit<ThreadOutcome, 'partitions'> {
 }
 
 /** Throws CommandError, KafkaError or NoResponse. The topics of a round that fails are left to the caller. */
-export async function runRound(context: RoundContext, target: BenchTarget, plan: RoundPlan): Promise<RoundOutcome> {
+export async function runRound(context: RoundContext, target: BenchTarget, plan: RoundPlan): Promise<LoadOutcome> {
   const { generator, signal, tell } = context;
   const { workload, isConcurrent, seconds, backlogBytes, topics = new RoundTopics(target) } = plan;
   const maxBytes = plan.maxBytes ?? target.disk.roundBytes / workload.replicas;

@@ -8,7 +8,7 @@ import type { Measurement } from '../results/report.ts';
 import { joinedLatency, totalOf } from '../results/summary.ts';
 import type { Session } from '../session.ts';
 import { describeWorkload, isSustained, latencyOf, roundOf, type ScenarioKind, warningsOf } from './figures.ts';
-import { type RoundContext, type RoundOutcome, type RoundPlan, runRound } from './round.ts';
+import { type LoadOutcome, type RoundContext, type RoundPlan, runRound } from './round.ts';
 import { RoundTopics } from './round-topics.ts';
 import { measureAll, RoundSeries, warmUpAll, warmUpWarnings } from './rounds.ts';
 
@@ -111,7 +111,7 @@ export class Runner {
     }));
   }
 
-  private seriesOn(target: BenchTarget, scenario: PlannedScenario, warmUpShare: number): RoundSeries<RoundOutcome> {
+  private seriesOn(target: BenchTarget, scenario: PlannedScenario, warmUpShare: number): RoundSeries<LoadOutcome> {
     const {
       name,
       kind,
@@ -171,7 +171,7 @@ type PlannedScenario = Scenario & Pick<RoundPlan, 'workload'> & Pick<Timing, 'ro
 function measurementOf(
   scenario: PlannedScenario,
   target: BenchTarget,
-  side: RoundSeries<RoundOutcome>,
+  side: RoundSeries<LoadOutcome>,
   warnings: readonly string[],
 ): Measurement {
   const { name, kind, workload, backlogBytes, published } = scenario;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readTicks, ticksOfOthers } from '../../../../../cli/millrace/bench/cluster/host-noise.ts';
+import '../../../../support/nodes/no-cloud-credentials.ts';
 
 test('the ticks of /proc/stat: guests are in the time of users already', () => {
   assert.deepEqual(readTicks('cpu  100 1 50 800 40 2 7 10 99 0\ncpu0 1 2 3\n'), { all: 1010, stolen: 10 });

@@ -8,6 +8,7 @@ import { summaryOf } from '../../../../../cli/millrace/bench/results/summary.ts'
 import { reportLines, tablesOf } from '../../../../../cli/millrace/bench/results/tables.ts';
 import { CommandError } from '../../../../../operations/command-error.ts';
 import fc from '../../../../support/samples/fast-check.ts';
+import '../../../../support/nodes/no-cloud-credentials.ts';
 
 /** Five rounds of a second each, in which every record took `latencyUs`. */
 function measurement(rate: number, latencyUs: number, startMs = 0): Measurement {

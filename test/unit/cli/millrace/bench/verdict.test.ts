@@ -5,6 +5,7 @@ import type { Measurement } from '../../../../../cli/millrace/bench/results/repo
 import { defaultSignificance, judge, judgeFigure } from '../../../../../cli/millrace/bench/results/verdict.ts';
 import { studentCdf } from '../../../../../cli/millrace/bench/results/welch-test.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import '../../../../support/nodes/no-cloud-credentials.ts';
 
 const trials = 2000;
 const latencies = (before: number[], after: number[]) => judge(before, after, true, defaultSignificance);

@@ -137,6 +137,8 @@ static void ended(Producer *p, uint32_t length, int64_t now) {
     exit(3);
   }
   all_transactions++;
+  /* On a slow broker, the round lasts until its first transaction has ended. */
+  if (latency_count == 0 && now > end_ns) end_ns = now;
   if (now >= warm_until_ns && now <= end_ns && latency_count < latency_capacity)
     latencies[latency_count++] = (uint32_t)((now - p->begun_ns) / 1000);
   set_epoch(p, epoch);
@@ -187,7 +189,7 @@ int main(int argc, char **argv) {
     send_request(&producers[i], producers[i].begun_ns);
   }
   struct epoll_event events[256];
-  for (int64_t now = now_ns(); now < end_ns; now = now_ns()) {
+  for (int64_t now = now_ns(); now < end_ns || latency_count == 0; now = now_ns()) {
     int count = epoll_wait(epoll, events, 256, 1);
     for (int i = 0; i < count; i++) readable(events[i].data.ptr);
     now = now_ns();

@@ -23,7 +23,7 @@ export type Point = Readonly<Record<Axis, string>> & { readonly kind: Kind };
 const base = { batch: '64k', codec: 'none', acks: 'all', flush: 'none', partitions: '6', keyed: 'no' };
 
 /** What a point has where nothing else is said. */
-export const basePoints: Readonly<Record<Kind, Point>> = {
+const basePoints: Readonly<Record<Kind, Point>> = {
   produce: { kind: 'produce', ...base, connections: '4' },
   fetch: { kind: 'fetch', ...base, connections: '2' },
 };

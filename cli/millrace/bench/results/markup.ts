@@ -30,6 +30,6 @@ const entities: Readonly<Record<string, string>> = {
 };
 
 /** Good between tags and in quoted attributes. */
-export function escapeText(text: string): string {
+function escapeText(text: string): string {
   return text.replace(/[&<>"']/g, (character) => entities[character]);
 }

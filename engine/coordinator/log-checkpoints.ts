@@ -9,7 +9,6 @@ import {
   readOffsetCheckpoint,
 } from '../log/checkpoints.ts';
 import { partitionDirectoryName } from '../log/file-names.ts';
-import { unreadable } from '../metadata/columns/partition-runtime.ts';
 import type { SegmentMessage, SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { ConfigValues } from '../metadata/config/values.ts';
 import { failDirectory, type NodeDirectory } from './log-directories.ts';
@@ -21,8 +20,6 @@ const longestIntervalMs = 2 ** 31 - 1;
 /** How many lines are made or read at once: heartbeats and the metadata quorum run on this thread, too. */
 const linesAtOnce = 10_000;
 const rowsAtOnce = 250_000;
-/** How often to read a row again while its owner writes it; each write takes less than a microsecond. */
-const rowTries = 1000;
 
 const names = ['recoveryPoint', 'highWatermark', 'logStartOffset', 'cleanedOffset'] as const;
 export type CheckpointName = (typeof names)[number];
@@ -157,13 +154,7 @@ export class LogCheckpoints {
   }
 
   private offsetOf(name: CheckpointName | 'futureRecoveryPoint' | 'futureEndOffset', row: PartitionRow): number {
-    for (let attempt = 0; attempt < rowTries; attempt++) {
-      const offset = this.metadata.runtime[name](row);
-      if (offset !== unreadable) return offset;
-    }
-    // The row's owner died while it wrote the offset, and the log was not opened since.
-    this.logger.warn({ row, name }, 'an offset cannot be read; its checkpoint says 0');
-    return 0;
+    return this.metadata.runtime[name](row);
   }
 
   private async linesByDirectory(without: ReadonlySet<string>): Promise<Line[][]> {

@@ -1,5 +1,3 @@
-import { runtimeColumn, runtimeRowWords } from '../metadata/columns/layout.ts';
-import { int64In } from '../ring/shared-columns.ts';
 import type { Exposition } from './exposition.ts';
 import type { PartitionFacts } from './metadata-reader.ts';
 import type { MetricsSource } from './metrics-source.ts';
@@ -47,14 +45,12 @@ export function collectPartitions(out: Exposition, source: MetricsSource): void 
   };
   const logs: LogSample[] = [];
   let leftOut = 0;
-  const runtimeWords = new Int32Array(runtimeRowWords);
+  const { runtime } = source.metadata;
   source.reader.forEachPartition((row, facts) => {
     add(totals, facts, source);
-    if (!source.metadata.runtime.read(row, runtimeWords)) return;
-    const directory = ~runtimeWords[runtimeColumn.logDirectory]!;
+    const directory = runtime.logDirectory(row);
     if (directory < 0) return;
-    const isOffline =
-      runtimeWords[runtimeColumn.isUnusable] === 1 || source.directories[directory]?.isOnline() === false;
+    const isOffline = runtime.isUnusable(row) || source.directories[directory]?.isOnline() === false;
     if (facts.isReplica && isOffline) totals.offline += 1;
     if (logs.length >= source.maxPartitions) {
       leftOut += 1;
@@ -65,11 +61,11 @@ export function collectPartitions(out: Exposition, source: MetricsSource): void 
     logs.push({
       topic: topic.name,
       partition: facts.partition,
-      start: int64In(runtimeWords, runtimeColumn.logStartOffset),
-      end: int64In(runtimeWords, runtimeColumn.logEndOffset),
-      bytes: int64In(runtimeWords, runtimeColumn.sizeBytes),
+      start: runtime.logStartOffset(row),
+      end: runtime.logEndOffset(row),
+      bytes: runtime.sizeBytes(row),
       retentionBytes: topic.retentionBytes ?? source.node.get('retentionBytes'),
-      highWatermark: facts.leader === source.nodeId ? int64In(runtimeWords, runtimeColumn.highWatermark) : null,
+      highWatermark: facts.leader === source.nodeId ? runtime.highWatermark(row) : null,
     });
   });
   let topics = 0;

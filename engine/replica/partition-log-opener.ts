@@ -4,7 +4,7 @@ import { type LogDone, LogError } from '../log/log-error.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
 import { openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
-import { type PartitionRuntime, unreadable } from '../metadata/columns/partition-runtime.ts';
+import type { PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import type { DamagedLogs } from './damaged-logs.ts';
 import { loadDelayState } from './delays/delay-file.ts';
 import type { ReplicaHost } from './host.ts';
@@ -52,10 +52,10 @@ export class PartitionLogOpener {
           topicId,
           config: host.settingsOf(topicRow).log,
           cleanShutdown: isClosedWell,
-          recoveryPoint: isNew ? 0 : known(runtime.recoveryPoint(row)),
-          logStartOffset: isNew ? 0 : known(runtime.logStartOffset(row)),
-          highWatermark: isNew ? 0 : known(runtime.highWatermark(row)),
-          cleanedOffset: isNew ? 0 : known(runtime.cleanedOffset(row)),
+          recoveryPoint: isNew ? 0 : runtime.recoveryPoint(row),
+          logStartOffset: isNew ? 0 : runtime.logStartOffset(row),
+          highWatermark: isNew ? 0 : runtime.highWatermark(row),
+          cleanedOffset: isNew ? 0 : runtime.cleanedOffset(row),
         },
         then,
       );
@@ -129,9 +129,4 @@ export class PartitionLogOpener {
     host.logger.warn(fields, 'a log belongs to an earlier topic of this name; it is marked as stray');
     disk.rename(partition.name, stray, done);
   }
-}
-
-/** A shard died while it wrote the row and left it unreadable: the log is verified from its beginning. */
-function known(offset: number): number {
-  return offset === unreadable ? 0 : offset;
 }

@@ -7,8 +7,9 @@ import { rowWord } from './layout.ts';
  * handed to the other threads. A row's columns lie side by side, a cache line or two, because readers want several
  * columns of one row; one thread writes a given row, all read it.
  *
- * A row is a seqlock. Its first word is odd while the writer is at work. An int64 is two words, low first, and a number
- * within ±2^53 outside.
+ * A row is a seqlock. Its first word is odd while the writer is at work. Only reads of a whole row need
+ * that, because each column is written in one atomic store. An int64 takes an even column and the next one, and is a
+ * number within ±2^53 outside.
  */
 export interface TableShape {
   /** Words in a row, its sequence included; rows of different writers should not share a cache line (16 words). */
@@ -21,9 +22,6 @@ export interface TableDescription extends TableShape {
   readonly segments: readonly SharedArrayBuffer[];
 }
 
-/** The result of `readInt64` if the writer was at work in every try: ask the writer by message. */
-export const unreadable: number = Number.MIN_SAFE_INTEGER;
-
 const twoTo32 = 4294967296;
 
 export class SharedTable {
@@ -33,6 +31,7 @@ export class SharedTable {
   private readonly rowMask: number;
   private readonly buffers: SharedArrayBuffer[] = [];
   private readonly segments: Int32Array[] = [];
+  private readonly wideSegments: BigInt64Array[] = [];
 
   constructor(description: TableDescription) {
     const { rowWords, rowsPerSegment } = description;
@@ -59,6 +58,7 @@ export class SharedTable {
     assert(index === this.segments.length, 'table: segments must come in order');
     this.buffers.push(buffer);
     this.segments.push(new Int32Array(buffer));
+    this.wideSegments.push(new BigInt64Array(buffer));
   }
 
   /** Makes one more segment, all zero. */
@@ -94,18 +94,10 @@ export class SharedTable {
     return this.wordsOf(row)[this.baseOf(row) + column]!;
   }
 
-  /** One int64 column as a number, or `unreadable`. */
+  /** One int64 column. It is readable even if the writer is at work in the row, or has died there. */
   readInt64(row: number, column: number): number {
-    const words = this.wordsOf(row);
-    const base = this.baseOf(row);
-    for (let attempt = 0; attempt < rowReadTries; attempt++) {
-      const before = Atomics.load(words, base + rowWord.sequence);
-      if ((before & 1) !== 0) continue;
-      const low = Atomics.load(words, base + column);
-      const high = Atomics.load(words, base + column + 1);
-      if (Atomics.load(words, base + rowWord.sequence) === before) return high * twoTo32 + (low >>> 0);
-    }
-    return unreadable;
+    const index = this.wideIndexOf(row, column);
+    return Number(Atomics.load(this.wideSegments[row >>> this.segmentShift], index));
   }
 
   /** Copies the row, sequence included, as it was at one moment. False: the writer was at work in every try. */
@@ -163,11 +155,17 @@ export class SharedTable {
   }
 
   setInt64(row: number, column: number, value: number): void {
-    assert(Number.isSafeInteger(value) && value !== unreadable, 'table: int64 beyond 2^53');
-    const words = this.wordsOf(row);
-    const at = this.baseOf(row) + column;
-    Atomics.store(words, at, value | 0);
-    Atomics.store(words, at + 1, Math.floor(value / twoTo32));
+    assert(Number.isSafeInteger(value), 'table: int64 beyond 2^53');
+    const index = this.wideIndexOf(row, column);
+    // The row's only writer may read it plainly, which is much cheaper than an atomic store.
+    if (int64In(this.wordsOf(row), 2 * index) === value) return;
+    Atomics.store(this.wideSegments[row >>> this.segmentShift], index, BigInt(value));
+  }
+
+  private wideIndexOf(row: number, column: number): number {
+    const position = this.baseOf(row) + column;
+    assert(this.has(row) && position % 2 === 0, 'table: no such row or int64 column');
+    return position >> 1;
   }
 }
 

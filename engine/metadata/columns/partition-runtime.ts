@@ -1,5 +1,5 @@
 import type { Offset, PartitionRow, TimestampMs } from '../../base/brands.ts';
-import { SharedTable, type TableDescription, unreadable } from '../../ring/shared-columns.ts';
+import { SharedTable, type TableDescription } from '../../ring/shared-columns.ts';
 import { runtimeColumn } from './layout.ts';
 
 /** In the place of a log's size: the log was found, and not opened yet. */
@@ -24,8 +24,8 @@ export const noFutureLog: FutureLogState = {
 };
 
 /**
- * What the shard that owns a partition publishes about it for all threads; only that shard writes. Readers get
- * `unreadable` for an int64 if the owner was at work in every try.
+ * What the shard that owns a partition publishes about it for all threads; only that shard writes. Each column
+ * can always be read, but two columns may be from different moments.
  */
 export class PartitionRuntime {
   private readonly table: SharedTable;
@@ -99,55 +99,42 @@ export class PartitionRuntime {
     return this.table.readInt32(row, runtimeColumn.isUnusable) !== 0;
   }
 
-  /** Copies the row (see layout.ts; `int64In` reads its int64s) as it was at one moment. False: ask the owner by message. */
-  read(row: PartitionRow, into: Int32Array): boolean {
-    return this.table.read(row, into);
-  }
-
   // --- the owner
 
   /** After an append: what readers see of the log's end. */
   setEnd(row: PartitionRow, logEndOffset: Offset, highWatermark: Offset, sizeBytes: number): void {
     const table = this.table;
-    table.begin(row);
     table.setInt64(row, runtimeColumn.logEndOffset, logEndOffset);
     table.setInt64(row, runtimeColumn.highWatermark, highWatermark);
     table.setInt64(row, runtimeColumn.sizeBytes, sizeBytes);
-    table.end(row);
   }
 
   /** After retention or DeleteRecords. */
   setStart(row: PartitionRow, logStartOffset: Offset, sizeBytes: number): void {
     const table = this.table;
-    table.begin(row);
     table.setInt64(row, runtimeColumn.logStartOffset, logStartOffset);
     table.setInt64(row, runtimeColumn.sizeBytes, sizeBytes);
-    table.end(row);
   }
 
   setRecoveryPoint(row: PartitionRow, recoveryPoint: Offset): void {
-    this.setOne(row, runtimeColumn.recoveryPoint, recoveryPoint);
+    this.table.setInt64(row, runtimeColumn.recoveryPoint, recoveryPoint);
   }
 
   setNextRetentionMs(row: PartitionRow, atMs: TimestampMs): void {
-    this.setOne(row, runtimeColumn.nextRetentionMs, atMs);
+    this.table.setInt64(row, runtimeColumn.nextRetentionMs, atMs);
   }
 
   setCleanedOffset(row: PartitionRow, cleanedOffset: Offset): void {
-    this.setOne(row, runtimeColumn.cleanedOffset, cleanedOffset);
+    this.table.setInt64(row, runtimeColumn.cleanedOffset, cleanedOffset);
   }
 
   /** The log was opened, or (-1) is gone. */
   setLogDirectory(row: PartitionRow, index: number): void {
-    this.table.begin(row);
     this.table.setInt32(row, runtimeColumn.logDirectory, ~index);
-    this.table.end(row);
   }
 
   setUnusable(row: PartitionRow, isUnusable: boolean): void {
-    this.table.begin(row);
     this.table.setInt32(row, runtimeColumn.isUnusable, isUnusable ? 1 : 0);
-    this.table.end(row);
   }
 
   /** Everything at once, when a log is opened. */
@@ -163,7 +150,6 @@ export class PartitionRuntime {
     },
   ): void {
     const table = this.table;
-    table.begin(row);
     table.setInt32(row, runtimeColumn.logDirectory, ~log.logDirectory);
     table.setInt64(row, runtimeColumn.logStartOffset, log.logStartOffset);
     table.setInt64(row, runtimeColumn.logEndOffset, log.logEndOffset);
@@ -171,29 +157,18 @@ export class PartitionRuntime {
     table.setInt64(row, runtimeColumn.recoveryPoint, log.recoveryPoint);
     table.setInt64(row, runtimeColumn.sizeBytes, log.sizeBytes);
     table.setInt32(row, runtimeColumn.isUnusable, 0);
-    table.end(row);
   }
 
   /** What a future log holds by now; directory -1: there is none any more. */
   setFuture(row: PartitionRow, future: FutureLogState): void {
     const table = this.table;
-    table.begin(row);
     table.setInt32(row, runtimeColumn.futureDirectory, ~future.directory);
     table.setInt32(row, runtimeColumn.isPromoting, future.isPromoting ? 1 : 0);
     table.setInt64(row, runtimeColumn.futureEndOffset, future.endOffset);
     table.setInt64(row, runtimeColumn.futureSizeBytes, future.sizeBytes);
     table.setInt64(row, runtimeColumn.futureRecoveryPoint, future.recoveryPoint);
-    table.end(row);
-  }
-
-  private setOne(row: PartitionRow, column: number, value: number): void {
-    this.table.begin(row);
-    this.table.setInt64(row, column, value);
-    this.table.end(row);
   }
 }
-
-export { unreadable };
 
 /** The coordinator's part: memory for rows, and clean rows for new tenants before they are named. */
 export class PartitionRuntimeRows {
@@ -214,9 +189,7 @@ export class PartitionRuntimeRows {
 
   /** A partition without a log, as in new memory. */
   clear(row: PartitionRow): void {
-    this.table.begin(row);
     for (let i = 1; i < this.table.rowWords; i++) this.table.setInt32(row, i, 0);
-    this.table.end(row);
   }
 
   describe(): TableDescription {

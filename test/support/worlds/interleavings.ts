@@ -246,8 +246,10 @@ function isWaiting(step: Step): boolean {
   return step === park || step[0] === 'notify' || step[0] === 'waitAsync';
 }
 
-function sameWord(a: Int32Array, i: number, b: Int32Array, j: number): boolean {
-  return a.buffer === b.buffer && a.byteOffset + 4 * i === b.byteOffset + 4 * j;
+/** Whether the elements overlap. They may be of different widths. */
+function sameWord(a: Int32Array, indexA: number, b: Int32Array, indexB: number): boolean {
+  const [atA, atB] = [a.byteOffset + indexA * a.BYTES_PER_ELEMENT, b.byteOffset + indexB * b.BYTES_PER_ELEMENT];
+  return a.buffer === b.buffer && atA < atB + b.BYTES_PER_ELEMENT && atB < atA + a.BYTES_PER_ELEMENT;
 }
 
 function describe(step: Step): string {

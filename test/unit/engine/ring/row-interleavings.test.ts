@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SharedTable, unreadable } from '#engine/ring/shared-columns.ts';
+import type { SharedTable } from '#engine/ring/shared-columns.ts';
 import {
   type Execution,
   type ExploreOptions,
@@ -14,7 +14,6 @@ interface TableModule {
     typeof SharedTable,
     'readInt32' | 'readInt64' | 'read' | 'begin' | 'end' | 'setInt32' | 'setInt64' | 'sequenceOf'
   >;
-  unreadable: typeof unreadable;
 }
 
 type Mutations = readonly { readonly from: string; readonly to: string }[];
@@ -61,9 +60,8 @@ function oneColumn(module: TableModule, writes: number): Execution {
   const rows = table(module);
   let last = -1;
   function* read(): ThreadBody {
-    for (let i = 0; i < 2; i++) {
+    for (let i = 0; i < 3; i++) {
       const value = yield* rows.readInt64(1, 2);
-      if (value === module.unreadable) continue;
       const state = states.indexOf(value as (typeof states)[number]);
       assert.ok(state >= 0, `the column was read torn: ${value}`);
       assert.ok(state >= last, 'the column went back');
@@ -82,13 +80,16 @@ test('a row is read whole or not at all, whatever its writer does meanwhile', (c
   assert.equal(all.failure, null, all.failure?.error.message);
   const twice = explore(() => wholeRow(module, 2), bounded);
   assert.equal(twice.failure, null, twice.failure?.error.message);
-  assert.ok(all.schedules > 1000 && twice.schedules > 100 && twice.truncated === 0);
+  assert.ok(
+    all.schedules > 1000 && twice.schedules > 100 && twice.truncated === 0,
+    `${all.schedules}, ${twice.schedules}`,
+  );
   context.diagnostic(`${all.schedules} and, reduced, ${twice.schedules} schedules; longest ${twice.longest}`);
 });
 
 test('an int64 column is read whole, and never goes back', (context) => {
   const module = load();
-  const result = explore(() => oneColumn(module, 2), bounded);
+  const result = explore(() => oneColumn(module, 2), every);
   assert.equal(result.failure, null, result.failure?.error.message);
   assert.ok(result.schedules > 100 && result.truncated === 0);
   context.diagnostic(`${result.schedules} schedules, longest ${result.longest}`);
@@ -109,8 +110,11 @@ test('a reader that met its writer in every try says so', () => {
 
 const secondLook = 'if (Atomics.load(words, base + rowWord.sequence) === before)';
 const mutations: Record<string, Mutations> = {
-  'a reader of a column that does not check the sequence again': [
-    { from: `${secondLook} return high`, to: 'return high' },
+  'a writer that stores an int64 word by word': [
+    {
+      from: 'Atomics.store(this.wideSegments[row >>> this.segmentShift], index, BigInt(value));',
+      to: 'Atomics.store(this.wordsOf(row), 2 * index, value | 0); Atomics.store(this.wordsOf(row), 2 * index + 1, Math.floor(value / twoTo32));',
+    },
   ],
   'a reader of a row that does not check the sequence again': [
     { from: `${secondLook} return true`, to: 'return true' },
@@ -133,7 +137,7 @@ for (const [name, changes] of Object.entries(mutations)) {
   test(`the explorer finds ${name}`, () => {
     const module = load(changes);
     const row = explore(() => wholeRow(module, 1), bounded);
-    const column = explore(() => oneColumn(module, 1), bounded);
+    const column = explore(() => oneColumn(module, 1), every);
     assert.match(String(row.failure?.error.message ?? column.failure?.error.message), /read torn/);
   });
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { Worker } from 'node:worker_threads';
-import { int64In, SharedTable, unreadable } from '#engine/ring/shared-columns.ts';
+import { int64In, SharedTable } from '#engine/ring/shared-columns.ts';
 import fc from '../../../support/samples/fast-check.ts';
 import { companion, type RowWriterSetup } from './row-writer.ts';
 
@@ -25,7 +25,7 @@ test('an int64 within 2^53 is read as it was written, by one column or with its 
     assert.equal(int64In(into, 2), value);
   };
   edges.forEach(check);
-  fc.assert(fc.property(fc.maxSafeInteger(), (value) => value === unreadable || check(value) === undefined));
+  fc.assert(fc.property(fc.maxSafeInteger(), (value) => check(value) === undefined));
   assert.throws(() => made.setInt64(2, 2, 2 ** 53), /beyond 2\^53/);
   assert.throws(() => made.setInt64(2, 2, 0.5), /beyond 2\^53/);
 });
@@ -34,15 +34,16 @@ test('a row whose writer is at work is not read; a writer that died in it is suc
   const made = table();
   made.begin(1);
   made.setInt32(1, 1, 5);
+  made.setInt64(1, 2, 2 ** 40);
   assert.equal(made.read(1, new Int32Array(4)), false);
-  assert.equal(made.readInt64(1, 2), unreadable);
+  assert.equal(made.readInt64(1, 2), 2 ** 40, 'an int64 can be read at any time');
   assert.equal(made.readInt32(1, 1), 5, 'a single word can be read at any time');
   const before = made.sequenceOf(1);
   made.begin(1);
   assert.equal(made.sequenceOf(1) & 1, 1);
   assert.notEqual(made.sequenceOf(1), before);
   made.end(1);
-  assert.equal(made.readInt64(1, 2), 0);
+  assert.equal(made.readInt64(1, 2), 2 ** 40);
   assert.throws(() => made.end(1), /end without begin/);
 });
 
@@ -94,7 +95,6 @@ test('two threads: a row is never read torn, while its writer does nothing but w
         rows.add(into[1]);
       }
       const value = made.readInt64(1, 2);
-      if (value === unreadable) continue;
       assert.equal(value % 0x1_0000_0001, 0, 'torn');
       columns.add(value);
     }

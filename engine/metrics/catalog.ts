@@ -67,6 +67,7 @@ kafka_server_replicamanager_isrshrinks_total | counter | | ISR shrinks in partit
 kafka_server_replicamanager_isrexpands_total | counter | | ISR expansions in partitions that this node leads.
 kafka_server_replicamanager_failedisrupdates_total | counter | | ISR changes that the controller rejected.
 millrace_damaged_logs_total | counter | | Logs on this node that were found to have lost records, because their files were removed or truncated.
+millrace_corrupt_replica_fetches_total | counter | | Fetches in which a follower of this node got a corrupt batch from its leader. The log names the leader, partition and offset.
 millrace_refused_truncations_total | counter | | Fetches in which a leader told an in-sync follower of this node to truncate committed records. The leader has lost them.
 kafka_server_leaderreplication_byte_rate | gauge | | Bytes per second sent to throttled replicas, averaged over the replication quota window.
 kafka_server_followerreplication_byte_rate | gauge | | Bytes per second fetched by throttled replicas, averaged over the replication quota window.

@@ -33,6 +33,7 @@ export const counterNames = [
   'failedIsrUpdates',
   'damagedLogs',
   'refusedTruncations',
+  'corruptReplicaFetches',
   'shareEvictions',
   'shareAccepts',
   'shareReleases',

@@ -7,7 +7,7 @@ import { isOldBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
 import type { FetchWaiter } from './fetch-waiters.ts';
 import type { Partition } from './partition.ts';
-import { beginsBefore, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
+import { beginsBefore, checkGap, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
 import { restartLog } from './restart-log.ts';
 
 /**
@@ -91,6 +91,7 @@ export class FollowedPartition implements FollowedLog {
   /** The leader lacks committed records that this replica has. */
   hasRefusedTruncation = false;
   private hasEnded = false;
+  private reportedCorruptOffset = -1;
   private waiter: FetchWaiter | undefined;
 
   constructor(partition: Partition, leaderEpoch: number, checksum: Checksum, leader?: FollowedLeader) {
@@ -172,6 +173,7 @@ export class FollowedPartition implements FollowedLog {
     }
     const { partition } = this;
     const isSound = records === null || this.stage(records);
+    if (!isSound) this.reportCorruption();
     partition.replicationBegan();
     partition.log.submit((error) => {
       if (error === null) partition.replication.leaderResponded(this.leaderEpoch, highWatermark, logStartOffset);
@@ -189,6 +191,10 @@ export class FollowedPartition implements FollowedLog {
     while (walk.next()) {
       const { at, sizeBytes } = walk;
       if (!isValidBatch(log, this.checksum, records, at)) return false;
+      const gap = checkGap(log, records, at);
+      if (gap === 'contradicted') return false;
+      // The next response begins with this batch, so it has room for the following one.
+      if (gap === 'unconfirmed' && at > 0) return true;
       // This follower does not know the batch's epoch yet. It fetches the batch again when it does.
       const isFromLaterEpoch = !isOldBatch(records, at) && batchPartitionLeaderEpoch(records, at) > this.leaderEpoch;
       if (isFromLaterEpoch) return true;
@@ -197,6 +203,18 @@ export class FollowedPartition implements FollowedLog {
       this.partition.countReplicated(sizeBytes);
     }
     return walk.stopped !== 'corrupt';
+  }
+
+  /** Every attempt is counted, and each offset is logged once. */
+  private reportCorruption(): void {
+    const { host, log, name } = this.partition;
+    host.replication.countLoss('corruptReplicaFetches');
+    if (this.reportedCorruptOffset === log.nextOffset) return;
+    this.reportedCorruptOffset = log.nextOffset;
+    host.logger.error(
+      { partition: name, leader: this.leader?.id, offset: log.nextOffset },
+      'the leader has sent a corrupt batch, so this replica cannot catch up; move the leadership to another in-sync replica',
+    );
   }
 
   truncateTo(leaderEpoch: number, endOffset: number, done: (outcome: ReplicationOutcome) => void): void {

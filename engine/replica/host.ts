@@ -81,8 +81,8 @@ export interface ReplicationHost {
   /** Counts bytes replicated from leaders. */
   countReplicated(bytes: number): void;
   countIsrChange(what: 'shrinks' | 'expands' | 'failedUpdates'): void;
-  /** Counts a log that has lost records, or a leader's demand to truncate committed records. */
-  countLoss(what: 'damagedLogs' | 'refusedTruncations'): void;
+  /** Counts a log that has lost records, a leader's demand to truncate committed records, or its corrupt batch. */
+  countLoss(what: 'damagedLogs' | 'refusedTruncations' | 'corruptReplicaFetches'): void;
   /** For log lines that may be due for thousands of partitions at once. */
   readonly lines: PartitionLines;
 }

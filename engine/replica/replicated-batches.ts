@@ -5,8 +5,9 @@ import {
   batchLastOffset,
   batchLastOffsetDelta,
   batchOffsetsAreSafe,
+  batchSizeBytes,
 } from '../protocol/records/batch-view.ts';
-import { hasBatchHeader, isIntactStoredBatch, StoredHeader } from '../protocol/records/old-batches.ts';
+import { hasBatchHeader, isIntactStoredBatch, isOldBatch, StoredHeader } from '../protocol/records/old-batches.ts';
 
 const header = new StoredHeader();
 
@@ -18,6 +19,21 @@ export function isValidBatch(log: PartitionLog, checksum: Checksum, bytes: Uint8
   return (
     batchLastOffsetDelta(header.bytes, header.at) >= 0 && batchBaseOffset(header.bytes, header.at) >= log.nextOffset
   );
+}
+
+/**
+ * No checksum covers a base offset, so a gap before a valid batch may be the work of compaction or of a flipped bit. The
+ * next batch tells them apart. `unconfirmed`: `bytes` end before its header.
+ */
+export function checkGap(
+  log: PartitionLog,
+  bytes: Uint8Array,
+  at: number,
+): 'consistent' | 'unconfirmed' | 'contradicted' {
+  if (isOldBatch(bytes, at) || batchBaseOffset(bytes, at) === log.nextOffset) return 'consistent';
+  const next = at + batchSizeBytes(bytes, at);
+  if (!hasBatchHeader(bytes, next, bytes.length)) return 'unconfirmed';
+  return batchBaseOffset(bytes, next) > batchLastOffset(bytes, at) ? 'consistent' : 'contradicted';
 }
 
 /**

@@ -133,3 +133,31 @@ test('the controller is notified of a log that cannot be truncated or opened whi
   await cluster.until(() => reopened.isOnline, 'the log is open');
   assert.equal(isUnusable(), false);
 });
+
+test('a follower stops before a batch with a flipped bit in its offset or its records, and reports it', async () => {
+  const cluster = await ReplicaCluster.start();
+  cluster.network.cut('1', '2');
+  const partition = cluster.nodes.get(2)!.partition(clusterTopic, 0);
+  await cluster.until(() => partition.isOpen, 'the log is open');
+  const followed = new FollowedPartition(partition, 0, checksum, { id: 1, mustHaveCommitted: false });
+  const batchesAt = (...offsets: number[]) =>
+    Buffer.concat(offsets.map((baseOffset) => testBatch({ baseOffset, partitionLeaderEpoch: 0 })));
+  const append = async (records: Uint8Array) => [
+    await cluster.finish(new Promise((resolve) => followed.append(records, 0, 0, resolve))),
+    partition.log.logEndOffset,
+  ];
+  assert.deepEqual(await append(batchesAt(0, 1, 65_538)), ['ok', 2], 'a gap waits for the batch that confirms it');
+  const lastBit = 8 * testBatch().length - 1;
+  for (const bit of [...Array(64).keys(), lastBit]) {
+    const records = batchesAt(2, 3);
+    records[bit >> 3] ^= 1 << (bit & 7);
+    assert.deepEqual(await append(records), ['corrupt', 2], `bit ${bit}`);
+  }
+  const reports = cluster.logger.lines.filter(({ message }) => message.includes('corrupt batch'));
+  assert.deepEqual(
+    reports.map(({ fields }) => fields),
+    [{ partition: 'orders-0', leader: 1, offset: 2 }],
+  );
+  assert.deepEqual(await append(batchesAt(5, 9, 10)), ['ok', 11], 'compaction leaves gaps');
+  assert.deepEqual(await append(batchesAt(20)), ['ok', 21]);
+});

@@ -76,9 +76,11 @@ export const handshakeLimits = {
    * How many connections may be in a handshake. Beyond that the oldest is closed: a good client is done in a few
    * milliseconds, so only those that never finish grow old.
    */
-  atOnce: 1024,
-  /** The same for handshakes that have begun, each of which takes some 50 KB. */
-  begunAtOnce: 256,
+  atOnce: 4096,
+  /** How many handshakes may have begun, each of which takes some 50 KB. Newcomers wait beyond that. */
+  begunAtOnce: 1024,
+  /** After this time, a handshake gives way to a newcomer. Even a full queue then moves up within the time limit. */
+  staleMs: 2000,
   /** How many handshakes begin before other work has its turn. Each takes up to a millisecond, for the signature. */
   beginsAtOnce: 4,
 } as const;

@@ -1,4 +1,6 @@
+import type { Clock, Timer } from '../../base/clock.ts';
 import { handshakeLimits as limits } from '../../base/io-limits.ts';
+import { systemClock } from '../clock.ts';
 
 /** A connection that is not encrypted yet. */
 export interface Handshake {
@@ -12,12 +14,22 @@ export interface Handshake {
  * The handshakes of one thread, limited in number and time. A client that sends nothing costs only a socket: its
  * handshake begins with its first bytes. A few begin at a time, so that many clients together do not block the thread.
  */
-class Handshakes {
+export class Handshakes {
+  readonly #clock: Clock;
+  readonly #defer: (run: () => void) => void;
   /** Each with its time limit, oldest first. */
-  readonly #open = new Map<Handshake, NodeJS.Timeout>();
-  readonly #begun = new Set<Handshake>();
+  readonly #open = new Map<Handshake, Timer>();
+  /** Each with the time at which it began. */
+  readonly #begun = new Map<Handshake, number>();
   readonly #ready = new Set<Handshake>();
   #isBeginning = false;
+  /** Runs while newcomers wait for the oldest handshake to finish or become stale. */
+  #staleTimer: Timer | undefined;
+
+  constructor(clock: Clock, defer: (run: () => void) => void) {
+    this.#clock = clock;
+    this.#defer = defer;
+  }
 
   get size(): number {
     return this.#open.size;
@@ -26,7 +38,7 @@ class Handshakes {
   add(handshake: Handshake): void {
     if (this.#open.size >= limits.atOnce) this.#giveUpOldest(this.#open.keys());
     const late = (): void => this.#giveUp(handshake, `it took more than ${limits.ms / 1000} seconds`);
-    this.#open.set(handshake, setTimeout(late, limits.ms));
+    this.#open.set(handshake, this.#clock.schedule(limits.ms, late));
   }
 
   /** The client's first bytes have arrived. */
@@ -38,29 +50,41 @@ class Handshakes {
 
   /** The connection is encrypted, or closed. */
   done(handshake: Handshake): void {
-    clearTimeout(this.#open.get(handshake));
+    this.#open.get(handshake)?.cancel();
     this.#open.delete(handshake);
     this.#begun.delete(handshake);
     this.#ready.delete(handshake);
+    if (this.#ready.size > 0) this.#beginSome();
   }
 
   #beginSome(): void {
     if (this.#isBeginning) return;
     this.#isBeginning = true;
-    setImmediate(() => {
+    this.#defer(() => {
       this.#isBeginning = false;
+      this.#staleTimer?.cancel();
       let begins = 0;
       for (const handshake of this.#ready) {
         if (begins++ === limits.beginsAtOnce) {
           this.#beginSome();
           return;
         }
+        if (!this.#makeRoom()) return;
         this.#ready.delete(handshake);
-        if (this.#begun.size >= limits.begunAtOnce) this.#giveUpOldest(this.#begun);
-        this.#begun.add(handshake);
+        this.#begun.set(handshake, this.#clock.monotonicMs());
         handshake.begin();
       }
     });
+  }
+
+  /** False: newcomers must wait, because the handshakes that have begun may still finish. */
+  #makeRoom(): boolean {
+    if (this.#begun.size < limits.begunAtOnce) return true;
+    const [oldestMs] = this.#begun.values();
+    const leftMs = oldestMs + limits.staleMs - this.#clock.monotonicMs();
+    if (leftMs > 0) this.#staleTimer = this.#clock.schedule(Math.ceil(leftMs), () => this.#beginSome());
+    else this.#giveUpOldest(this.#begun.keys());
+    return leftMs <= 0;
   }
 
   #giveUpOldest(handshakes: Iterable<Handshake>): void {
@@ -77,4 +101,4 @@ class Handshakes {
 }
 
 /** The handshakes of this thread, over all its listeners. */
-export const handshakes = new Handshakes();
+export const handshakes = new Handshakes(systemClock, (run) => void setImmediate(run));

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { handshakeLimits } from '#engine/base/io-limits.ts';
+import { type Handshake, Handshakes } from '#engine/io/net/handshakes.ts';
+import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
+
+/** Clients send their first bytes at once, and finish `roundTripMs` after their handshake has begun. */
+function outcomesOf(roundTripsMs: readonly number[]): string[] {
+  const clock = new SteppedClock();
+  const handshakes = new Handshakes(clock, (run) => void clock.schedule(1, run));
+  const outcomes = roundTripsMs.map(() => 'waiting');
+  let begunCount = 0;
+  for (const [index, roundTripMs] of roundTripsMs.entries()) {
+    const end = (outcome: string): void => {
+      if (outcomes[index] === 'begun') begunCount -= 1;
+      outcomes[index] = outcome;
+      handshakes.done(handshake);
+    };
+    const begin = (): void => {
+      outcomes[index] = 'begun';
+      assert.ok(++begunCount <= handshakeLimits.begunAtOnce);
+      clock.schedule(roundTripMs, () => outcomes[index] === 'begun' && end('served'));
+    };
+    const handshake: Handshake = { begin, giveUp: () => end('closed') };
+    handshakes.add(handshake);
+    handshakes.ready(handshake);
+  }
+  for (let ms = 0; ms <= handshakeLimits.ms; ms++) clock.advance(1);
+  assert.equal(handshakes.size, 0);
+  return outcomes;
+}
+
+test('2,000 distant clients that connect at once are all served', () => {
+  assert.deepEqual(new Set(outcomesOf(new Array(2000).fill(500))), new Set(['served']));
+});
+
+test('a client is served behind any number of handshakes that never finish', () => {
+  for (const count of [handshakeLimits.begunAtOnce, handshakeLimits.atOnce + 100]) {
+    const outcomes = outcomesOf([...new Array(count).fill(3_600_000), 50]);
+    assert.deepEqual([outcomes.pop(), new Set(outcomes)], ['served', new Set(['closed'])]);
+  }
+});

@@ -271,6 +271,7 @@ export class Shard {
    */
   close(done: (failedDirectories: ReadonlySet<number>) => void): void {
     this.connections.closeAll();
+    this.cleaner.close();
     this.tier?.close();
     this.groups.close();
     this.transactions.close();

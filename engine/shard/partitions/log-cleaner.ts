@@ -37,6 +37,7 @@ interface CheckResult {
 
 interface Candidate {
   readonly row: PartitionRow;
+  readonly topicGeneration: number;
   readonly dirtyRatio: number;
   /** When its last failed cleaning began; 0 if none failed. */
   readonly triedMs: number;
@@ -56,6 +57,10 @@ export class LogCleaner {
   /** The dirty ratio of the dirtiest log, as of the last check. */
   private dirtiestRatio = 0;
   private checkResults = new Map<PartitionRow, CheckResult>();
+  /** The logs that the last check found due and that wait for a cleaner thread; the next one is last. */
+  private due: Candidate[] = [];
+  private isBeginning = false;
+  private isClosed = false;
   private readonly cleaning = new Set<PartitionRow>();
   /** Logs that can't be cleaned while this process lives, with the generation of their topic. */
   private readonly uncleanable = new Map<PartitionRow, number>();
@@ -70,6 +75,11 @@ export class LogCleaner {
   /** The configuration changed: all logs are looked at again. */
   configChanged(): void {
     this.checkResults = new Map();
+    this.due = [];
+  }
+
+  close(): void {
+    this.isClosed = true;
   }
 
   checkSoon(): void {
@@ -79,6 +89,9 @@ export class LogCleaner {
   tick(): void {
     const { clock, config } = this.options;
     const now = clock.monotonicMs();
+    // Another shard may have had all cleaner threads.
+    this.beginDue();
+    if (this.due.length > 0 && now < this.checkedMs + config.number('log.cleaner.backoff.ms')) return;
     if (this.isChecking || now < this.nextCheckMs || !config.effective.values.boolean('log.cleaner.enable')) return;
     if (this.threads === 0) return;
     this.nextCheckMs = now + config.number('log.cleaner.backoff.ms');
@@ -131,14 +144,28 @@ export class LogCleaner {
       const ratios = [...candidates, ...this.checkResults.values()].map(({ dirtyRatio }) => dirtyRatio);
       this.dirtiestRatio = ratios.reduce((max, ratio) => Math.max(max, ratio), 0);
       candidates.sort((a, b) => a.triedMs - b.triedMs || b.dirtyRatio - a.dirtyRatio);
-      for (const { row } of candidates) if (!this.begin(row)) break;
+      this.due = candidates.reverse();
+      this.beginDue();
     });
+  }
+
+  /** A cleaning may end within `begin`, so this loops instead of recursing. */
+  private beginDue(): void {
+    if (this.isBeginning || this.isClosed) return;
+    this.isBeginning = true;
+    const { partitions } = this.options.replicas.metadata;
+    for (let next = this.due.at(-1); next !== undefined; next = this.due.at(-1)) {
+      const isCurrent = partitions.isLive(next.row) && partitions.topicGeneration(next.row) === next.topicGeneration;
+      if (isCurrent && this.mayBeCleaned(next.row) && !this.begin(next.row)) break;
+      this.due.pop();
+    }
+    this.isBeginning = false;
   }
 
   private note(partition: Partition, plan: CleaningPlan, candidates: Candidate[]): void {
     const { row, topicGeneration } = partition.identity;
     const { isDue, dirtyRatio, nextCheckMs } = plan;
-    if (isDue) candidates.push({ row, dirtyRatio, triedMs: this.tried.get(row) ?? 0 });
+    if (isDue) candidates.push({ row, topicGeneration, dirtyRatio, triedMs: this.tried.get(row) ?? 0 });
     else
       this.checkResults.set(row, {
         topicGeneration,
@@ -221,6 +248,7 @@ export class LogCleaner {
         this.cleaning.delete(row);
         slots.giveBack(slot);
         if (isFirstTry) this.nextCheckMs = clock.monotonicMs();
+        this.beginDue();
       },
     );
     return true;

@@ -53,6 +53,13 @@ async function look(group: ShardGroup): Promise<void> {
   await group.settle();
 }
 
+test('the next log is cleaned as soon as a cleaner thread is free, without waiting for a tick', async () => {
+  const group = await dirtyShard(12, [1], (jobs) => jobs.clean);
+  await look(group);
+  for (let turn = 0; turn < 100; turn++) await group.settle();
+  assert.equal(group.logger.lines.filter(({ message }) => message === 'a log was cleaned').length, 12);
+});
+
 test('a log whose cleaning keeps failing does not stop the cleaning of others', async () => {
   const tries: string[] = [];
   const group = await dirtyShard(3, [1], (jobs) => (root, request, replace, done) => {
@@ -116,7 +123,7 @@ test('gauges show the dirtiest log, the number of uncleanable logs, and the age 
   group.clock.advance(10_000);
   assert.equal(cleaner.gauges().cleanerLookAgeMs, 10_000);
   await look(group);
-  assert.deepEqual(cleaner.gauges(), { dirtiestPercent: 100, uncleanableLogs: 0, cleanerLookAgeMs: 0 });
+  assert.deepEqual(cleaner.gauges(), { dirtiestPercent: 100, uncleanableLogs: 1, cleanerLookAgeMs: 0 });
   // One at a time.
   for (let looks = 0; looks < 4; looks++) await look(group);
   assert.deepEqual(cleaner.gauges(), { dirtiestPercent: 0, uncleanableLogs: 1, cleanerLookAgeMs: 0 });

@@ -20,6 +20,8 @@ export const scalingLimits = {
   splitLoad: 0.75,
   /** Below this load, a shard that is in use takes that work, and no shard is added. */
   spareLoad: 0.2,
+  /** When no shard can be added, a busy one gives half of the difference to a shard whose load is this much lower. */
+  unevenLoad: 0.3,
   /** A shard is given back when its load and another's have been below this sum for `mergeAfterMs`. */
   mergeLoad: 0.5,
   mergeAfterMs: 30_000,

@@ -23,7 +23,7 @@ const tolerance = 1.25;
 const minShare = 0.1;
 
 /**
- * Chooses half of a shard's work. Connections and the partitions that they use go together where they form separate
+ * Chooses a `share` of a shard's work. Connections and the partitions that they use go together where they form separate
  * groups, because then no request crosses a ring. Undefined: the work cannot be divided.
  *
  * @param flows by the shard that has the connection.
@@ -32,18 +32,19 @@ export function planSplit(
   flows: ReadonlyMap<ThreadIndex, readonly Flow[]>,
   from: ThreadIndex,
   ownerOf: (slot: Slot) => ThreadIndex,
+  share = 0.5,
 ): Split | undefined {
   const units = unitsOf(flows, from, ownerOf);
-  const half = costOf(units) / 2;
+  const wanted = costOf(units) * share;
   const groups = groupsOf(units).sort((a, b) => costOf(b) - costOf(a));
-  const taken = takeUpTo(groups, half, costOf);
+  const taken = takeUpTo(groups, wanted, costOf);
   const moved = taken.flat();
-  const missing = half - costOf(moved);
+  const missing = wanted - costOf(moved);
   const largest = groups.find((group) => !taken.includes(group));
-  if (largest !== undefined && costOf(moved) * tolerance < half) {
+  if (largest !== undefined && costOf(moved) * tolerance < wanted) {
     for (const unit of divide(largest, Math.min(0.5, missing / costOf(largest)))) moved.push(unit);
   }
-  if (moved.length === 0 || costOf(moved) < 2 * half * minShare) return undefined;
+  if (moved.length === 0 || costOf(moved) < costOf(units) * minShare) return undefined;
   const idsOf = (isSlot: boolean): number[] => moved.filter((unit) => unit.isSlot === isSlot).map(({ id }) => id);
   return { connections: idsOf(false), slots: idsOf(true) };
 }

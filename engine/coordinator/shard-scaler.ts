@@ -26,6 +26,8 @@ export interface ShardScalerOptions {
 interface Sampling {
   readonly from: ThreadIndex;
   readonly to: ThreadIndex;
+  /** The part of its work that the busy shard gives away. */
+  readonly share: number;
   readonly flows: Map<ThreadIndex, readonly Flow[]>;
   readonly shards: number;
 }
@@ -107,22 +109,25 @@ export class ShardScaler {
   }
 
   private split(loads: readonly number[], nowMs: number): boolean {
-    const { placement, sampleTraffic } = this.options;
+    const { placement, maxShards, sampleTraffic } = this.options;
     const { shardsInUse } = placement;
     const eligible = [...loads.keys()].filter((shard) => nowMs >= (this.cooldownUntilMs[shard] ?? 0));
     eligible.sort((a, b) => loads[a]! - loads[b]!);
     const from = eligible.at(-1);
     if (from === undefined || loads[from]! < scalingLimits.splitLoad) return false;
-    const to = eligible.find((shard) => shard < shardsInUse && loads[shard]! < scalingLimits.spareLoad) ?? shardsInUse;
-    if (to === from || to === loads.length) return false;
-    this.state = { from, to, flows: new Map(), shards: loads.length };
+    const spare = eligible.find((shard) => shard < shardsInUse && loads[shard] < scalingLimits.spareLoad);
+    const isEvenedOut = spare === undefined && shardsInUse === maxShards;
+    const to = isEvenedOut ? eligible[0] : (spare ?? shardsInUse);
+    const difference = isEvenedOut ? loads[from] - loads[to] : loads[from];
+    if (to === from || to === loads.length || difference < scalingLimits.unevenLoad) return false;
+    this.state = { from, to, share: difference / 2 / loads[from], flows: new Map(), shards: loads.length };
     for (const shard of loads.keys()) sampleTraffic(shard);
     return true;
   }
 
-  private carryOut({ from, to, flows }: Sampling): void {
+  private carryOut({ from, to, share, flows }: Sampling): void {
     const { placement, clock, logger, moveConnections } = this.options;
-    const split = planSplit(flows, from, (slot) => placement.ownerOf(slot));
+    const split = planSplit(flows, from, (slot) => placement.ownerOf(slot), share);
     if (split === undefined) {
       this.cooldownUntilMs[from] = clock.monotonicMs() + scalingLimits.backoffMs;
       this.state = 'idle';

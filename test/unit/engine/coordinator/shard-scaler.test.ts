@@ -107,6 +107,16 @@ test('no more shards are used than the limit, and none for a load that cannot be
   assert.deepEqual([single.placement.shardsInUse, single.moves], [1, 0]);
 });
 
+test('a saturated shard gets relief from one with a moderate load when no shard can be added', () => {
+  const node = new Model(2);
+  node.offer(1);
+  node.run(5000);
+  node.demands = node.demands.map((demand, id) => demand * (node.placement.ownerOf(id) === 0 ? 2 : 0.6));
+  assert.ok(node.demandOn(0) >= 0.95 && node.demandOn(1) > scalingLimits.spareLoad);
+  node.run(5000);
+  assert.ok(node.highestDemand < scalingLimits.splitLoad);
+});
+
 test('shards are given back when the load has gone, but not in a short pause', () => {
   const node = new Model(16);
   node.offer(2);

@@ -12,7 +12,7 @@ export interface FetchedRecords {
 }
 
 /** What a Fetch request says about one partition. */
-export interface FetchPosition {
+export interface RequestedPosition {
   readonly fetchOffset: number;
   readonly partitionMaxBytes: number;
   /** -1 if the client does not send it. */
@@ -115,7 +115,7 @@ export class FetchPartition {
   }
 
   /** Returns whether the position differs from the previous one. */
-  moveTo(position: FetchPosition): boolean {
+  moveTo(position: RequestedPosition): boolean {
     const hasMoved =
       this.fetchOffset !== position.fetchOffset ||
       this.currentLeaderEpoch !== position.currentLeaderEpoch ||

@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import { type FetchReader, isSameReader } from '../base/fetch-reader.ts';
 import type { Access } from '../security/access.ts';
-import { FetchPartition, type FetchPosition, FetchTopic } from './fetch-partition.ts';
+import { FetchPartition, FetchTopic, type RequestedPosition } from './fetch-partition.ts';
 
 export const sessionEpoch = { initial: 0, final: -1 } as const;
 
@@ -92,7 +92,7 @@ export class FetchSession {
   }
 
   /** Adds a partition, or updates its position. */
-  update(topic: FetchTopic, index: number, position: FetchPosition): FetchPartition {
+  update(topic: FetchTopic, index: number, position: RequestedPosition): FetchPartition {
     const partition = topic.partitions.get(index) ?? this.add(topic, index);
     if (partition.moveTo(position)) this.markChanged(partition);
     return partition;
@@ -117,7 +117,7 @@ export class FetchSession {
   }
 
   /** A partition that is named twice keeps its first place, and takes the last position. */
-  request(topic: FetchTopic, index: number, position: FetchPosition): void {
+  request(topic: FetchTopic, index: number, position: RequestedPosition): void {
     const isRepeated = (topic.partitions.get(index)?.rank ?? 0) >= this.firstRequestedRank;
     const partition = this.update(topic, index, position);
     if (isRepeated) return;

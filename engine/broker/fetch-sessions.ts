@@ -1,10 +1,10 @@
 import type { Random } from '../base/random.ts';
-import type { FetchPartition, FetchPosition } from './fetch-partition.ts';
+import type { FetchPartition, RequestedPosition } from './fetch-partition.ts';
 import { FetchSession } from './fetch-session.ts';
 
 type KeptFields = 'topic' | 'partition' | 'sentHighWatermark' | 'sentLogStartOffset';
 
-interface MovedPartition extends FetchPosition, Pick<FetchPartition, KeptFields> {
+interface MovedPartition extends RequestedPosition, Pick<FetchPartition, KeptFields> {
   readonly topicBytes: Uint8Array;
 }
 

@@ -4,8 +4,7 @@ import { acquiredCount, type ShareDelivery, type ShareFetchParams } from '../../
 import { emptyBytes } from '../../protocol/types.ts';
 import type { BrokerServices } from '../services.ts';
 import { giveBack, itemOf } from './share-owners.ts';
-import type { SharePart, ShareRoutes } from './share-routes.ts';
-import type { Locked, MemberSession, SessionPartition } from './share-sessions.ts';
+import type { Locked, MemberSession, SessionPartition, SharePart, ShareRoutes } from './share-sessions.ts';
 
 export type Gathered = Map<SessionPartition, ShareDelivery>;
 

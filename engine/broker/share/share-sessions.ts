@@ -1,7 +1,7 @@
-import type { TopicId } from '../../base/brands.ts';
+import type { ThreadIndex, TopicId } from '../../base/brands.ts';
 import { partitionKey } from '../../base/partition-key.ts';
-import type { Acquired } from '../../protocol/share-calls.ts';
-import type { ShareRoutes } from './share-routes.ts';
+import type { Acquired, ShareItem } from '../../protocol/share-calls.ts';
+import type { Access } from '../../security/access.ts';
 
 export const shareEpoch = { open: 0, close: -1 } as const;
 
@@ -27,6 +27,33 @@ export interface SessionPartition extends PartitionById {
 
 export interface Locked extends PartitionById {
   readonly acquired: readonly Acquired[];
+}
+
+export interface RankedPartition {
+  readonly about: SessionPartition;
+  readonly place: ShareItem & { readonly owner: ThreadIndex };
+  /** Its index among the session's partitions that this node leads. */
+  readonly rank: number;
+}
+
+/** The partitions of a share session that one shard owns. */
+export interface SharePart {
+  readonly owner: ThreadIndex;
+  readonly placed: readonly RankedPartition[];
+  /** The owner has got the list, so fetches need not repeat it. */
+  isKnownToOwner: boolean;
+}
+
+/** Where the partitions of a share session are, and what that depends on. */
+export interface ShareRoutes {
+  /** Names these lists to their owners. */
+  readonly id: number;
+  readonly placed: readonly RankedPartition[];
+  readonly parts: readonly SharePart[];
+  readonly refused: ReadonlyMap<SessionPartition, number>;
+  readonly access: Access;
+  readonly aclVersion: number | undefined;
+  readonly placementVersion: number;
 }
 
 /** What one member of a share group fetches from this broker (KIP-932). */

@@ -4,7 +4,7 @@ import { handoffLimits } from '../../base/shard-limits.ts';
 import type { FetchCall, FetchPort, StartedFetch } from '../../broker/ports.ts';
 import type { Link, Mesh } from '../../threads/mesh.ts';
 import type { Waiters } from '../../threads/waiters.ts';
-import type { RoundOutcome, RoundOwner } from './fetch-round.ts';
+import type { FetchRoundOutcome, RoundOwner } from './fetch-round.ts';
 import type { FetchRouter } from './fetch-router.ts';
 import { type Subscription, Subscriptions } from './subscriptions.ts';
 
@@ -73,7 +73,7 @@ class DelayedFetch implements RoundOwner, StartedFetch {
     waiters.add(() => this.nextRound());
   }
 
-  onRoundEnded(outcome: RoundOutcome): void {
+  onRoundEnded(outcome: FetchRoundOutcome): void {
     assert(this.state === 'visiting', 'fetch: only a round that has begun can end');
     const { clock } = this.all.options;
     if (outcome === 'complete' || this.isCancelled) this.finish();

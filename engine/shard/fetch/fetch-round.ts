@@ -17,7 +17,7 @@ export const noChunk = -1;
  * - `notEnough`: the fetch has to wait.
  * - `handedOff`: a partition is moving to another shard, so the round has to be repeated.
  */
-export type RoundOutcome = 'complete' | 'notEnough' | 'handedOff';
+export type FetchRoundOutcome = 'complete' | 'notEnough' | 'handedOff';
 
 /** The request that a round belongs to. */
 export interface RoundOwner {
@@ -28,7 +28,7 @@ export interface RoundOwner {
   /** The request must not wait any longer. */
   readonly isDue: boolean;
   readonly isCancelled: boolean;
-  onRoundEnded(outcome: RoundOutcome): void;
+  onRoundEnded(outcome: FetchRoundOutcome): void;
 }
 
 /** The partitions of a round that one thread owns, or some of them if there are very many. */

@@ -19,7 +19,14 @@ import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { EntryLists, readEntry, writeEntries } from './entry-lists.ts';
 import { fetchArgument, putReader } from './fetch-descriptor.ts';
-import { FetchPart, FetchRound, type FetchStep, noChunk, type RoundOutcome, type RoundOwner } from './fetch-round.ts';
+import {
+  FetchPart,
+  FetchRound,
+  type FetchRoundOutcome,
+  type FetchStep,
+  noChunk,
+  type RoundOwner,
+} from './fetch-round.ts';
 import { PeerFetches } from './peer-fetches.ts';
 import type { ShardFetchMemory } from './shard-fetch-memory.ts';
 import { SharedFileRegions } from './shared-file-regions.ts';
@@ -176,7 +183,7 @@ export class FetchRouter {
     this.perform(part.round, part.round.onResponse(part, isStarved));
   }
 
-  private finish(round: FetchRound, outcome: RoundOutcome): void {
+  private finish(round: FetchRound, outcome: FetchRoundOutcome): void {
     for (const part of round.parts) {
       const { targets, base } = part;
       for (let index = 0; index < targets.length; index++) {

@@ -11,6 +11,8 @@ export interface Acknowledgement {
   readonly types: readonly number[];
   /** For the dead letters that this acknowledgement causes. */
   readonly errorMessage?: string | undefined;
+  /** A release that does not count against the delivery limit. */
+  readonly isUncounted?: boolean;
 }
 
 /** Records that are locked for a member. */
@@ -18,6 +20,8 @@ export interface Acquired {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly deliveryCount: number;
+  /** This is the last delivery, and the one before may have crashed its member. */
+  readonly isSuspect?: true;
 }
 
 export interface ShareOutcome {

@@ -8,6 +8,7 @@ export interface Run {
   readonly last: number;
   readonly type: number;
   readonly errorMessage: string | undefined;
+  readonly isUncounted: boolean;
 }
 
 const wrongState = (errorMessage: string): ShareOutcome => ({
@@ -59,16 +60,17 @@ function checkLocks(spans: Spans, memberId: string, first: number, last: number)
   return null;
 }
 
-function addRuns(runs: Run[], { firstOffset, lastOffset, types, errorMessage }: Acknowledgement, from: number): void {
+function addRuns(runs: Run[], batch: Acknowledgement, from: number): void {
+  const { firstOffset, lastOffset, types, errorMessage, isUncounted = false } = batch;
   if (types.length === 1) {
-    runs.push({ first: from, last: lastOffset, type: types[0]!, errorMessage });
+    runs.push({ first: from, last: lastOffset, type: types[0]!, errorMessage, isUncounted });
     return;
   }
   let first = from;
   for (let offset = from; offset <= lastOffset; offset++) {
     const type = types[offset - firstOffset]!;
     if (offset < lastOffset && types[offset + 1 - firstOffset] === type) continue;
-    runs.push({ first, last: offset, type, errorMessage });
+    runs.push({ first, last: offset, type, errorMessage, isUncounted });
     first = offset + 1;
   }
 }

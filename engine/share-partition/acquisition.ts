@@ -1,6 +1,6 @@
 import type { Acquired } from '../protocol/share-calls.ts';
 import type { Batches } from './batches.ts';
-import { type InFlightBatch, maxOffsets, recordState, type Span, type Spans, sizeOf } from './spans.ts';
+import { type InFlightBatch, recordState, type Span, type Spans, sizeOf } from './spans.ts';
 
 /** What one member asks of one partition. */
 export interface Demand {
@@ -38,11 +38,12 @@ export class Acquisition {
   /** `room`: how many new records the limit of locks allows. */
   run(room: number): Acquired[] {
     const { spans, demand } = this;
+    const { freeCount } = spans;
     const mayGoOn = spans.count(recordState.available) === 0 || this.takeKnown();
     if (mayGoOn && this.leftCount > 0 && room > 0 && spans.end < demand.upTo) {
-      this.takeNew(spans.end, Math.min(demand.upTo, spans.start + maxOffsets) - 1, Math.min(this.leftCount, room));
+      this.takeNew(spans.end, Math.min(demand.upTo, spans.end + freeCount) - 1, Math.min(this.leftCount, room));
     }
-    return rangesOf(this.locked);
+    return rangesOf(this.locked, this.deliveryLimit);
   }
 
   /** Acquires in-flight records that are available. False: the response must have no further records. */
@@ -142,8 +143,8 @@ export class Acquisition {
 }
 
 /** Merges adjacent spans of the same batch and delivery count into one range. */
-function rangesOf(locked: readonly Span[]): Acquired[] {
-  const ranges: { firstOffset: number; lastOffset: number; deliveryCount: number }[] = [];
+function rangesOf(locked: readonly Span[], deliveryLimit: number): Acquired[] {
+  const ranges: { -readonly [Key in keyof Acquired]: Acquired[Key] }[] = [];
   let before: Span | undefined;
   for (const span of locked) {
     const { first, last, deliveryCount, inFlightBatch } = span;
@@ -151,6 +152,7 @@ function rangesOf(locked: readonly Span[]): Acquired[] {
       before?.inFlightBatch === inFlightBatch && before.last + 1 === first && before.deliveryCount === deliveryCount;
     if (joins) ranges.at(-1)!.lastOffset = last;
     else ranges.push({ firstOffset: first, lastOffset: last, deliveryCount });
+    if (deliveryCount === deliveryLimit && deliveryCount > 1 && !span.wasReleased) ranges.at(-1)!.isSuspect = true;
     before = span;
   }
   return ranges;

@@ -73,7 +73,7 @@ export class Batches {
 /**
  * The index of the first element of the ascending `lasts` that is at least `offset`; `lasts.length` if there is none.
  */
-function firstReaching(lasts: readonly number[], offset: number): number {
+export function firstReaching(lasts: readonly number[], offset: number): number {
   let low = 0;
   let high = lasts.length;
   while (low < high) {

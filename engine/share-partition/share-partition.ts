@@ -11,7 +11,7 @@ import { checkAcknowledgements } from './acknowledgements.ts';
 import { Acquisition, type Demand } from './acquisition.ts';
 import type { Batches } from './batches.ts';
 import { pauseMs, type ShareSettings } from './settings.ts';
-import { isDone, maxOffsets, type RecordState, recordState, type Span, Spans, sizeOf } from './spans.ts';
+import { isDone, type RecordState, recordState, type Span, Spans, sizeOf } from './spans.ts';
 
 /** The changes that the share coordinator does not have yet. */
 export interface StateChanges {
@@ -131,11 +131,12 @@ export class SharePartition {
     const { mayRenew, lockMs } = this.settings();
     const runs = checkAcknowledgements(spans, memberId, batches, mayRenew);
     if (!Array.isArray(runs)) return runs;
-    for (const { first, last, type, errorMessage } of runs) {
+    for (const { first, last, type, errorMessage, isUncounted } of runs) {
       counted(type, last - first + 1);
       for (const span of spans.between(first, last)) {
         if (type === acknowledgeType.accept) this.change(span, recordState.acknowledged);
-        else if (type === acknowledgeType.release) this.release(span, nowMs);
+        else if (type === acknowledgeType.release && isUncounted) this.undoDelivery(span);
+        else if (type === acknowledgeType.release) this.release(span, nowMs, true);
         else if (type === acknowledgeType.reject) this.giveUp(span, true);
         else if (type === acknowledgeType.gap) this.change(span, recordState.archived);
         else span.dueMs = this.dueAt(nowMs + lockMs);
@@ -156,9 +157,7 @@ export class SharePartition {
   giveBack(memberId: string, acquired: readonly Acquired[]): void {
     for (const { firstOffset, lastOffset, deliveryCount } of acquired) {
       for (const span of this.spans.between(firstOffset, lastOffset)) {
-        if (!isLockedBy(span, memberId) || span.deliveryCount !== deliveryCount) continue;
-        span.deliveryCount -= 1;
-        this.spans.setState(span, recordState.available);
+        if (isLockedBy(span, memberId) && span.deliveryCount === deliveryCount) this.undoDelivery(span);
       }
     }
   }
@@ -251,10 +250,10 @@ export class SharePartition {
    * so finished offsets are not counted then.
    */
   private room(): number {
-    const { start, end, doneCount } = this.spans;
+    const { start, end, doneCount, freeCount } = this.spans;
     const { maxLocks, backoffMs } = this.settings();
     const room = maxLocks - (end - start);
-    return backoffMs === 0 && !this.hasDelayedRecords ? room : Math.min(room + doneCount, maxOffsets - (end - start));
+    return backoffMs === 0 && !this.hasDelayedRecords ? room : Math.min(room + doneCount, freeCount);
   }
 
   /** The delivery count limit may have been lowered since the records were released. */
@@ -264,7 +263,14 @@ export class SharePartition {
     }
   }
 
-  private release(span: Span, nowMs: number): void {
+  /** There is nothing to store, because a locked record is stored as it was before its lock. */
+  private undoDelivery(span: Span): void {
+    span.deliveryCount -= 1;
+    this.spans.setState(span, recordState.available);
+  }
+
+  private release(span: Span, nowMs: number, isByMember = false): void {
+    span.wasReleased = isByMember;
     const settings = this.settings();
     if (span.deliveryCount >= settings.deliveryLimit) {
       this.giveUp(span, false);

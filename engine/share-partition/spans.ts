@@ -48,8 +48,10 @@ const successors: Readonly<Record<RecordState, number>> = {
   [recordState.deadLetter]: maskOf(recordState.archived),
 };
 
-/** No record further than this from the start offset is acquired, so that the stored state fits into one record. */
-export const maxOffsets = 40_000;
+/** The stored state has at most this many batches, so that it fits into one record. */
+const maxStateBatches = 40_000;
+/** The number of finished in-flight records is stored as an int32. */
+const maxOffsets = 2 ** 31 - 1;
 
 /**
  * Records that were first acquired together. If their delivery keeps failing, they are redelivered in ever smaller
@@ -73,6 +75,8 @@ export interface Span {
   inFlightBatch: InFlightBatch | null;
   /** A member rejected the records before they reached the delivery count limit. */
   isRejected: boolean;
+  /** The last delivery ended with a release, so its member survived it. This is not stored. */
+  wasReleased: boolean;
   /** The member's text for the dead letter. It is not stored, so a new leader writes the usual one. */
   errorMessage: string | undefined;
   /** The share coordinator does not have this state yet. */
@@ -113,6 +117,13 @@ export class Spans {
     return this.count(recordState.acknowledged) + this.count(recordState.archived);
   }
 
+  /** How many more records the stored state has room for. Each unfinished record may become a batch of its own. */
+  get freeCount(): number {
+    const offsetCount = this.end - this.start;
+    const batchCount = Math.min(offsetCount, offsetCount - this.doneCount + this.list.length);
+    return Math.min(maxStateBatches - batchCount, maxOffsets - offsetCount);
+  }
+
   /** Adds available records, so that the spans include `last`. */
   extendTo(last: number): void {
     if (last < this.end) return;
@@ -125,6 +136,7 @@ export class Spans {
       dueMs: 0,
       inFlightBatch: null,
       isRejected: false,
+      wasReleased: false,
       errorMessage: undefined,
       isChanged: false,
     });

@@ -193,8 +193,9 @@ function reply(call: Call, session: MemberSession, acknowledged: Map<string, Ack
       acknowledgeErrorMessage: outcome.errorMessage,
       currentLeader: made.leaderOf(about, delivery.errorCode || outcome.errorCode),
       records: delivery.records,
-      acquiredRecords: delivery.acquired.map(({ firstOffset, lastOffset, deliveryCount }) => {
-        return { firstOffset: BigInt(firstOffset), lastOffset: BigInt(lastOffset), deliveryCount };
+      acquiredRecords: delivery.acquired.map(({ firstOffset, lastOffset, deliveryCount, isSuspect }) => {
+        const range = { firstOffset: BigInt(firstOffset), lastOffset: BigInt(lastOffset), deliveryCount };
+        return isSuspect && request.markSuspects ? { ...range, isSuspect } : range;
       }),
     });
   };

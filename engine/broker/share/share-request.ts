@@ -82,11 +82,12 @@ export function namedPartitions({ topics }: ShareRequest): Map<string, Acknowled
   for (const { topicId, partitions } of topics) {
     for (const { partitionIndex: partition, acknowledgementBatches } of partitions) {
       const batches = acknowledgementBatches.map(
-        ({ firstOffset, lastOffset, acknowledgeTypes, errorMessage: text }) => ({
+        ({ firstOffset, lastOffset, acknowledgeTypes, errorMessage: text, isUncounted }) => ({
           firstOffset: Number(firstOffset),
           lastOffset: Number(lastOffset),
           types: acknowledgeTypes,
           ...(text ? { errorMessage: truncateErrorMessage(text) } : {}),
+          ...(isUncounted ? { isUncounted } : {}),
         }),
       );
       named.set(partitionKey(topicId, partition), { topicId, partition, batches, outcome: succeeded });

@@ -16,12 +16,15 @@ import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import type { Acquired } from '../../protocol/share-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import { Batches } from '../../share-partition/batches.ts';
+import { type BatchCodecs, IndexedBatch } from './indexed-batch.ts';
 import type { Page } from './read-page.ts';
 
 /** The limit for the read-ahead of all share partitions of a shard together. */
 const maxKeptBytes = 64 * 1024 * 1024;
 /** While so much is being read, further reads wait. One fetch may name thousands of partitions. */
 const maxReadingBytes = 32 * 1024 * 1024;
+/** Trimming a smaller batch saves less than it costs. */
+const minTrimmedBytes = 1024;
 
 const cursor = new RecordCursor();
 
@@ -76,6 +79,8 @@ export class ReadAhead {
   private bytes: Uint8Array = emptyBytes;
   /** Where each batch begins, and where the last one ends. */
   private positions = [0];
+  /** The batch that was trimmed last, from which the next fetch probably takes records too. */
+  private indexed: { readonly index: number; readonly batch: IndexedBatch } | undefined;
   private readonly all: ReadAheads;
 
   constructor(all: ReadAheads) {
@@ -156,6 +161,34 @@ export class ReadAhead {
     return parts.length === 0 && tail.length * 8 >= bytes.buffer.byteLength ? tail : joinedBytes([...parts, tail]);
   }
 
+  /** As `bytesOf`, but large batches are trimmed to the acquired records. */
+  trimmedBytesOf(acquired: readonly Acquired[], codecs: BatchCodecs): Uint8Array {
+    const { batches, positions, bytes } = this;
+    const rangesByBatch = new Map<number, Acquired[]>();
+    for (const range of acquired) {
+      for (let index = batches.indexOf(range.firstOffset); batches.firsts[index]! <= range.lastOffset; index++) {
+        if (!rangesByBatch.has(index)) rangesByBatch.set(index, []);
+        rangesByBatch.get(index)!.push(range);
+      }
+    }
+    const parts: Uint8Array[] = [];
+    for (const [index, ranges] of rangesByBatch) {
+      const batch = bytes.subarray(positions[index], positions[index + 1]);
+      const isWhole =
+        ranges[0]!.firstOffset <= batches.firsts[index]! && ranges[0]!.lastOffset >= batches.lasts[index]!;
+      if (isWhole || batch.length < minTrimmedBytes) {
+        parts.push(batch);
+        continue;
+      }
+      if (this.indexed?.index !== index) {
+        this.indexed = { index, batch: new IndexedBatch(batch, codecs) };
+        this.all.note(this, bytes.buffer.byteLength + this.indexed.batch.extraBytes);
+      }
+      parts.push(this.indexed.batch.trimmedTo(ranges));
+    }
+    return parts.length === 1 && parts[0]!.buffer !== bytes.buffer ? parts[0]! : joinedBytes(parts);
+  }
+
   /** Notes the offsets from `from` to the end of the batch at `at` that have no record. */
   private addGaps(bytes: Uint8Array, at: number, from: number): void {
     let next = from;
@@ -178,6 +211,7 @@ export class ReadAhead {
     this.bytes = first === batches.length ? emptyBytes : this.bytes.subarray(positions[first]);
     this.positions = positions.slice(first).map((position) => position - positions[first]!);
     this.batches = batches.from(offset);
+    this.indexed = undefined;
   }
 }
 

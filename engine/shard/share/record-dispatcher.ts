@@ -145,7 +145,7 @@ export class RecordDispatcher {
   /** False: nothing changed, because not even one batch fits into the rest of this fetch. */
   private serve(entry: FetchQueueEntry, from: number): boolean {
     const { ahead } = this;
-    const { records, queue, clock } = this.options;
+    const { records, queue, clock, partition } = this.options;
     if (!ahead.has(from)) return false;
     const visible = Math.min(ahead.batches.firstVisible(from), ahead.upTo);
     if (visible > from) {
@@ -158,7 +158,7 @@ export class RecordDispatcher {
     const acquired = records.acquire(demand, ahead.batches, clock.monotonicMs());
     if (acquired.length === 0) return records.nextOffset() !== from;
     queue.toEnd(memberId);
-    entry.deliver(ahead.bytesOf(acquired), acquired);
+    entry.deliver(params.isStrict ? ahead.trimmedBytesOf(acquired, partition.host) : ahead.bytesOf(acquired), acquired);
     return true;
   }
 }

@@ -341,3 +341,35 @@ test('stored batches trip no assertion, even if they overlap, have unknown state
     assert.equal(queue.records.count(recordState.acquired), 0);
   }
 });
+
+test('only a last delivery after one that was abandoned is suspect, and an uncounted release keeps it', () => {
+  const areSuspects = (queue: Queue) => queue.acquire().map(({ isSuspect }) => isSuspect === true);
+  assert.deepEqual(areSuspects(new Queue('0-0', { deliveryLimit: 1 })), [false]);
+  for (const isAbandoned of [false, true]) {
+    const queue = new Queue('0-0', { deliveryLimit: 2 });
+    assert.deepEqual(areSuspects(queue), [false]);
+    if (isAbandoned) queue.records.releaseAll('a', 0);
+    else queue.settle('a', [0, 0, 2]);
+    for (let round = 0; round < 3; round++) {
+      assert.deepEqual(areSuspects(queue), [isAbandoned]);
+      queue.records.acknowledge('a', [{ firstOffset: 0, lastOffset: 0, types: [2], isUncounted: true }], 0, () => {});
+    }
+  }
+});
+
+test('behind an unfinished record, delivery stops only when the stored state would have 40,000 batches', () => {
+  for (const isFragmented of [false, true]) {
+    const log = Array.from({ length: 100 }, (_, index) => `${1000 * index + 1}-${1000 * index + 1000}`);
+    const queue = new Queue(`0-0 ${log.join(' ')}`, { backoffMs: 1, maxLocks: 2000 });
+    queue.acquire({ maxRecords: 1 });
+    for (let [range] = queue.acquire(); range !== undefined; [range] = queue.acquire()) {
+      const { firstOffset, lastOffset } = range;
+      const types = Array.from({ length: lastOffset - firstOffset + 1 }, (_, index) =>
+        isFragmented && index % 2 === 0 ? 3 : 1,
+      );
+      queue.settle('a', [firstOffset, lastOffset, ...types]);
+      queue.records.takeChanges();
+    }
+    assert.equal(queue.records.endOffset, isFragmented ? 40_000 : 100_001);
+  }
+});

@@ -3,7 +3,12 @@ import { test } from 'node:test';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
 import { ReadAhead, ReadAheads } from '#engine/shard/share/read-ahead.ts';
 import type { Page } from '#engine/shard/share/read-page.ts';
+import { readRecords } from '../../../../../client/read-records.ts';
+import { BatchBuilder } from '../../../../../engine/protocol/records/batch-builder.ts';
+import { checksum } from '../../../../../native-bindings/checksum.ts';
+import { compression } from '../../../../../native-bindings/compression.ts';
 import { recordsIn } from '../../../../support/clients/messages.ts';
+import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 
 const mib = 1024 * 1024;
@@ -50,4 +55,50 @@ test('reads beyond 32 MB wait, and begin in their order', () => {
   assert.deepEqual(begun, [0, 1, 2, 3]);
   all.endRead(8 * mib);
   assert.deepEqual(begun, [0, 1, 2, 3, 4]);
+});
+
+test('trimmed batches have the acquired records, are inflated once, and do not hide corruption', async (t) => {
+  const random = new SeededRandom(1);
+  const read = (bytes: Uint8Array) =>
+    readRecords({ topic: 't', partition: 0 }, bytes, 0, null).records.map((record) => ({
+      ...record,
+      value: [...record.value!],
+    }));
+  const rangeOf = (firstOffset: number, count: number) => ({
+    firstOffset,
+    lastOffset: firstOffset + count - 1,
+    deliveryCount: 1,
+  });
+  for (const codec of [0, 1, 2, 3, 4] as const) {
+    const batches = [0, 100].map((baseOffset) => {
+      const builder = new BatchBuilder({ baseOffset });
+      for (let index = 0; index < 100; index++)
+        builder.append(
+          index,
+          null,
+          Uint8Array.from({ length: 100 }, () => random.below(256)),
+        );
+      return builder.buildCompressed(checksum, compression, codec);
+    });
+    const page = { ...pageOf(0, 200, []), bytes: joinedBytes(await Promise.all(batches)) };
+    const all = read(page.bytes);
+    const decompress = t.mock.fn(compression.decompress.bind(compression));
+    const codecs = { checksum, compression: { ...compression, decompress } };
+    const ahead = new ReadAhead(new ReadAheads());
+    ahead.add(page, 0);
+    for (let offset = 0; offset < 200; offset++)
+      assert.ok(ahead.trimmedBytesOf([rangeOf(offset, 1)], codecs).length < 200);
+    assert.equal(decompress.mock.callCount(), codec === 0 ? 0 : 2);
+    for (let round = 0; round < 50; round++) {
+      const first = rangeOf(random.below(120), 1 + random.below(20));
+      const ranges = [first, rangeOf(first.lastOffset + 1 + random.below(30), 1 + random.below(20))];
+      assert.deepEqual(
+        read(ahead.trimmedBytesOf(ranges, codecs)),
+        ranges.flatMap(({ firstOffset, lastOffset }) => all.slice(firstOffset, lastOffset + 1)),
+      );
+    }
+    page.bytes[100] ^= 1;
+    ahead.add(page, 0);
+    assert.throws(() => read(ahead.trimmedBytesOf([rangeOf(0, 1)], codecs)), /checksum/);
+  }
 });

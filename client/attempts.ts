@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../engine/protocol/errors.ts';
 import { KafkaError, NoResponse } from './errors.ts';
 import type { ClientSettings } from './settings.ts';
+import { monotonicMs, sleep } from './timers.ts';
 
 /** A fifth more or less, so that many clients do not come back at the same moment. */
 const jitter = 0.2;
@@ -18,7 +18,7 @@ const unknownForMs = 5000;
 export class Attempts {
   private readonly settings: ClientSettings;
   private readonly signal: AbortSignal;
-  private readonly startMs = performance.now();
+  private readonly startMs = monotonicMs();
   private readonly endMs: number;
   private failures = 0;
 
@@ -28,8 +28,12 @@ export class Attempts {
     this.endMs = this.startMs + timeoutMs;
   }
 
+  get elapsedMs(): number {
+    return monotonicMs() - this.startMs;
+  }
+
   get leftMs(): number {
-    return Math.max(0, this.endMs - performance.now());
+    return Math.max(0, this.endMs - monotonicMs());
   }
 
   /** For one request: what is left, but no more than one request may take. */
@@ -60,7 +64,7 @@ export class Attempts {
   areOfUse(error: unknown, isRepeatable: boolean): boolean {
     if (!(error instanceof KafkaError && perhapsNotYetKnown.has(error.code)))
       return isWorthAnother(error, isRepeatable);
-    return performance.now() - this.startMs < unknownForMs;
+    return this.elapsedMs < unknownForMs;
   }
 }
 

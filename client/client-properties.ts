@@ -28,9 +28,33 @@ export function trimmed(properties: Iterable<readonly [string, string]>): Map<st
   return new Map(Array.from(properties, ([key, value]) => [key, value.trim()]));
 }
 
+/** Properties that remember which of them were read. */
+class TrackedProperties extends Map<string, string> {
+  readonly readKeys = new Set<string>();
+
+  override get(key: string): string | undefined {
+    this.readKeys.add(key);
+    return super.get(key);
+  }
+}
+
 /** `jaas` is called only if the protocol uses SASL. Throws ConfigError, which quotes no secret. */
 export function connectSettings(given: ReadonlyMap<string, string>, jaas: () => string | null): ConnectSettings {
-  const properties = trimmed(given);
+  return settingsOf(trimmed(given), jaas);
+}
+
+/** The keys that have no effect on a connection. Throws ConfigError. */
+export function ignoredKeys(given: ReadonlyMap<string, string>): string[] {
+  const properties = new TrackedProperties(trimmed(given));
+  const { authenticate, tls } = settingsOf(properties, () => jaasOf(properties));
+  // The keys for OAuth are read when a token is needed.
+  const isReadLater = (key: string) => authenticate !== undefined && /^sasl\.(oauthbearer|login)\./.test(key);
+  // The type of a store is detected from its content.
+  const isImplied = (key: string) => tls !== undefined && /^ssl\.(key|trust)store\.type$/.test(key);
+  return [...given.keys()].filter((key) => !properties.readKeys.has(key) && !isReadLater(key) && !isImplied(key));
+}
+
+function settingsOf(properties: ReadonlyMap<string, string>, jaas: () => string | null): ConnectSettings {
   const protocol = (properties.get('security.protocol') ?? 'PLAINTEXT').toUpperCase();
   if (!isProtocol(protocol)) {
     throw new ConfigError(`security.protocol=${protocol}: it must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`);
@@ -65,6 +89,12 @@ function isProtocol(text: string): text is SecurityProtocol {
 
 /** Reads from the `sasl.` keys how this client authenticates. Throws ConfigError. */
 function loginOf(properties: ReadonlyMap<string, string>, jaas: string | null): SaslClients {
+  const foreign = ['sasl.mechanisms', 'sasl.username', 'sasl.password'].filter((key) => properties.has(key));
+  if (foreign.length > 0 && jaas === null) {
+    throw new ConfigError(
+      `${foreign.join(', ')}: only librdkafka has these properties; use the Java client's sasl.mechanism and sasl.jaas.config`,
+    );
+  }
   const values = {
     textOrNull: (key: string) => properties.get(key) ?? null,
     list: (key: string) => (properties.get(key) ?? '').split(',').map((each) => each.trim()),

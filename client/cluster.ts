@@ -11,6 +11,7 @@ import type { KnownBroker } from './broker.ts';
 import { ClientConnections } from './connections.ts';
 import { KafkaError, refuseError } from './errors.ts';
 import { type ClientSettings, type ConnectSettings, defaultSettings } from './settings.ts';
+import { monotonicMs } from './timers.ts';
 
 export interface TopicPartition {
   readonly topic: string;
@@ -42,7 +43,7 @@ const controllerEndpoints = 2;
 
 interface CachedTopic {
   readonly topic: KnownTopic;
-  /** On the clock of `performance.now`; -Infinity once something contradicted. */
+  /** On the clock of `monotonicMs`; -Infinity once something contradicted. */
   readAtMs: number;
 }
 
@@ -169,7 +170,7 @@ export class KnownCluster implements AsyncDisposable {
   /** A topic as it is known, or else as a broker says; see `readMetadata`. Throws KafkaError. */
   async topic(name: string, creates = false): Promise<KnownTopic> {
     const isFresh = (cached: CachedTopic | undefined): cached is CachedTopic =>
-      cached !== undefined && performance.now() - cached.readAtMs < this.settings.metadataMaxAgeMs;
+      cached !== undefined && monotonicMs() - cached.readAtMs < this.settings.metadataMaxAgeMs;
     const cached = this.topics.get(name);
     if (isFresh(cached)) return cached.topic;
     const errors = await this.gather(name, creates);
@@ -275,7 +276,7 @@ export class KnownCluster implements AsyncDisposable {
     });
     now.sort((a, b) => a.partition - b.partition);
     const topic = { name, id: topicId, isInternal, partitions: now };
-    this.topics.set(name, { topic, readAtMs: performance.now() });
+    this.topics.set(name, { topic, readAtMs: monotonicMs() });
   }
 }
 

@@ -12,6 +12,7 @@ import type { SaslClients } from '../engine/security/sasl/sasl-clients.ts';
 import { type Address, addressText } from './addresses.ts';
 import { type ApiCodecs, type ApiKey, apiName, codecsOf, type RequestOf, type ResponseOf } from './api.ts';
 import { KafkaError, NoResponse } from './errors.ts';
+import { clearTimeout, setTimeout } from './timers.ts';
 
 export interface ConnectionOptions {
   readonly clientId: string;
@@ -27,6 +28,8 @@ export interface ConnectionOptions {
   readonly forwardedAddress?: Uint8Array;
   /** Responses share one buffer, so each is only valid until the next request. This saves a copy and an allocation. */
   readonly reusesMemory?: boolean;
+  /** Ends the connection, even while it is being established. */
+  readonly signal?: AbortSignal;
 }
 
 /** An encoded request body. One in parts is written without joining them, so they must not change until it is sent. */
@@ -120,6 +123,12 @@ export class ClientConnection implements AsyncDisposable {
       };
       const timer = setTimeout(late, options.connectTimeoutMs);
       socket.once('error', refused);
+      const abort = (): void => {
+        if (connection === undefined) fail(new NoResponse('closed', 'the client was closed'));
+        else void connection.close();
+      };
+      if (options.signal?.aborted) abort();
+      options.signal?.addEventListener('abort', abort);
       socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {
         clearTimeout(timer);
         socket.off('error', refused);

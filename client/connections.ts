@@ -10,6 +10,7 @@ import { NoResponse } from './errors.ts';
 export class ClientConnections implements AsyncDisposable {
   private readonly options: ConnectionOptions;
   private readonly brokers = new Map<string, Promise<KnownBroker>>();
+  private readonly connecting = new Set<AbortController>();
   private isClosed = false;
 
   constructor(options: ConnectionOptions) {
@@ -30,6 +31,7 @@ export class ClientConnections implements AsyncDisposable {
 
   async close(): Promise<void> {
     this.isClosed = true;
+    for (const attempt of this.connecting) attempt.abort();
     const brokers = await Promise.allSettled(this.brokers.values());
     await Promise.all(brokers.map((each) => (each.status === 'fulfilled' ? each.value.connection.close() : null)));
   }
@@ -39,9 +41,11 @@ export class ClientConnections implements AsyncDisposable {
   }
 
   private connect(key: string, address: Address): Promise<KnownBroker> {
-    const connecting = KnownBroker.connect(address, this.options);
+    const attempt = new AbortController();
+    this.connecting.add(attempt);
+    const connecting = KnownBroker.connect(address, { ...this.options, signal: attempt.signal });
     this.brokers.set(key, connecting);
-    connecting.catch(() => this.brokers.delete(key));
+    connecting.catch(() => this.brokers.delete(key)).finally(() => this.connecting.delete(attempt));
     return connecting;
   }
 }

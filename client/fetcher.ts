@@ -9,6 +9,7 @@ import type { ClientConnections } from './connections.ts';
 import { KafkaError, refuseError } from './errors.ts';
 import { type IsolationLevel, isolationLevels, listOffsets, type Place } from './list-offsets.ts';
 import { type ReadRecord, readRecords } from './read-records.ts';
+import { clearTimeout, setTimeout } from './timers.ts';
 
 export interface FetchSettings {
   readonly isolation: IsolationLevel;
@@ -30,6 +31,8 @@ interface Source extends TopicPartition {
   taken: number;
   /** Null until it is looked up, and after it refused. */
   leader: number | null;
+  /** With it, a former leader that has not learned of its successor refuses the fetch (KIP-320). */
+  leaderEpoch: number;
   topicId: string | null;
   /** Something is under way for it, or is waited for after a failure. */
   isBusy: boolean;
@@ -76,7 +79,16 @@ export class RecordFetcher implements AsyncDisposable {
   /** Goes on elsewhere in a partition. */
   seek({ topic, partition }: TopicPartition, from: number | Place): void {
     const place = { from, records: noRecords, taken: 0 };
-    const source = { topic, partition, ...place, leader: null, topicId: null, isBusy: false, attempts: null };
+    const source = {
+      topic,
+      partition,
+      ...place,
+      leader: null,
+      leaderEpoch: -1,
+      topicId: null,
+      isBusy: false,
+      attempts: null,
+    };
     this.sources.set(partitionName(source), source);
     this.wake();
   }
@@ -197,11 +209,12 @@ export class RecordFetcher implements AsyncDisposable {
 
   private async locate(source: Source): Promise<Rejections> {
     const leader = await this.cluster.leaderOf(source);
-    const { id } = await this.cluster.topic(source.topic);
+    const { id, partitions } = await this.cluster.topic(source.topic);
     // Another topic of the same name: all that it holds is new.
     if (source.topicId !== null && source.topicId !== id) source.from = 'earliest';
     source.topicId = id;
     source.leader = leader;
+    source.leaderEpoch = partitions[source.partition]?.leaderEpoch ?? -1;
     return noErrors;
   }
 
@@ -228,8 +241,9 @@ export class RecordFetcher implements AsyncDisposable {
     const topics = [...byTopic(sources)].map(([topic, own]) => ({
       topic,
       topicId: own[0]!.topicId ?? zeroUuid,
-      partitions: own.map(({ partition, from }) => ({
+      partitions: own.map(({ partition, leaderEpoch, from }) => ({
         partition,
+        currentLeaderEpoch: leaderEpoch,
         fetchOffset: BigInt(from as number),
         partitionMaxBytes,
       })),

@@ -8,6 +8,7 @@ import type { KnownCluster, TopicPartition } from './cluster.ts';
 import type { ClientConnections } from './connections.ts';
 import { assignedPartitions, assignmentBytes, subscribedTopics, subscriptionBytes } from './consumer-protocol.ts';
 import { KafkaError, refuseError } from './errors.ts';
+import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
 export interface GroupSettings {
   readonly group: string;
@@ -62,7 +63,7 @@ export class GroupMember implements AsyncDisposable {
 
   /** Tells that the member's owner is alive: without this for `rebalanceTimeoutMs` the member leaves the group. */
   use(): void {
-    this.usedAtMs = performance.now();
+    this.usedAtMs = monotonicMs();
   }
 
   /** Joins the group and returns the partitions that the member has now. Throws KafkaError, NoResponse. */
@@ -255,7 +256,7 @@ export class GroupMember implements AsyncDisposable {
   private async heartbeat(): Promise<boolean> {
     const { rebalanceTimeoutMs, group } = this.settings;
     try {
-      if (performance.now() - this.usedAtMs > rebalanceTimeoutMs) {
+      if (monotonicMs() - this.usedAtMs > rebalanceTimeoutMs) {
         await this.leave();
         return false;
       }

@@ -1,5 +1,5 @@
 /** The load of brokers, by partition and by client. A broker counts it for 15 minutes after it was last asked. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import { apiKey } from '../engine/protocol/api-table.ts';
 import type {
   BrokerLoad,
@@ -12,6 +12,7 @@ import type {
 import { partitionName } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import { refuseError } from './errors.ts';
+import { sleep } from './timers.ts';
 
 /** Bytes and requests are for each second. Partitions and clients without traffic are not listed. */
 export interface LoadRates extends Traffic {

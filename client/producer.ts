@@ -19,6 +19,7 @@ import {
   type ProducerIdentity,
 } from './partition-accumulator.ts';
 import { partitionOfKey } from './partitioner.ts';
+import { clearTimeout, monotonicMs, setImmediate, setTimeout, wallMs } from './timers.ts';
 
 export interface ProducerSettings {
   /** Acknowledged by all in-sync replicas, by the leader, or not at all. */
@@ -40,6 +41,8 @@ export interface ProducerSettings {
   readonly deliveryTimeoutMs?: number;
   /** `room` waits while more bytes than this are on their way. */
   readonly bufferBytes?: number;
+  /** A record is sent to a topic that the client does not know, which the broker may create. */
+  readonly onUnknownTopic?: (topic: string) => void;
 }
 
 export interface ProducerRecord {
@@ -91,7 +94,7 @@ interface ReadyBatch {
 export class Producer implements AsyncDisposable {
   private readonly cluster: KnownCluster;
   private readonly connections: ClientConnections;
-  private readonly settings: ProducerSettings & Required<Omit<ProducerSettings, 'compressionLevel'>>;
+  private readonly settings: ProducerSettings & Required<Omit<ProducerSettings, 'compressionLevel' | 'onUnknownTopic'>>;
   private readonly accumulators = new Map<string, PartitionAccumulator>();
   /** Records for topics that are being looked up. */
   private readonly unplaced = new Map<string, PendingRecord[]>();
@@ -154,6 +157,12 @@ export class Producer implements AsyncDisposable {
   async close(): Promise<void> {
     this.isClosed = true;
     await this.flush();
+    await this.abort();
+  }
+
+  /** Closes the connections at once, so that unsettled records fail. */
+  async abort(): Promise<void> {
+    this.isClosed = true;
     clearTimeout(this.timer ?? undefined);
     await this.connections.close();
   }
@@ -180,6 +189,7 @@ export class Producer implements AsyncDisposable {
   }
 
   private async lookUp(topic: string, first: PendingRecord): Promise<void> {
+    this.settings.onUnknownTopic?.(topic);
     const entries = [first];
     this.unplaced.set(topic, entries);
     const attempts = this.cluster.attempts();
@@ -237,7 +247,7 @@ export class Producer implements AsyncDisposable {
     this.isDue = false;
     const { maxBatchBytes, deliveryTimeoutMs } = this.settings;
     const attemptsFor = ({ sentAtMs }: PendingRecord): Attempts =>
-      this.cluster.attempts(Math.max(0, deliveryTimeoutMs - (performance.now() - sentAtMs)));
+      this.cluster.attempts(Math.max(0, deliveryTimeoutMs - (monotonicMs() - sentAtMs)));
     const readyBatches: ReadyBatch[] = [];
     for (const accumulator of this.accumulators.values()) {
       if (accumulator.isBusy || accumulator.isEmpty) continue;
@@ -425,8 +435,8 @@ function entryOf(
     record.headers?.map((each) => ({ key: encoder.encode(each.key), value: bytesOf(each.value) })) ?? noHeaders;
   let sizeBytes = recordOverheadBytes + (key?.length ?? 0) + (value?.length ?? 0);
   for (const header of headers) sizeBytes += header.key.length + (header.value?.length ?? 0) + 10;
-  const timestampMs = record.timestampMs ?? Date.now();
-  const sentAtMs = performance.now();
+  const timestampMs = record.timestampMs ?? wallMs();
+  const sentAtMs = monotonicMs();
   return {
     partition: record.partition ?? null,
     key,

@@ -1,5 +1,5 @@
 /** Reads what a partition has now, and never waits for more. Aborted records are left out. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import { partitionName } from './ask-leaders.ts';
@@ -8,6 +8,7 @@ import type { TopicPartition } from './cluster.ts';
 import { KafkaError, refuseError } from './errors.ts';
 import { isolationLevels } from './list-offsets.ts';
 import { type DecodedRecords, type ReadRecord, readRecords } from './read-records.ts';
+import { sleep } from './timers.ts';
 
 /** Later versions name topics by their ids. */
 const lastVersionWithNames = 12;

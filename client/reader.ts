@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../engine/protocol/errors.ts';
 import { partitionName } from './ask-leaders.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
@@ -7,6 +6,7 @@ import { type FetchSettings, RecordFetcher } from './fetcher.ts';
 import { type CommittedOffset, GroupMember, type GroupSettings } from './group-member.ts';
 import type { Place } from './list-offsets.ts';
 import type { ReadRecord } from './read-records.ts';
+import { monotonicMs, sleep } from './timers.ts';
 
 /** A RegExp, or any other object that tests names. */
 export interface NamePattern {
@@ -76,7 +76,7 @@ export class RecordReader implements AsyncDisposable {
   /** Places that were sought in the reader's own partitions before the first read. */
   private readonly sought = new Map<string, number | Place>();
   private lookedAtMs = 0;
-  private committedAtMs = performance.now();
+  private committedAtMs = monotonicMs();
   private isClosed = false;
 
   /** Throws RangeError for settings that contradict each other. */
@@ -109,14 +109,14 @@ export class RecordReader implements AsyncDisposable {
     maxRecords = defaultMaxRecords,
   }: PollOptions = {}): Promise<ReadRecord[]> {
     if (this.isClosed) throw new NoResponse('closed', 'the reader was closed');
-    const endMs = performance.now() + maxWaitMs;
+    const endMs = monotonicMs() + maxWaitMs;
     this.member?.use();
     await this.autoCommit(this.settings.autoCommitMs ?? defaultAutoCommitMs);
     while (!this.isClosed) {
       if (!(await this.isPrepared(endMs))) return [];
       const records = this.fetcher.take(maxRecords);
       if (records.length > 0) return records;
-      const leftMs = Math.max(0, endMs - performance.now());
+      const leftMs = Math.max(0, endMs - monotonicMs());
       await this.fetcher.more(leftMs);
       if (leftMs === 0) return this.fetcher.take(maxRecords);
     }
@@ -141,7 +141,7 @@ export class RecordReader implements AsyncDisposable {
   /** Commits offsets for the group: those after the records that were read, unless others are given. Throws KafkaError, NoResponse. */
   async commit(offsets: readonly CommittedOffset[] = this.positions): Promise<void> {
     if (this.member === null) throw new RangeError('a reader without a group has nothing to commit to');
-    this.committedAtMs = performance.now();
+    this.committedAtMs = monotonicMs();
     await this.member.commit(offsets);
   }
 
@@ -168,7 +168,7 @@ export class RecordReader implements AsyncDisposable {
 
   private async autoCommit(everyMs: number): Promise<void> {
     if (this.member === null || this.settings.autoCommitMs === null) return;
-    if (performance.now() - this.committedAtMs < everyMs) return;
+    if (monotonicMs() - this.committedAtMs < everyMs) return;
     try {
       await this.commit();
     } catch (error) {
@@ -188,7 +188,7 @@ export class RecordReader implements AsyncDisposable {
     }
     if (this.preparing === null) return true;
     const late = new AbortController();
-    const waitMs = Math.max(0, endMs - performance.now());
+    const waitMs = Math.max(0, endMs - monotonicMs());
     try {
       const timeout = sleep(waitMs, false, { signal: late.signal }).catch(() => false);
       return await Promise.race([this.preparing.then(() => true), timeout]);
@@ -199,7 +199,7 @@ export class RecordReader implements AsyncDisposable {
 
   private mustPrepare(): boolean {
     if (this.settings.partitions !== undefined) return this.topics === null;
-    const isOld = performance.now() - this.lookedAtMs > this.cluster.settings.metadataMaxAgeMs;
+    const isOld = monotonicMs() - this.lookedAtMs > this.cluster.settings.metadataMaxAgeMs;
     return this.topics === null || isOld || this.member?.mustJoin === true;
   }
 
@@ -215,7 +215,7 @@ export class RecordReader implements AsyncDisposable {
     if (this.member === null) await this.addPartitions(topics);
     else await this.join(this.member, topics);
     this.topics = topics;
-    this.lookedAtMs = performance.now();
+    this.lookedAtMs = monotonicMs();
   }
 
   private async findTopics(): Promise<readonly string[]> {

@@ -1,5 +1,5 @@
 /** Reads and writes `__remote_log_metadata`, which lists the segments in tiered storage. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import { errorCode } from '../engine/protocol/errors.ts';
 import { Catalog } from '../engine/remote/catalog.ts';
 import {
@@ -12,6 +12,7 @@ import {
 } from '../engine/remote/metadata-records.ts';
 import type { Client } from './client.ts';
 import { KafkaError } from './errors.ts';
+import { monotonicMs, sleep } from './timers.ts';
 
 const creationWaitMs = 60_000;
 
@@ -50,9 +51,9 @@ export async function readCatalog(client: Client): Promise<Catalog> {
  * when the first tiered topic exists, so this waits a while for it.
  */
 export async function writeRemoteEvents(client: Client, events: readonly RemoteEvent[]): Promise<void> {
-  const endMs = performance.now() + creationWaitMs;
+  const endMs = monotonicMs() + creationWaitMs;
   let count = await remoteMetadataPartitions(client);
-  for (; count === 0 && performance.now() < endMs; count = await remoteMetadataPartitions(client)) await sleep(100);
+  for (; count === 0 && monotonicMs() < endMs; count = await remoteMetadataPartitions(client)) await sleep(100);
   if (count === 0) throw new KafkaError(errorCode.UNKNOWN_TOPIC_OR_PARTITION, `topic ${topic}`);
   await using producer = client.producer();
   await Promise.all(

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { compressionCodec } from '../engine/base/codec.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
@@ -10,6 +9,7 @@ import type { CallOptions, Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import { KafkaError, refuseError } from './errors.ts';
 import type { NamedHeader } from './read-records.ts';
+import { monotonicMs, sleep, wallMs } from './timers.ts';
 
 export interface PlacedRecord extends TopicPartition {
   readonly key: Uint8Array | null;
@@ -135,7 +135,7 @@ export class TransactionWriter {
     const builder = new BatchBuilder({ producerId, producerEpoch, baseSequence, isTransactional: true });
     for (const { key, value, headers } of records) {
       const encoded = headers.map((header) => ({ key: encoder.encode(header.key), value: header.value }));
-      builder.append(Date.now(), key, value, encoded);
+      builder.append(wallMs(), key, value, encoded);
     }
     const isLarge = builder.sizeBytes > minCompressedBytes;
     const batch = await builder.buildCompressed(checksum, compression, compressionCodec[isLarge ? this.codec : 'none']);
@@ -156,11 +156,11 @@ export class TransactionWriter {
   }
 
   private async whenFree(ask: () => Promise<number>): Promise<void> {
-    const giveUpAtMs = performance.now() + requestWaitMs;
+    const giveUpAtMs = monotonicMs() + requestWaitMs;
     for (let code = await ask(); code !== 0; code = await ask()) {
       const isFenced = code === errorCode.PRODUCER_FENCED || code === errorCode.INVALID_PRODUCER_EPOCH;
       const error = new KafkaError(code, this.transactionalId, isFenced ? 'another writer has taken over' : null);
-      if (!(error.isRetriable || code === errorCode.CONCURRENT_TRANSACTIONS) || performance.now() > giveUpAtMs) {
+      if (!(error.isRetriable || code === errorCode.CONCURRENT_TRANSACTIONS) || monotonicMs() > giveUpAtMs) {
         throw error;
       }
       await sleep(pauseMs);

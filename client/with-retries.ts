@@ -1,7 +1,8 @@
 /** Retries of whole operations. `Attempts` retries single requests, within the client's own timeout. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import { errorCode } from '../engine/protocol/errors.ts';
 import { KafkaError, NoResponse } from './errors.ts';
+import { monotonicMs, sleep } from './timers.ts';
 
 /** Enough for an election, and for a follower to leave the ISR. */
 export const defaultRetryTimeoutMs = 120_000;
@@ -26,12 +27,12 @@ export async function withRetries<T>(
   work: (isRetry: boolean) => Promise<T>,
   { timeoutMs = defaultRetryTimeoutMs, signal, fatalCodes }: RetryOptions = {},
 ): Promise<T> {
-  const deadlineMs = performance.now() + timeoutMs;
+  const deadlineMs = monotonicMs() + timeoutMs;
   for (let attempt = 0; ; attempt++) {
     try {
       return await work(attempt > 0);
     } catch (error) {
-      if (!isRetriable(error, fatalCodes) || performance.now() > deadlineMs) throw error;
+      if (!isRetriable(error, fatalCodes) || monotonicMs() > deadlineMs) throw error;
     }
     await backOff(attempt, signal);
   }

@@ -33,6 +33,8 @@ export interface AddOptions {
   readonly headers?: Readonly<Record<string, string>>;
   /** The job is not delivered before this time has passed. Needs `millrace.delayed.delivery=true` on the topic. */
   readonly delayMs?: number;
+  /** The timestamp of the record; by default the current time. */
+  readonly timestampMs?: number;
 }
 
 export interface AddedJob {
@@ -51,7 +53,7 @@ export interface Job<Data = unknown> {
   readonly timestampMs: number;
   /** 1 at the first attempt. */
   readonly deliveryCount: number;
-  /** Aborts when the job's lock is lost, so that another worker may run it. */
+  /** Aborts when the job times out or its lock is lost, so that another worker may run it. */
   readonly signal: AbortSignal;
 }
 
@@ -60,6 +62,10 @@ export interface WorkOptions {
   readonly concurrency?: number;
   /** How long `close` waits for running jobs, 30,000 by default. Then their signals abort. */
   readonly closeTimeoutMs?: number;
+  /** After this time a job fails, its signal aborts and its slot is free again. By default there is no limit. */
+  readonly timeoutMs?: number;
+  /** An attempt threw or timed out, or a job could not be decoded. By default a warning with the stack. */
+  readonly onFailed?: (error: Error, job: Pick<Job, 'partition' | 'offset' | 'deliveryCount'>) => void;
   /** A job has lost its lock, or its outcome could not be stored, so it may run again. By default a warning. */
   readonly onLost?: (error: Error, job: Pick<Job, 'partition' | 'offset' | 'deliveryCount'>) => void;
 }

@@ -8,9 +8,10 @@
 import './node-version.ts';
 import { clientSettings } from '../cli/kit/connect.ts';
 import { type Client, connect } from '../client/client.ts';
+import { ignoredKeys } from '../client/client-properties.ts';
 import { checkNames, requireKnownNames } from './check-options.ts';
 import type { JobQueue, JobQueueOptions } from './job-types.ts';
-import { TopicQueue } from './jobs/topic-queue.ts';
+import { deliveryTimeoutKey, TopicQueue } from './jobs/topic-queue.ts';
 import type { Queue, QueueOptions } from './queue-types.ts';
 
 export type {
@@ -53,8 +54,22 @@ export async function openQueue<Data>(options: JobQueueOptions<Data> | QueueOpti
   return isOfJobs ? openJobQueue(options as JobQueueOptions<Data>) : openMember(options as QueueOptions);
 }
 
-function connectWith({ brokers, properties = {} }: Pick<QueueOptions, 'brokers' | 'properties'>): Promise<Client> {
-  return connect({ ...clientSettings(new Map(Object.entries(properties))), bootstrap: brokers });
+/** `ownKey` is a property that the caller reads itself. */
+function connectWith(
+  { brokers, properties = {} }: Pick<QueueOptions, 'brokers' | 'properties'>,
+  ownKey?: string,
+): Promise<Client> {
+  const texts = new Map<string, string>();
+  for (const [key, value] of Object.entries(properties)) {
+    if (!['string', 'number', 'boolean'].includes(typeof value)) {
+      throw new TypeError(`properties: ${key} must be a string, not ${value === null ? value : typeof value}`);
+    }
+    texts.set(key, String(value));
+  }
+  const settings = clientSettings(texts);
+  const ignored = ignoredKeys(texts).filter((key) => key !== ownKey);
+  if (ignored.length > 0) process.emitWarning(`openQueue ignores these properties: ${ignored.join(', ')}`);
+  return connect({ ...settings, bootstrap: brokers });
 }
 
 async function openJobQueue<Data>(options: JobQueueOptions<Data>): Promise<JobQueue<Data>> {
@@ -66,7 +81,7 @@ async function openJobQueue<Data>(options: JobQueueOptions<Data>): Promise<JobQu
   if (codec !== undefined && (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function')) {
     throw new TypeError('codec: an object with the functions encode and decode is expected');
   }
-  const client = await connectWith(options);
+  const client = await connectWith(options, deliveryTimeoutKey);
   try {
     return await TopicQueue.open(client, options);
   } catch (error) {

@@ -5,7 +5,7 @@
  */
 import { globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import type { BuildOptions } from 'esbuild';
+import type { BuildOptions, Plugin } from 'esbuild';
 import { type BundleName, bundles, sourceStamp } from '../bin/source-stamp.js';
 import { licenceTexts } from './licences.ts';
 import { packageEntries, writePackageTypes } from './package-types.ts';
@@ -39,8 +39,20 @@ const sharingEntries = [
 const requireOfPackages = `import { createRequire as makeRequire } from 'node:module';
 const require = makeRequire(import.meta.url);`;
 
-/** The same for a bundle that is loaded with `require`. */
-const urlOfRequired = "const importMetaUrl = require('node:url').pathToFileURL(__filename).href;";
+/** The same for a bundle that is loaded with `require`. It has no `__filename` inside an application's ES module bundle. */
+const urlOfRequired = `const importMetaUrl = process.getBuiltinModule('node:url')
+  .pathToFileURL(typeof __filename === 'string' ? __filename : (process.argv[1] ?? process.execPath)).href;`;
+
+/** Nor can it `require` Node's modules there. */
+const builtinsWithoutRequire: Plugin = {
+  name: 'builtins',
+  setup(build) {
+    build.onResolve({ filter: /^node:/ }, ({ path }) => ({ path, namespace: 'builtin' }));
+    build.onLoad({ filter: /^/, namespace: 'builtin' }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule('${path}');`,
+    }));
+  },
+};
 
 /**
  * AWS's packages are bundled from their ES modules. They import each other dynamically, and a CommonJS module that is
@@ -112,15 +124,16 @@ if (bundler !== null) {
   const inputs = builds.flatMap(({ metafile }) => Object.keys(metafile.inputs));
   // Jest loads packages with a `require` of its own, which knows no ES modules. The node for tests is a script, because
   // V8 keeps the bytecode of a script that has run (workers/cached-embedded.ts).
-  await bundler.build({
+  const commonJs = {
     ...common,
-    entryPoints: ['embed/bundled.ts', 'workers/embedded.ts', 'workers/cached-embedded.ts'],
     format: 'cjs',
     supported: { 'dynamic-import': false },
     outExtension: { '.js': '.cjs' },
     define: { 'import.meta.url': 'importMetaUrl' },
     banner: { js: urlOfRequired },
-  });
+  } satisfies BuildOptions;
+  await bundler.build({ ...commonJs, entryPoints: ['workers/embedded.ts', 'workers/cached-embedded.ts'] });
+  await bundler.build({ ...commonJs, entryPoints: ['embed/bundled.ts'], plugins: [builtinsWithoutRequire] });
   const scripts = globSync('**/*.{js,cjs}', { cwd: partial }).map((path) => join(partial, path));
   await Promise.all(scripts.map((path) => shortenLocalNames(path, bundler)));
   const ofConsole = await buildConsole(join(partial, 'console'));

@@ -11,6 +11,8 @@ export type AcknowledgeType = keyof typeof acknowledgeTypes;
 export interface AcknowledgeOptions {
   /** Why the record failed, for its dead letter. Apache Kafka ignores it. */
   readonly message?: string;
+  /** A release that does not count against the delivery limit. Apache Kafka counts it. */
+  readonly isUncounted?: true;
   /** Called when the broker has stored the acknowledgement, with null, or when that has failed. */
   readonly done?: (error: unknown) => void;
 }
@@ -21,6 +23,7 @@ interface OffsetRun {
   /** One for each offset, or one for all. */
   readonly types: number[];
   readonly message?: string | undefined;
+  readonly isUncounted?: true | undefined;
 }
 
 export class PendingAcknowledgements {
@@ -28,18 +31,20 @@ export class PendingAcknowledgements {
   private readonly types = new Map<number, number>();
   private readonly ranges: OffsetRun[] = [];
   private readonly messages = new Map<number, string>();
+  private readonly uncounted = new Set<number>();
   private callbacks: ((error: unknown) => void)[] = [];
   hasRenewal = false;
 
-  /** Renewals and messages need a ShareAcknowledge request. */
+  /** Renewals, messages and uncounted releases need a ShareAcknowledge request. */
   get fitFetch(): boolean {
-    return !this.hasRenewal && this.messages.size === 0;
+    return !this.hasRenewal && this.messages.size === 0 && this.uncounted.size === 0;
   }
 
   add(offset: number, type: AcknowledgeType, options?: AcknowledgeOptions): void {
     this.types.set(offset, acknowledgeTypes[type]);
     this.hasRenewal ||= type === 'renew';
     if (options?.message) this.messages.set(offset, truncateErrorMessage(options.message));
+    if (options?.isUncounted) this.uncounted.add(offset);
     if (options?.done !== undefined) this.callbacks.push(options.done);
   }
 
@@ -62,18 +67,20 @@ export class PendingAcknowledgements {
       const type = this.types.get(offset)!;
       const run = runs.at(-1);
       const message = this.messages.get(offset);
-      if (run?.last === offset - 1 && run.message === message) {
+      const isUncounted = this.uncounted.has(offset) || undefined;
+      if (run?.last === offset - 1 && run.message === message && run.isUncounted === isUncounted) {
         run.last = offset;
         run.types.push(type);
-      } else runs.push({ first: offset, last: offset, types: [type], message });
+      } else runs.push({ first: offset, last: offset, types: [type], message, isUncounted });
     }
     return [...runs, ...this.ranges]
       .sort((a, b) => a.first - b.first)
-      .map(({ first, last, types, message }) => ({
+      .map(({ first, last, types, message, isUncounted }) => ({
         firstOffset: BigInt(first),
         lastOffset: BigInt(last),
         acknowledgeTypes: types.every((type) => type === types[0]) ? types.slice(0, 1) : types,
         errorMessage: message,
+        ...(isUncounted && { isUncounted }),
       }));
   }
 }

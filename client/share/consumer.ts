@@ -5,6 +5,7 @@ import type { KnownCluster, TopicPartition } from '../cluster.ts';
 import type { ClientConnections } from '../connections.ts';
 import { NoResponse } from '../errors.ts';
 import type { PollOptions } from '../reader.ts';
+import { clearTimeout, monotonicMs, setImmediate, setTimeout } from '../timers.ts';
 import { isRetriable } from '../with-retries.ts';
 import type { LockedRecord, RecordLock } from './locked-records.ts';
 import { type SharedPartition, ShareMember } from './member.ts';
@@ -110,14 +111,14 @@ export class ShareConsumer implements AsyncDisposable {
   /** Records that are locked for this member; none when none came in time. Throws KafkaError, NoResponse. */
   async read({ maxWaitMs = defaultReadWaitMs, maxRecords = Infinity }: PollOptions = {}): Promise<LockedRecord[]> {
     if (this.closing !== null) throw new NoResponse('closed', 'the share consumer was closed');
-    const endMs = performance.now() + maxWaitMs;
+    const endMs = monotonicMs() + maxWaitMs;
     this.readCount++;
     try {
       for (let isFirst = true; this.closing === null; isFirst = false) {
         const records = this.take(maxRecords);
         if (records.length > 0) return records;
         this.throwFailure();
-        const leftMs = endMs - performance.now();
+        const leftMs = endMs - monotonicMs();
         if (leftMs <= 0 && !isFirst) break;
         this.member.start();
         this.advance();

@@ -4,7 +4,7 @@ import { KafkaError } from '../errors.ts';
 import type { ReadRecord } from '../read-records.ts';
 import type { RecordLock } from './locked-records.ts';
 
-export type DeliveredRecord = ReadRecord & { readonly deliveryCount: number };
+export type DeliveredRecord = ReadRecord & { readonly deliveryCount: number; readonly isSuspect: boolean };
 
 /** What becomes of a record. The message goes into its dead letter, if it gets one. */
 export type RecordOutcome = 'accept' | { readonly type: 'release' | 'reject'; readonly message: string };
@@ -15,14 +15,18 @@ const renewAfter = 1 / 3;
 /**
  * A record from its delivery until the broker has stored its outcome.
  *
- *     running -> finished -> stored
+ *     waiting -> running -> finished -> stored
  *
- * Its lock can be lost in the first two states, and `onLost` is then called once. Invariant: nothing is acknowledged
+ * Its lock can be lost until then, and `onLost` is then called once. Invariant: nothing is acknowledged
  * for a lock that may have expired, because a broker rejects all acknowledgements of a partition together.
  */
 export class HeldRecord {
   readonly record: DeliveredRecord;
   readonly lock: RecordLock;
+  /** The leader that holds the lock. */
+  readonly node: number;
+  startedAtMs = Number.POSITIVE_INFINITY;
+  wasReportedSlow = false;
   private readonly onLost: (held: HeldRecord, error: unknown) => void;
   /** When the request was sent that began or last renewed the lock: the broker's time for it starts no earlier. */
   private lockedAtMs: number;
@@ -31,9 +35,10 @@ export class HeldRecord {
   private loss: { readonly error: unknown } | undefined;
   private abort: AbortController | undefined;
 
-  constructor(record: DeliveredRecord, lock: RecordLock, onLost: HeldRecord['onLost']) {
+  constructor(record: DeliveredRecord, lock: RecordLock, node: number, onLost: HeldRecord['onLost']) {
     this.record = record;
     this.lock = lock;
+    this.node = node;
     this.onLost = onLost;
     this.lockedAtMs = lock.requestedAtMs;
   }
@@ -49,10 +54,11 @@ export class HeldRecord {
   keepLock(nowMs: number): void {
     if (!this.isHeld(nowMs) || this.isRenewing || nowMs - this.lockedAtMs < this.lock.durationMs * renewAfter) return;
     this.isRenewing = true;
+    const ageMs = nowMs - this.lockedAtMs;
     this.lock.acknowledge(this.record.offset, 'renew', {
       done: (error) => {
         this.isRenewing = false;
-        if (error === null) this.lockedAtMs = nowMs;
+        if (error === null) this.lockedAtMs += ageMs;
         else if (!this.isFinished) this.lose(error);
       },
     });
@@ -68,6 +74,22 @@ export class HeldRecord {
     else this.lock.acknowledge(this.record.offset, outcome.type, { message: outcome.message, done });
   }
 
+  /** Releases the record without using up a delivery attempt. */
+  giveBack(nowMs: number): void {
+    if (this.isHeld(nowMs)) this.lock.acknowledge(this.record.offset, 'release', { isUncounted: true });
+  }
+
+  /** Aborts the signal, but keeps the lock. */
+  cancel(reason: unknown): void {
+    this.abort ??= new AbortController();
+    this.abort.abort(this.loss?.error ?? reason);
+  }
+
+  /** The clock of an embedded broker has jumped ahead, and the lock has aged with it. */
+  clockAdvanced(byMs: number): void {
+    this.lockedAtMs -= byMs;
+  }
+
   lose(error: unknown): void {
     if (this.loss !== undefined) return;
     this.loss = { error };
@@ -75,7 +97,7 @@ export class HeldRecord {
     this.onLost(this, error);
   }
 
-  private isHeld(nowMs: number): boolean {
+  isHeld(nowMs: number): boolean {
     if (this.loss === undefined && nowMs - this.lockedAtMs >= this.lock.durationMs) {
       const about = `offset ${this.record.offset} of ${partitionName(this.record)}`;
       this.lose(new KafkaError(errorCode.INVALID_RECORD_STATE, about, 'its lock expired before it could be renewed'));

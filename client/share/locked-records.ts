@@ -7,7 +7,7 @@ import type { AcknowledgeOptions, AcknowledgeType } from './acknowledgements.ts'
 
 /** What the records of one partition in one response have in common. */
 export interface RecordLock {
-  /** When the fetch was sent, by `performance.now()`. */
+  /** When the fetch was sent, by `monotonicMs()`. */
   readonly requestedAtMs: number;
   readonly durationMs: number;
   /** False once the broker has taken the records back: the time is over, or the session is. */
@@ -28,10 +28,12 @@ export class LockedRecord implements ReadRecord {
   readonly headers: readonly NamedHeader[];
   /** 1 at the first delivery. */
   readonly deliveryCount: number;
+  /** This is the last delivery, and the one before may have crashed its member. Only workers are told. */
+  readonly isSuspect: boolean;
   /** Null once it is accepted, released or rejected. */
   private lock: RecordLock | null;
 
-  constructor(record: ReadRecord, deliveryCount: number, lock: RecordLock) {
+  constructor(record: ReadRecord, deliveryCount: number, lock: RecordLock, isSuspect: boolean) {
     this.topic = record.topic;
     this.partition = record.partition;
     this.offset = record.offset;
@@ -41,6 +43,7 @@ export class LockedRecord implements ReadRecord {
     this.value = record.value;
     this.headers = record.headers;
     this.deliveryCount = deliveryCount;
+    this.isSuspect = isSuspect;
     this.lock = lock;
   }
 
@@ -74,7 +77,7 @@ export class LockedRecord implements ReadRecord {
 }
 
 /**
- * Batches are returned whole, so they may hold records that are not this member's: those are left out. Locked offsets
+ * Batches may be returned whole, and then hold records that are not this member's: those are left out. Locked offsets
  * without a record are acknowledged as gaps. Throws KafkaError (CORRUPT_MESSAGE), after it has released all offsets.
  */
 export function lockedRecords(
@@ -83,8 +86,8 @@ export function lockedRecords(
   lock: RecordLock,
 ): LockedRecord[] {
   const ranges = acquiredRecords
-    .map(({ firstOffset, lastOffset, deliveryCount }) => {
-      return { first: Number(firstOffset), last: Number(lastOffset), deliveryCount };
+    .map(({ firstOffset, lastOffset, deliveryCount, isSuspect = false }) => {
+      return { first: Number(firstOffset), last: Number(lastOffset), deliveryCount, isSuspect };
     })
     .sort((a, b) => a.first - b.first);
   if (ranges.length === 0) return [];
@@ -97,13 +100,13 @@ export function lockedRecords(
   }
   const locked: LockedRecord[] = [];
   let at = 0;
-  for (const { first, last, deliveryCount } of ranges) {
+  for (const { first, last, deliveryCount, isSuspect } of ranges) {
     let next = first;
     for (; at < records.length && records[at]!.offset <= last; at++) {
       const record = records[at]!;
       if (record.offset < next) continue;
       if (record.offset > next) lock.acknowledgeRange(next, record.offset - 1, 'gap');
-      locked.push(new LockedRecord(record, deliveryCount, lock));
+      locked.push(new LockedRecord(record, deliveryCount, lock, isSuspect));
       next = record.offset + 1;
     }
     if (next <= last) lock.acknowledgeRange(next, last, 'gap');

@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { ShareGroupHeartbeatResponse } from '../../engine/protocol/generated/share-group-heartbeat-response.js';
 import type { KnownCluster, TopicPartition } from '../cluster.ts';
 import { KafkaError, NoResponse, refuseError } from '../errors.ts';
+import { sleep } from '../timers.ts';
 
 export interface SharedPartition extends TopicPartition {
   readonly topicId: string;

@@ -4,6 +4,7 @@ import type { PartitionData } from '../../engine/protocol/generated/share-fetch-
 import { partitionName } from '../ask-leaders.ts';
 import type { KnownBroker } from '../broker.ts';
 import { KafkaError, refuseError } from '../errors.ts';
+import { monotonicMs } from '../timers.ts';
 import { PendingAcknowledgements } from './acknowledgements.ts';
 import { type LockedRecord, lockedRecords, type RecordLock } from './locked-records.ts';
 import type { SharedPartition } from './member.ts';
@@ -24,6 +25,8 @@ export interface SessionOwner {
   readonly memberId: string;
   readonly settings: Omit<ShareFetchSettings, 'fetchWaitMs'>;
   readonly requestTimeoutMs: number;
+  /** Asks the broker for `LockedRecord.isSuspect`. */
+  readonly markSuspects?: true;
   connect(node: number): Promise<KnownBroker>;
   /** There is an acknowledgement to send, and there was none before. */
   hasWork(): void;
@@ -185,11 +188,12 @@ export class ShareSession {
       maxBytes,
       maxRecords,
       batchSize: maxRecords,
+      markSuspects: this.owner.markSuspects,
       shareAcquireMode: acquireModes[acquireMode],
       topics: topicsOf(named, sent),
       forgottenTopicsData: forgotten.map(({ topicId, partition }) => ({ topicId, partitions: [partition] })),
     };
-    const requestedAtMs = performance.now();
+    const requestedAtMs = monotonicMs();
     const response = await broker.call(apiKey.ShareFetch, request, { timeoutMs: maxWaitMs + requestTimeoutMs });
     refuseError(response.errorCode, `ShareFetch from node ${this.node}`, response.errorMessage);
     this.nextEpoch();
@@ -251,7 +255,7 @@ export class ShareSession {
     const { generation } = this;
     const key = sharedPartitionKey(partition);
     const durationMs = lockMs > 0 ? lockMs : Number.POSITIVE_INFINITY;
-    const endMs = performance.now() + durationMs;
+    const endMs = monotonicMs() + durationMs;
     const pending = (): PendingAcknowledgements | null => {
       if (this.generation !== generation) {
         this.owner.lost?.(sessionEnded(partition));
@@ -269,7 +273,7 @@ export class ShareSession {
       requestedAtMs,
       durationMs,
       isHeld: () =>
-        this.generation === generation && this.broker?.connection.isClosed === false && performance.now() < endMs,
+        this.generation === generation && this.broker?.connection.isClosed === false && monotonicMs() < endMs,
       acknowledge: (offset, type, options) => {
         const acknowledgements = pending();
         if (acknowledgements === null) options?.done?.(sessionEnded(partition));

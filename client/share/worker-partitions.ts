@@ -15,7 +15,12 @@ export interface PartitionListener {
   /** A leader was found. */
   changed(): void;
   failed(error: unknown): void;
+  /** A partition keeps failing. It is not called again until all have recovered. */
+  unavailable(error: unknown): void;
 }
+
+/** An election takes less time than this, and is not worth a warning. */
+export const outageAfterMs = 3000;
 
 /**
  * The partitions that a worker fetches from, and their leaders. These are all partitions of the topic, not only the
@@ -29,6 +34,7 @@ export class WorkerPartitions {
   private partitions: WorkerPartition[] = [];
   private assigned: ReadonlySet<number> = new Set();
   private grouped: Map<number, WorkerPartition[]> | undefined;
+  private isInOutage = false;
   private isClosed = false;
 
   constructor(cluster: KnownCluster, topic: string, listener: PartitionListener) {
@@ -65,6 +71,7 @@ export class WorkerPartitions {
 
   fetched(partitions: readonly SharedPartition[]): void {
     for (const each of partitions as readonly WorkerPartition[]) if (each.leader !== null) each.attempts = null;
+    this.isInOutage &&= this.partitions.some(({ attempts }) => attempts !== null);
   }
 
   /** Looks the leader up again after a backoff. */
@@ -100,6 +107,10 @@ export class WorkerPartitions {
       return;
     }
     partition.attempts ??= this.cluster.attempts(Number.POSITIVE_INFINITY);
+    if (!this.isInOutage && partition.attempts.elapsedMs > outageAfterMs) {
+      this.isInOutage = true;
+      this.listener.unavailable(error);
+    }
     try {
       await partition.attempts.another();
     } catch (closed) {

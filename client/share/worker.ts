@@ -2,10 +2,12 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import type { KnownCluster } from '../cluster.ts';
 import type { ClientConnections } from '../connections.ts';
 import { KafkaError, NoResponse } from '../errors.ts';
+import { clearInterval, monotonicMs, setImmediate, setInterval, waitAtMost } from '../timers.ts';
 import { type PlannedFetch, planFetches, shortWaitMs } from './fetch-plan.ts';
 import { HeldRecord, type RecordOutcome } from './held-record.ts';
 import type { LockedRecord, RecordLock } from './locked-records.ts';
 import { type SharedPartition, ShareMember } from './member.ts';
+import { RunningRecords } from './running-records.ts';
 import { type SessionOwner, ShareSession } from './session.ts';
 import { WorkerPartitions } from './worker-partitions.ts';
 
@@ -18,6 +20,10 @@ export interface ShareWorkerSettings {
   handle(held: HeldRecord): Promise<RecordOutcome>;
   /** The record may be delivered again, whatever its outcome was. */
   onLost(held: HeldRecord, error: unknown): void;
+  /** A handler has run for so long that it may be hung. */
+  onSlow(held: HeldRecord, runningMs: number): void;
+  /** Fetches keep failing, and are still retried. Called once for each outage. */
+  onOutage(error: unknown): void;
   /** The worker cannot go on, and fetches no more. */
   onFailure(error: unknown): void;
 }
@@ -32,10 +38,17 @@ interface Leader {
 }
 
 const maxBytes = 50 * 1024 * 1024;
+/** Even after the close timeout, the brokers get this long to store the last outcomes. */
+const minLeaveMs = 2000;
+/** A worker without a free slot sends no fetch that would tell it of a new leader, so it reads the metadata. */
+const leaderCheckMs = 500;
 
 /**
  * A member of a share group that runs a handler for each record, and keeps the locks of those that run. Invariant: the
  * running handlers and the records that fetches in flight may return are together at most `concurrency`.
+ *
+ * A suspect record runs alone, so that neither it nor a neighbour loses its last attempt to the other's crash. If it
+ * arrives in company, it is given back, and fetched again when the running handlers have finished.
  */
 export class ShareWorker {
   private readonly settings: ShareWorkerSettings;
@@ -44,11 +57,14 @@ export class ShareWorker {
   private readonly member: ShareMember;
   private readonly partitions: WorkerPartitions;
   private readonly leaders = new Map<number, Leader>();
-  /** With the node that holds each lock. */
-  private readonly running = new Map<HeldRecord, number>();
+  private readonly running: RunningRecords;
+  /** The partitions whose next record is probably a suspect. */
+  private readonly suspected = new Set<number>();
   private readonly timer: NodeJS.Timeout;
   private promisedSlots = 0;
+  private nextLeaderCheckMs = 0;
   private isFetching = true;
+  private isFetchingSuspect = false;
   private isLeaving = false;
   private isAdvancePlanned = false;
   private whenDrained: (() => void) | undefined;
@@ -59,7 +75,9 @@ export class ShareWorker {
     this.cluster = cluster;
     this.connections = cluster.openConnections();
     const failed = (error: unknown): void => this.fail(error);
-    this.partitions = new WorkerPartitions(cluster, topic, { changed: () => this.planAdvance(), failed });
+    const changed = (): void => this.planAdvance();
+    this.running = new RunningRecords({ handle: settings.handle, slow: settings.onSlow, changed });
+    this.partitions = new WorkerPartitions(cluster, topic, { changed, failed, unavailable: settings.onOutage });
     const assigned = (partitions: readonly SharedPartition[]): void => this.partitions.assign(partitions);
     this.member = new ShareMember(cluster, group, [topic], { assigned, failed });
     this.member.start();
@@ -68,28 +86,33 @@ export class ShareWorker {
 
   /**
    * Stops fetching, and leaves the group when the running handlers have finished. Those that still run after
-   * `timeoutMs` lose their locks.
+   * `timeoutMs` lose their locks, but no delivery attempt.
    */
   async close(timeoutMs: number): Promise<void> {
     this.isFetching = false;
     this.partitions.close();
-    await new Promise<void>((resolve) => {
-      const deadline = setTimeout(resolve, timeoutMs);
-      this.whenDrained = () => {
-        clearTimeout(deadline);
-        resolve();
-      };
-      this.advance();
-    });
+    const deadlineMs = monotonicMs() + timeoutMs;
+    const drained = Promise.withResolvers<void>();
+    this.whenDrained = drained.resolve;
+    this.advance();
+    await waitAtMost(drained.promise, timeoutMs);
     this.isLeaving = true;
     clearInterval(this.timer);
     const late = new NoResponse('closed', `the worker was closed, and the job did not finish within ${timeoutMs} ms`);
-    for (const held of this.running.keys()) held.lose(late);
-    try {
-      await Promise.all(Array.from(this.leaders.values(), ({ session }) => session.close()));
-    } finally {
-      await Promise.all([this.member.close(), this.connections.close()]);
+    for (const held of this.running.all) {
+      held.giveBack(monotonicMs());
+      held.lose(late);
     }
+    const left = Promise.all(Array.from(this.leaders.values(), ({ session }) => session.close())).finally(() =>
+      this.member.close(),
+    );
+    await waitAtMost(left, Math.max(minLeaveMs, deadlineMs - monotonicMs())).finally(() => this.connections.close());
+  }
+
+  /** The clock of an embedded broker is about to jump ahead. */
+  clockAdvanced(byMs: number): void {
+    for (const held of this.running.all) held.clockAdvanced(byMs);
+    this.tick();
   }
 
   private fail(error: unknown): void {
@@ -99,9 +122,28 @@ export class ShareWorker {
   }
 
   private tick(): void {
-    const nowMs = performance.now();
-    for (const held of this.running.keys()) held.keepLock(nowMs);
+    const nowMs = monotonicMs();
+    this.running.keepLocks(nowMs);
+    const [oldest] = this.running.all;
+    if (oldest !== undefined && nowMs > Math.max(this.nextLeaderCheckMs, oldest.startedAtMs + leaderCheckMs))
+      void this.checkLeaders();
     this.advance();
+  }
+
+  private async checkLeaders(): Promise<void> {
+    const { topic } = this.settings;
+    const before = [...this.running.all];
+    this.nextLeaderCheckMs = Number.POSITIVE_INFINITY;
+    // If this fails, the known leaders stay as they are, and the next renewal decides.
+    await Promise.allSettled([this.cluster.readMetadata([topic])]);
+    this.nextLeaderCheckMs = monotonicMs() + leaderCheckMs;
+    for (const held of before) {
+      const leader = this.cluster.lastKnown(topic)?.partitions[held.record.partition]?.leader ?? held.node;
+      if (leader === held.node || !this.running.all.has(held)) continue;
+      held.lose(
+        new KafkaError(errorCode.NOT_LEADER_OR_FOLLOWER, `node ${held.node}`, 'the partition has a new leader'),
+      );
+    }
   }
 
   /** Handlers that finish together share a request. */
@@ -117,32 +159,58 @@ export class ShareWorker {
   /** Gives each free session its next request. Acknowledgements ride on a fetch if that returns soon. */
   private advance(): void {
     if (this.isLeaving) return;
-    if (this.isFetching) for (const fetch of this.plannedFetches()) this.fetch(fetch);
+    const { running } = this;
+    const nowMs = monotonicMs();
+    if (this.isFetching && !this.isFetchingSuspect && !running.hasWaiting && !running.isExclusive(nowMs)) {
+      if (this.suspected.size > 0) this.fetchSuspect(nowMs);
+      else for (const fetch of this.plannedFetches(nowMs)) this.fetch(fetch);
+    }
     for (const { session } of this.leaders.values()) {
       if (session.request === null && session.hasUnsent) void session.acknowledge().then(() => this.advance());
     }
-    if (this.running.size === 0 && this.promisedSlots === 0) this.whenDrained?.();
+    running.resume(this.isSettled, nowMs);
+    if (running.all.size === 0 && this.promisedSlots === 0) this.whenDrained?.();
   }
 
-  private plannedFetches(): PlannedFetch[] {
+  private get isSettled(): boolean {
+    for (const { session } of this.leaders.values()) if (session.isUnsettled) return false;
+    return true;
+  }
+
+  private get freeSlots(): number {
+    return this.settings.concurrency - this.running.all.size - this.promisedSlots;
+  }
+
+  /** Fetches a single record, once a crash could harm nothing else. */
+  private fetchSuspect(nowMs: number): void {
+    if (this.promisedSlots > 0 || this.freeSlots === 0 || !this.isSettled || !this.running.isDrained(nowMs)) return;
+    const [index] = this.suspected;
+    this.suspected.delete(index!);
+    for (const [node, own] of this.partitions.byLeader) {
+      const wanted = own.filter(({ partition }) => partition === index);
+      if (wanted.length === 0) continue;
+      this.isFetchingSuspect = true;
+      this.fetch({ node, maxRecords: 1, maxWaitMs: 0 }, wanted);
+    }
+  }
+
+  private plannedFetches(nowMs: number): PlannedFetch[] {
     const states = Array.from(this.partitions.byLeader, ([node, own]) => {
       const { session, hasBacklog, lastFetchMs } = this.leaderOf(node);
       const isFree = session.request === null && (!session.hasUnsent || session.fitsFetchOf(own));
       return { node, isFree, hasBacklog, lastFetchMs };
     });
-    const freeSlots = this.settings.concurrency - this.running.size - this.promisedSlots;
-    const isRunning = this.running.size > 0;
-    return planFetches(states, { freeSlots, isRunning, nowMs: performance.now() });
+    return planFetches(states, { freeSlots: this.freeSlots, isRunning: this.running.all.size > 0, nowMs });
   }
 
-  private fetch({ node, maxRecords, maxWaitMs }: PlannedFetch): void {
+  private fetch({ node, maxRecords, maxWaitMs }: PlannedFetch, partitions = this.partitions.byLeader.get(node)!): void {
     const leader = this.leaderOf(node);
-    const partitions = this.partitions.byLeader.get(node)!;
     leader.receivedCount = 0;
-    leader.lastFetchMs = performance.now();
+    leader.lastFetchMs = monotonicMs();
     this.promisedSlots += maxRecords;
     void leader.session.fetch(partitions, maxWaitMs, maxRecords).then(() => {
       this.promisedSlots -= maxRecords;
+      this.isFetchingSuspect = false;
       leader.hasBacklog = leader.receivedCount >= maxRecords;
       this.partitions.fetched(partitions);
       this.planAdvance();
@@ -164,6 +232,7 @@ export class ShareWorker {
     return {
       groupId: settings.group,
       memberId: this.member.id,
+      markSuspects: true,
       settings: { maxRecords: settings.concurrency, acquireMode: 'record_limit', minBytes: 1, maxBytes },
       requestTimeoutMs: cluster.settings.requestTimeoutMs,
       connect: async (id) => this.connections.to(await cluster.addressOf(id)),
@@ -180,23 +249,33 @@ export class ShareWorker {
   }
 
   private loseLocks(node: number, error: unknown, partition?: number): void {
-    for (const [held, holder] of this.running) {
-      if (holder === node && (partition ?? held.record.partition) === held.record.partition) held.lose(error);
+    for (const held of this.running.all) {
+      if (held.node === node && (partition ?? held.record.partition) === held.record.partition) held.lose(error);
     }
   }
 
   private run(node: number, records: readonly LockedRecord[], lock: RecordLock): void {
-    // The end of the session releases them.
-    if (this.isLeaving) return;
     this.leaderOf(node).receivedCount += records.length;
+    this.loseRedelivered(records);
     for (const record of records) {
-      const held = new HeldRecord(record, lock, this.settings.onLost);
-      this.running.set(held, node);
-      void this.settings.handle(held).then((outcome) => {
-        this.running.delete(held);
-        held.finish(outcome, performance.now());
-        this.planAdvance();
-      });
+      const held = new HeldRecord(record, lock, node, this.settings.onLost);
+      if (record.isSuspect) this.suspected.add(record.partition);
+      if (this.isLeaving || (record.isSuspect && !this.isFetchingSuspect)) {
+        held.giveBack(monotonicMs());
+        this.running.pause(monotonicMs());
+      } else this.running.add(held);
+    }
+  }
+
+  /** A record that arrives while it still runs here has lost its earlier lock. */
+  private loseRedelivered(records: readonly LockedRecord[]): void {
+    const again = records.filter(({ deliveryCount }) => deliveryCount > 1);
+    if (again.length === 0) return;
+    const offsets = new Set(again.map(({ offset }) => offset));
+    for (const held of this.running.all) {
+      const { partition, offset } = held.record;
+      if (partition !== again[0]!.partition || !offsets.has(offset)) continue;
+      held.lose(new KafkaError(errorCode.INVALID_RECORD_STATE, `offset ${offset}`, 'its lock has expired'));
     }
   }
 }

@@ -1,18 +1,22 @@
-import { inspect } from 'node:util';
 import type { Client } from '../../client/client.ts';
 import type { HeldRecord, RecordOutcome } from '../../client/share/held-record.ts';
 import type { ShareWorker } from '../../client/share/worker.ts';
+import { clearTimeout, setTimeout } from '../../client/timers.ts';
+import { followClock } from '../advanced-clocks.ts';
 import type { Job, JobCodec, JobWorker, WorkOptions } from '../job-types.ts';
 import { UnrecoverableError } from '../unrecoverable-error.ts';
 import { DeliveredJob } from './delivered-job.ts';
 import { applyGroupDefaults } from './group-defaults.ts';
+import { asError, messageOf, warnOfOutage, warnOfSlowJob } from './reports.ts';
 
 export interface QueueWorkerOptions<Data> extends Required<WorkOptions> {
   readonly client: Client;
+  readonly clusterId: string;
   readonly topic: string;
   readonly group: string;
   readonly codec: JobCodec<Data>;
   handler(job: Job<Data>): unknown;
+  warnOnce(text: string): void;
 }
 
 interface Failure {
@@ -46,21 +50,26 @@ export class QueueWorker<Data> implements JobWorker {
   }
 
   private async run(): Promise<Failure | undefined> {
-    const { client, topic, group, concurrency, closeTimeoutMs, onLost } = this.options;
+    const { client, topic, group, concurrency, closeTimeoutMs, timeoutMs, onLost, warnOnce } = this.options;
     const { signal } = this.stop;
     const end = Promise.withResolvers<Failure | undefined>();
     signal.addEventListener('abort', () => end.resolve(undefined));
     const onFailure = (error: unknown): void => end.resolve({ error });
     let worker: ShareWorker | undefined;
-    applyGroupDefaults(client, group, signal).then(() => {
+    using _ = followClock(this.options.clusterId, (byMs) => worker?.clockAdvanced(byMs));
+    const onOutage = (error: unknown): void => warnOfOutage(topic, error);
+    applyGroupDefaults({ client, group, signal, warnOnce, onOutage }).then(() => {
       if (signal.aborted) return;
       worker = client.shareWorker({
         topic,
         group,
         concurrency,
         handle: (held) => this.handle(held),
-        onLost: ({ record: { partition, offset, deliveryCount } }, error) =>
-          queueMicrotask(() => onLost(error as Error, { partition, offset, deliveryCount })),
+        onLost: (held, error) => report(onLost, error, held),
+        onSlow: ({ record }, runningMs) => {
+          if (!Number.isFinite(timeoutMs)) warnOfSlowJob(topic, record, runningMs);
+        },
+        onOutage,
         onFailure,
       });
     }, onFailure);
@@ -70,24 +79,39 @@ export class QueueWorker<Data> implements JobWorker {
   }
 
   private async handle(held: HeldRecord): Promise<RecordOutcome> {
-    const { codec, handler } = this.options;
+    const { codec, handler, timeoutMs, onFailed } = this.options;
     let data: Data;
     try {
       data = codec.decode(held.record.value ?? new Uint8Array(0));
     } catch (error) {
+      report(onFailed, error, held);
       return { type: 'reject', message: `The job cannot be decoded: ${messageOf(error)}` };
     }
     try {
-      await handler(new DeliveredJob(held, data));
+      const result = handler(new DeliveredJob(held, data));
+      await (Number.isFinite(timeoutMs) ? withTimeout(result, held, timeoutMs) : result);
       return 'accept';
     } catch (error) {
+      report(onFailed, error, held);
       return { type: error instanceof UnrecoverableError ? 'reject' : 'release', message: messageOf(error) };
     }
   }
 }
 
-/** A handler may throw anything. */
-function messageOf(error: unknown): string {
-  if (typeof error === 'string') return error;
-  return error instanceof Error ? String(error.message || error.name) : inspect(error);
+/** The listener runs later, so that the worker's state stays consistent if it throws. */
+function report(listener: Required<WorkOptions>['onLost'], error: unknown, { record }: HeldRecord): void {
+  const { partition, offset, deliveryCount } = record;
+  void Promise.resolve().then(() => listener(asError(error), { partition, offset, deliveryCount }));
+}
+
+function withTimeout(result: unknown, held: HeldRecord, timeoutMs: number): Promise<unknown> {
+  const { promise: expired, reject } = Promise.withResolvers<never>();
+  const timer = setTimeout(() => {
+    const error = new DOMException(`the job did not finish within ${timeoutMs} ms`, 'TimeoutError');
+    reject(error);
+    held.cancel(error);
+  }, timeoutMs);
+  // A hung job must not keep the process running after its worker was closed.
+  timer.unref();
+  return Promise.race([result, expired]).finally(() => clearTimeout(timer));
 }

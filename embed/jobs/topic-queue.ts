@@ -1,8 +1,12 @@
 import type { Client } from '../../client/client.ts';
 import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
+import { KafkaError, NoResponse } from '../../client/errors.ts';
 import type { Producer } from '../../client/producer.ts';
 import { didYouMean } from '../../engine/base/similar-word.ts';
+import { apiKey } from '../../engine/protocol/api-table.ts';
 import { delayHeader } from '../../engine/protocol/delay-headers.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
+import { clusterTimeMs } from '../advanced-clocks.ts';
 import { requireKnownNames } from '../check-options.ts';
 import type {
   AddedJob,
@@ -14,14 +18,25 @@ import type {
   JobWorker,
   WorkOptions,
 } from '../job-types.ts';
+import { PendingAdds } from './pending-adds.ts';
 import { QueueWorker } from './queue-worker.ts';
+import { warnOfFailure, warnOfLoss } from './reports.ts';
 
-const ofAdd: Record<keyof AddOptions, true> = { key: true, headers: true, delayMs: true };
-const ofWork: Record<keyof WorkOptions, true> = { concurrency: true, closeTimeoutMs: true, onLost: true };
+const ofAdd: Record<keyof AddOptions, true> = { key: true, headers: true, delayMs: true, timestampMs: true };
+const ofWork: Record<keyof WorkOptions, true> = {
+  concurrency: true,
+  closeTimeoutMs: true,
+  timeoutMs: true,
+  onLost: true,
+  onFailed: true,
+};
 const delaysKey = 'millrace.delayed.delivery';
 const maxInt32 = 2 ** 31 - 1;
 /** The default of `millrace.delayed.max.ms`. */
 const defaultMaxDelayMs = 7 * 86_400_000;
+/** Brokers close the connection instead of responding if a request exceeds 100 MiB (`socket.request.max.bytes`). */
+const maxUncheckedBytes = 99 * 1024 * 1024;
+export const deliveryTimeoutKey = 'delivery.timeout.ms';
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
 const json: JobCodec<never> = {
@@ -39,16 +54,28 @@ export class TopicQueue<Data> implements JobQueue<Data> {
   private readonly options: JobQueueOptions<Data>;
   private readonly codec: JobCodec<Data>;
   private readonly producer: Producer;
+  private readonly clusterId: string;
+  private readonly adds: PendingAdds;
+  private readonly warnings = new Set<string>();
   private readonly workers = new Set<JobWorker>();
   /** Resolves to the longest delay that the topic takes. */
   private delayLimit: Promise<number> | undefined;
+  private acceptsJobs = true;
   private closing: Promise<void> | undefined;
 
-  private constructor(client: Client, options: JobQueueOptions<Data>) {
+  private constructor(client: Client, options: JobQueueOptions<Data>, clusterId: string) {
+    const deliveryTimeoutMs = Number(options.properties?.[deliveryTimeoutKey] ?? 120_000);
+    checkInteger(deliveryTimeoutKey, deliveryTimeoutMs, 1, maxInt32);
     this.client = client;
     this.options = options;
     this.codec = options.codec ?? (json as JobCodec<Data>);
-    this.producer = client.producer();
+    this.clusterId = clusterId;
+    this.adds = new PendingAdds(deliveryTimeoutMs);
+    this.producer = client.producer({
+      deliveryTimeoutMs,
+      onUnknownTopic: (topic) =>
+        this.warnOnce(`topic ${topic} was deleted with its jobs; add may create it again with the default configs`),
+    });
   }
 
   /** Throws RangeError if there is no such topic: a broker might create it, and nobody would read it. */
@@ -57,31 +84,44 @@ export class TopicQueue<Data> implements JobQueue<Data> {
     if ((await client.admin.findTopic(topic)) === null) {
       throw new RangeError(`topic: there is no topic ${topic}${didYouMean(topic, await client.admin.topics())}`);
     }
-    return new TopicQueue(client, options);
+    const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
+    return new TopicQueue(client, options, clusterId ?? '');
   }
 
-  async add(data: Data, options?: AddOptions): Promise<AddedJob> {
+  add(data: Data, options?: AddOptions): Promise<AddedJob> {
+    return this.adds.track(this.send(data, options));
+  }
+
+  private async send(data: Data, options?: AddOptions): Promise<AddedJob> {
+    if (!this.acceptsJobs) throw new NoResponse('closed', 'the queue was closed');
     const { topic } = this.options;
     const value = this.codec.encode(data);
+    const sizeBytes = sizeOf(value);
     const extras = options === undefined ? undefined : extrasOf(options);
     const delayMs = options?.delayMs ?? 0;
     if (delayMs > 0) await this.checkDelay(delayMs);
-    const { partition, offset } = await this.producer.send({ topic, value, ...extras });
+    if (sizeBytes > maxUncheckedBytes) await this.checkSize(sizeBytes);
+    const timestampMs = options?.timestampMs ?? clusterTimeMs(this.clusterId);
+    const { partition, offset } = await this.producer.send({ topic, value, timestampMs, ...extras });
     return { partition, offset };
   }
 
   work(handler: (job: Job<Data>) => unknown, options: WorkOptions = {}): JobWorker {
     requireKnownNames(options, ofWork, 'work');
-    const { client, codec } = this;
+    const { client, clusterId, codec, warnOnce } = this;
     const { topic, group } = this.options;
-    const { concurrency = 1, closeTimeoutMs = 30_000, onLost = warnOfLoss } = options;
+    const { concurrency = 1, closeTimeoutMs = 30_000, timeoutMs = Number.POSITIVE_INFINITY } = options;
+    const { onLost = warnOfLoss, onFailed = warnOfFailure.bind(null, topic) } = options;
     if (this.closing !== undefined) throw new Error('the queue was closed');
     if (typeof handler !== 'function') throw new TypeError('work needs a function that handles a job');
     if (typeof group !== 'string' || group.trim() === '')
       throw new TypeError('group: work needs the group in openQueue');
     checkInteger('concurrency', concurrency, 1, maxInt32);
     checkInteger('closeTimeoutMs', closeTimeoutMs, 0, maxInt32);
-    const worker = new QueueWorker({ client, topic, group, codec, handler, concurrency, closeTimeoutMs, onLost });
+    if (timeoutMs !== Number.POSITIVE_INFINITY) checkInteger('timeoutMs', timeoutMs, 1, maxInt32);
+    if (typeof onFailed !== 'function') throw new TypeError('onFailed: a function is expected');
+    const settings = { concurrency, closeTimeoutMs, timeoutMs, onLost, onFailed };
+    const worker = new QueueWorker({ client, clusterId, topic, group, codec, handler, warnOnce, ...settings });
     this.workers.add(worker);
     void worker.ended.then(() => this.workers.delete(worker));
     return worker;
@@ -100,11 +140,35 @@ export class TopicQueue<Data> implements JobQueue<Data> {
   private async leave(): Promise<void> {
     try {
       await Promise.all(Array.from(this.workers, (worker) => worker.close()));
-      await Promise.allSettled([this.delayLimit]);
-      await this.producer.close();
+      this.acceptsJobs = false;
+      await this.adds.settled();
     } finally {
-      await this.client.close();
+      await Promise.all([this.producer.abort(), this.client.close()]);
     }
+  }
+
+  private readonly warnOnce = (text: string): void => {
+    if (!this.warnings.has(text)) process.emitWarning(text);
+    this.warnings.add(text);
+  };
+
+  private async checkSize(sizeBytes: number): Promise<void> {
+    const configs = await this.topicConfigs().catch((error: unknown) => {
+      if (error instanceof KafkaError && error.code === errorCode.TOPIC_AUTHORIZATION_FAILED) return undefined;
+      throw error;
+    });
+    const maxBytes = Number(configs?.get('max.message.bytes') ?? maxUncheckedBytes);
+    if (sizeBytes <= maxBytes) return;
+    throw new KafkaError(
+      errorCode.MESSAGE_TOO_LARGE,
+      'add',
+      `the job has ${sizeBytes} bytes, and the limit is ${maxBytes}`,
+    );
+  }
+
+  private async topicConfigs(): Promise<Map<string, string | null>> {
+    const [configs = []] = await describeConfigs(this.client, [{ type: resourceType.topic, name: this.options.topic }]);
+    return new Map(configs.map(({ name, value }) => [name, value]));
   }
 
   /** A broker ignores the header on a topic without delays, and a delay that is too long would fail its whole batch. */
@@ -122,15 +186,22 @@ export class TopicQueue<Data> implements JobQueue<Data> {
 
   private async readDelayLimit(): Promise<number> {
     const { topic } = this.options;
-    const [configs = []] = await describeConfigs(this.client, [{ type: resourceType.topic, name: topic }]);
-    const configOf = (key: string) => configs.find(({ name }) => name === key)?.value;
-    if (configOf(delaysKey) !== 'true') {
+    const configs = await this.topicConfigs();
+    if (configs.get(delaysKey) !== 'true') {
       throw new RangeError(
         `delayMs: topic ${topic} needs ${delaysKey}=true, which Millrace has and Apache Kafka lacks`,
       );
     }
-    return Number(configOf('millrace.delayed.max.ms') ?? defaultMaxDelayMs);
+    return Number(configs.get('millrace.delayed.max.ms') ?? defaultMaxDelayMs);
   }
+}
+
+function sizeOf(encoded: unknown): number {
+  if (typeof encoded === 'string' || ArrayBuffer.isView(encoded))
+    return Buffer.byteLength(encoded as string | Uint8Array);
+  if (encoded === null || encoded === undefined) return 0;
+  const found = encoded instanceof Promise ? 'a promise' : typeof encoded;
+  throw new TypeError(`codec: encode must return a string or a Uint8Array, not ${found}`);
 }
 
 function extrasOf(options: AddOptions) {
@@ -138,6 +209,7 @@ function extrasOf(options: AddOptions) {
   const { key = null, headers = {}, delayMs = 0 } = options;
   if (key !== null && typeof key !== 'string') throw new TypeError(`key: a string is expected, not ${typeof key}`);
   if (!Number.isFinite(delayMs)) throw new RangeError(`delayMs: a number is expected, not ${delayMs}`);
+  checkInteger('timestampMs', options.timestampMs ?? 0, 0, Number.MAX_SAFE_INTEGER);
   const pairs = Object.entries(headers).map(([name, value]) => ({ key: name, value: String(value) }));
   // A due time minus now may be negative or have a fraction.
   if (delayMs > 0) pairs.push({ key: delayHeader.deliverAfter, value: String(Math.ceil(delayMs)) });
@@ -147,8 +219,4 @@ function extrasOf(options: AddOptions) {
 function checkInteger(name: string, value: number, min: number, max: number): void {
   if (Number.isInteger(value) && value >= min && value <= max) return;
   throw new RangeError(`${name}: an integer from ${min} to ${max} is expected, not ${value}`);
-}
-
-function warnOfLoss(error: Error, { partition, offset }: Pick<Job, 'partition' | 'offset'>): void {
-  process.emitWarning(`the job at offset ${offset} of partition ${partition} may run again: ${error.message}`);
 }

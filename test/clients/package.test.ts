@@ -1,4 +1,5 @@
 /** What `npm pack` makes, and the repository's URL, installed in an empty folder. */
+
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -6,7 +7,9 @@ import { globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, test } from 'node:test';
+import { buildSync } from 'esbuild';
 import { connect } from '../../client/client.ts';
+import { startBroker } from '../../embed/index.ts';
 import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { MockAws } from '../support/nodes/mock-aws.ts';
@@ -145,6 +148,18 @@ describe('the packed file', () => {
       writeFileSync(join(directory, name), `import { startBroker } from 'millrace';\n${use}`);
     const options = ['--noEmit', '--strict', '--module', 'nodenext', '--lib', 'esnext', '--types', ''];
     run(join(root, 'node_modules/.bin/tsc'), [...options, 'use.mts', 'use.cts'], directory, process.env);
+  });
+
+  test("has a queue that works in an application's ES module bundle", async () => {
+    const { directory, env } = installedBy(process.execPath);
+    await using broker = await startBroker({ topics: ['jobs'] });
+    const contents = `import { openQueue } from 'millrace/queue';
+      await using queue = await openQueue({ brokers: '${broker.address}', topic: 'jobs', group: 'workers' });
+      await queue.add('bundled');
+      console.log((await new Promise((resolve) => queue.work(resolve))).data);`;
+    const outfile = join(directory, 'bundle.mjs');
+    buildSync({ stdin: { contents, resolveDir: directory }, bundle: true, format: 'esm', platform: 'node', outfile });
+    assert.equal(run('node', [outfile], directory, env), 'bundled\n');
   });
 
   test("loads AWS's credential provider", async (t) => {

@@ -18,16 +18,19 @@ test('a job queue works on Apache Kafka, and says what is missing there', async 
   await Promise.all(['done', 'retried', 'rejected'].map((name) => queue.add(name, { key: name })));
   await assert.rejects(queue.add('later', { delayMs: 1000 }), /which Millrace has and Apache Kafka lacks/);
   const runs: string[] = [];
-  const worker = queue.work(({ data, deliveryCount }) => {
-    runs.push(`${data} ${deliveryCount}`);
-    if (data === 'rejected') throw new UnrecoverableError('never');
-    if (data === 'retried' && deliveryCount === 1) throw new Error('not yet');
-  });
+  const worker = queue.work(
+    ({ data, deliveryCount }) => {
+      runs.push(`${data} ${deliveryCount}`);
+      if (data === 'rejected') throw new UnrecoverableError('never');
+      if (data === 'retried' && deliveryCount === 1) throw new Error('not yet');
+    },
+    { onFailed: () => {} },
+  );
   await until(() => runs.length >= 4);
   await worker.close();
   assert.deepEqual(runs.sort(), ['done 1', 'rejected 1', 'retried 1', 'retried 2']);
   const texts = warnings.mock.calls.map((call) => String(call.arguments[0]));
   assert.equal(texts.length, 1, texts.join('\n'));
   assert.match(texts[0], /is not Millrace: failed jobs are retried without a backoff/);
-  await client.admin.deleteTopic('job-queue');
+  for (const topic of ['job-queue', 'dlq.job-queue']) await client.admin.deleteTopic(topic);
 });

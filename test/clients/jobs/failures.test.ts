@@ -4,7 +4,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { connect } from '../../../client/client.ts';
@@ -17,21 +17,26 @@ import { byLength } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { eventually } from '../../support/nodes/until.ts';
 import { pick, SeededRandom } from '../../support/samples/seeded-random.ts';
-import { type Run, violations } from './model.ts';
+import { badJobs, type Run, violations } from './model.ts';
 
 const [stepCount, jobsPerStep] = byLength([3, 2000], [25, 4000]);
 const [nodes, partitions, concurrency] = [3, 6, 20];
 /** A worker has the running jobs, and for each leader the outcomes in flight and those that wait for the next request. */
 const maxUnstored = concurrency * (1 + 2 * nodes);
 
-async function startWorker(brokers: string, file: string) {
-  const child = fork(join(import.meta.dirname, 'logging-worker.ts'), [brokers, file, String(concurrency)], {
-    execArgv: [],
-  });
+async function startWorker(brokers: string, file: string, timeoutMs = Number.POSITIVE_INFINITY) {
+  const child = fork(
+    join(import.meta.dirname, 'logging-worker.ts'),
+    [brokers, file, String(concurrency), String(timeoutMs)],
+    {
+      execArgv: [],
+    },
+  );
   dieWithUs(child);
   const exited = once(child, 'exit');
   await once(child, 'message');
   return {
+    hasCrashed: () => child.signalCode !== null,
     /** Resolves to the runs in its log. */
     async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<Run[]> {
       child.kill(signal);
@@ -78,16 +83,12 @@ test('the model finds a lost, a doubled and a repeated job', () => {
   ]);
 });
 
-test('no job is lost, and none runs twice unless its worker was killed or had lost its lock', async (t) => {
+async function runWithDisturbances(t: TestContext, set: ReadonlyMap<string, string>): Promise<void> {
   const random = new SeededRandom(Number(process.env.SEED ?? 1));
   const directory = tempDirFor(t);
   await using cluster = await startCluster({ nodes, topics: { jobs: { partitions } }, logLevel: 'silent' });
   await using client = await connect({ bootstrap: cluster.address });
-  const set = new Map([
-    ['share.delivery.count.limit', '10'],
-    ['millrace.share.retry.backoff.ms', '10'],
-  ]);
-  await alterConfigs(client, { type: resourceType.group, name: 'workers' }, { set });
+  if (set.size > 0) await alterConfigs(client, { type: resourceType.group, name: 'workers' }, { set });
   await using queue = await openQueue<number>({ brokers: cluster.address, topic: 'jobs' });
   let startedCount = 0;
   const start = () => startWorker(cluster.address, join(directory, `${startedCount++}.log`));
@@ -121,4 +122,45 @@ test('no job is lost, and none runs twice unless its worker was killed or had lo
   assert.deepEqual(violations(jobCount, runs).slice(0, 10), []);
   const repeated = runs.filter(({ outcome }) => outcome !== 'threw').length - jobCount;
   t.diagnostic(`${jobCount} jobs, ${stepCount} disturbances, ${repeated} runs repeated`);
+}
+
+test('no job is lost, and none runs twice unless its worker was killed or had lost its lock', (t) =>
+  runWithDisturbances(
+    t,
+    new Map([
+      ['share.delivery.count.limit', '10'],
+      ['millrace.share.retry.backoff.ms', '10'],
+    ]),
+  ));
+
+test('the same holds with the default configs', (t) => runWithDisturbances(t, new Map()));
+
+test('with the default configs, only crashing, hung and throwing jobs become dead letters', async (t) => {
+  const directory = tempDirFor(t);
+  const jobCount = 60;
+  await using cluster = await startCluster({ nodes: 1, topics: { jobs: { partitions: 2 } }, logLevel: 'silent' });
+  await using client = await connect({ bootstrap: cluster.address });
+  const jobs = [...Object.values(badJobs), ...Array(jobCount).keys()];
+  await cluster.produce(
+    'jobs',
+    jobs.map((job, index) => ({ value: String(job), partition: index < 40 ? 0 : 1 })),
+  );
+  let crashCount = 0;
+  const start = () => startWorker(cluster.address, join(directory, `${crashCount}.log`), 5000);
+  const runs: Run[] = [];
+  let worker = await start();
+  const isDone = async (): Promise<boolean> => {
+    const offsets = await shareGroupOffsets(client, 'workers');
+    return offsets.length === 2 && offsets.every(({ lag }) => lag === 0);
+  };
+  while (crashCount < 5) {
+    await eventually(async () => worker.hasCrashed(), 'the worker crashes');
+    runs.push(...(await worker.end('SIGKILL')));
+    crashCount++;
+    worker = await start();
+  }
+  await eventually(isDone, 'all jobs are done');
+  runs.push(...(await worker.end('SIGTERM')));
+  assert.deepEqual(violations(jobCount, runs), []);
+  assert.deepEqual((await cluster.read('dlq.workers')).map(({ value }) => value).sort(), ['-1', '-2', '-3']);
 });

@@ -73,11 +73,14 @@ test('a job that throws is retried after a backoff, and its last error is the me
   const queue = await queueFor<string>(t, 'failing', { group });
   await queue.add('retried');
   const runs: string[] = [];
-  queue.work(({ data, deliveryCount }) => {
-    runs.push(data);
-    if (data === 'rejected') throw new UnrecoverableError(`no such user ${'x'.repeat(5000)}`);
-    throw new Error(`attempt ${deliveryCount} failed`);
-  });
+  queue.work(
+    ({ data, deliveryCount }) => {
+      runs.push(data);
+      if (data === 'rejected') throw new UnrecoverableError(`no such user ${'x'.repeat(5000)}`);
+      throw new Error(`attempt ${deliveryCount} failed`);
+    },
+    { onFailed: () => {} },
+  );
   await until(() => runs.length === 1);
   await queue.add('rejected');
   await broker.produce('failing', ['not JSON']);

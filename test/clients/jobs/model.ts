@@ -11,6 +11,9 @@ export interface Run {
   isInterrupted: boolean;
 }
 
+/** The data of jobs that can only end as dead letters. Healthy jobs are numbered from 0. */
+export const badJobs = { crashing: -1, hung: -2, throwing: -3 } as const;
+
 export function violations(jobCount: number, runs: readonly Run[]): string[] {
   const byJob = Map.groupBy(runs, ({ job }) => job);
   const found: string[] = [];

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs, sleep } from '../client/timers.ts';
 import type { FaultDirectory } from '../faults/fault-directory.ts';
 import type { Fault } from './fault-types.ts';
 
@@ -40,10 +40,10 @@ export class AddedFault implements Fault {
   }
 
   private async untilTriggered(): Promise<void> {
-    const endMs = performance.now() + triggerTimeoutMs;
+    const endMs = monotonicMs() + triggerTimeoutMs;
     while (this.count === 0) {
       if (this.finalCount !== undefined) throw new Error(`fault ${this.id} was removed before a request matched it`);
-      if (performance.now() > endMs) throw new Error(`no request matched fault ${this.id} in ${triggerTimeoutMs} ms`);
+      if (monotonicMs() > endMs) throw new Error(`no request matched fault ${this.id} in ${triggerTimeoutMs} ms`);
       await sleep(pollMs);
     }
   }

@@ -1,12 +1,16 @@
 import type { Client } from '../client/client.ts';
 import type { TopicPartition } from '../client/cluster.ts';
+import { NoResponse } from '../client/errors.ts';
+import { wallMs } from '../client/timers.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import type { FaultDirectory, FaultState } from '../faults/fault-directory.ts';
 import { FieldReader } from '../faults/field-reader.ts';
 import { coordinatorPartition, moveLeader } from '../faults/leaders.ts';
 import { expelMember, fenceProducer, forceRebalance } from '../faults/members.ts';
+import { pendingAbort, pendingIsrExpansion } from '../faults/pending-effects.ts';
 import { checkRule } from '../faults/rule.ts';
 import { AddedFault } from './added-fault.ts';
+import { announceAdvance, forgetClock } from './advanced-clocks.ts';
 import type { BrokerClock, ExpelOptions, FaultRule, Faults, MoveOptions } from './fault-types.ts';
 import type { Member } from './member.ts';
 import { connected, everyNodeKnows, waitUntil } from './talk.ts';
@@ -54,17 +58,30 @@ export class ClusterFaults implements Faults, BrokerClock {
   /** To be called before the nodes end, so that rules keep their counts. */
   close(): void {
     this.clear();
+    forgetClock(this.nodes[0]!.clusterId);
     this.isClosed = true;
   }
 
   now(): number {
-    return Date.now() + this.directory.read().offsetMs;
+    return wallMs() + this.directory.read().offsetMs;
   }
 
   async advance(ms: number): Promise<void> {
     const { offsetMs } = this.directory.read();
     const stepMs = argumentsOf({ ms }).integer('ms', 0, maxOffsetMs - offsetMs);
-    await this.apply({ offsetMs: offsetMs + stepMs });
+    const applied = this.apply({ offsetMs: offsetMs + stepMs });
+    announceAdvance(this.nodes[0]!.clusterId, stepMs);
+    const nowMs = this.now();
+    await applied;
+    if (!this.hasMajority) return;
+    // The abort markers may have to wait for a node that is down.
+    const states =
+      this.reachable.length === this.nodes.length ? ['Ongoing', 'PrepareEpochFence', 'PrepareAbort'] : ['Ongoing'];
+    await this.untilAll((client, node) => pendingAbort(client, node, nowMs, states)).catch((error: unknown) => {
+      // The helpers cannot connect to a listener with TLS or SASL, but the clock works there too.
+      if (!(error instanceof NoResponse)) throw error;
+      process.emitWarning(`advance cannot wait for transactions to time out: ${error.message}`);
+    });
   }
 
   async moveLeader(topic: string, partition: number, options: MoveOptions = {}): Promise<number> {
@@ -107,7 +124,7 @@ export class ClusterFaults implements Faults, BrokerClock {
     for (const isLast of [false, true]) {
       await Promise.all(this.nodes.filter((node) => (node.id === id) === isLast).map((node) => node.refreshFaults()));
     }
-    if (2 * this.reachable.length <= this.nodes.length) return;
+    if (!this.hasMajority) return;
     await this.untilAll(async (client, node) => {
       const { brokers } = await client.call(apiKey.Metadata, { topics: [] }, { node });
       return brokers.some((broker) => broker.nodeId === id) ? `node ${node} has not fenced node ${id}` : undefined;
@@ -116,7 +133,19 @@ export class ClusterFaults implements Faults, BrokerClock {
 
   async heal(): Promise<void> {
     await this.apply({ isolated: [] });
-    if (2 * this.reachable.length > this.nodes.length) await everyNodeKnows(this.nodes, []);
+    await this.untilInSync();
+  }
+
+  /** Waits until the reachable nodes know each other, and are in the ISRs of their partitions. */
+  private async untilInSync(): Promise<void> {
+    if (!this.hasMajority) return;
+    await everyNodeKnows(this.reachable, []);
+    const running = this.reachable.map(({ id }) => id);
+    await this.untilAll((client, node) => pendingIsrExpansion(client, node, running));
+  }
+
+  private get hasMajority(): boolean {
+    return 2 * this.reachable.length > this.nodes.length;
   }
 
   /** The nodes that run and are not cut off. Only they have current metadata. */
@@ -135,6 +164,9 @@ export class ClusterFaults implements Faults, BrokerClock {
     const to = new FieldReader(options, 'a move', ['to']).optionalInteger('to', 1);
     await using client = await this.connect();
     const { topic, partition } = await find(client);
+    // A node that was just started is still catching up.
+    const running = this.reachable.map(({ id }) => id);
+    if (this.hasMajority) await this.untilAll((own, node) => pendingIsrExpansion(own, node, running, topic));
     const leader = await moveLeader(client, { topic, partition }, to);
     await this.untilAll(async (own, node) => {
       const { topics } = await own.call(apiKey.Metadata, { topics: [{ name: topic }] }, { node });

@@ -69,7 +69,7 @@ export interface BrokerClock {
   now(): number;
   /**
    * Lets delayed records, retries, share locks, retention and transaction timeouts come due. Sessions of clients do not
-   * expire. Resolves when all running nodes have the new time.
+   * expire. Resolves when that has happened.
    */
   advance(ms: number): Promise<void>;
 }

@@ -88,7 +88,7 @@ export class EmbeddedCluster implements Broker {
   }
 
   produce(topic: string, records: readonly (NewRecord | string)[]): Promise<void> {
-    return produce(this.bootstrap, topic, records);
+    return produce(this.bootstrap, topic, records, this.clock.now());
   }
 
   read(topic: string, options?: ReadOptions & { readonly as?: 'text' }): Promise<StoredRecord[]>;

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { clearTimeout, setTimeout } from '../client/timers.ts';
 import type { EmbeddedOrder, EmbeddedReport } from '../engine/base/embedded.ts';
 import { nodeProgram } from './installation.ts';
 

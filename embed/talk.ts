@@ -1,8 +1,10 @@
 /** What a test wants to know of a cluster and to tell it, over the public protocol. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
+import { type AnyGroup, describeAnyGroup } from '../client/any-group.ts';
 import { type Client, connect } from '../client/client.ts';
 import { KafkaError } from '../client/errors.ts';
 import type { ReadRecord } from '../client/read-records.ts';
+import { monotonicMs, sleep } from '../client/timers.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import { helperClientId } from '../faults/helper-client.ts';
@@ -30,11 +32,11 @@ export async function waitUntil(
   what: () => Promise<string | undefined>,
   { timeoutMs = defaultTimeoutMs }: WaitOptions,
 ) {
-  const endMs = performance.now() + timeoutMs;
+  const endMs = monotonicMs() + timeoutMs;
   for (;;) {
     const missing = await what();
     if (missing === undefined) return;
-    if (performance.now() > endMs) throw new Error(`after ${timeoutMs} ms ${missing}`);
+    if (monotonicMs() > endMs) throw new Error(`after ${timeoutMs} ms ${missing}`);
     await sleep(lookAgainMs);
   }
 }
@@ -89,14 +91,23 @@ export async function everyNodeKnows(nodes: readonly ClusterNode[], topics: read
   );
 }
 
-export async function produce(address: string, topic: string, records: readonly (NewRecord | string)[]): Promise<void> {
+export async function produce(
+  address: string,
+  topic: string,
+  records: readonly (NewRecord | string)[],
+  nowMs: number,
+): Promise<void> {
   await using client = await connected(address);
   await using producer = client.producer();
   await Promise.all(
     records.map((record) => {
-      const { headers = {}, ...rest } = typeof record === 'string' ? { value: record } : record;
+      const {
+        headers = {},
+        timestampMs = nowMs,
+        ...rest
+      }: NewRecord = typeof record === 'string' ? { value: record } : record;
       const pairs = Object.entries(headers).map(([key, value]) => ({ key, value }));
-      return producer.send({ topic, ...rest, headers: pairs });
+      return producer.send({ topic, ...rest, timestampMs, headers: pairs });
     }),
   );
 }
@@ -108,7 +119,7 @@ export async function readTopic(
 ): Promise<StoredRecord<string | Uint8Array>[]> {
   const { as = 'text', committed = false, count = 0, timeoutMs = defaultTimeoutMs } = options;
   const isolation = committed ? 'read_committed' : 'read_uncommitted';
-  const endMs = performance.now() + timeoutMs;
+  const endMs = monotonicMs() + timeoutMs;
   await using client = await connected(address);
   const partitions = await partitionsOf(client, topic, options.partition);
   const ends = await client.admin.offsets(
@@ -128,7 +139,7 @@ export async function readTopic(
     );
   };
   while (!isAtEnd() || found.length < count) {
-    if (performance.now() > endMs) {
+    if (monotonicMs() > endMs) {
       throw new Error(
         `after ${timeoutMs} ms ${found.length} records of topic ${topic} were read, not ${count || 'all'}`,
       );
@@ -161,13 +172,19 @@ export async function groupIsStable(address: string, group: string, options: Gro
   const { members = 1 } = options;
   await using client = await connected(address);
   await waitUntil(async () => {
-    const found = await client.admin.group(group).catch((error: unknown) => {
+    const found = await describeAnyGroup(client, group).catch((error: unknown) => {
       // A group exists from its first member on.
       if (error instanceof KafkaError && error.code === errorCode.GROUP_ID_NOT_FOUND) return undefined;
       throw error;
     });
     if (found === undefined) return `there is no group ${group}`;
-    const isStable = found.groupState === 'Stable' && found.members.length >= members;
-    return isStable ? undefined : `group ${group} is ${found.groupState}, with ${found.members.length} members`;
+    const isStable = found.state === 'Stable' && found.members.length >= members;
+    if (!isStable) return `group ${group} is ${found.state}, with ${found.members.length} members`;
+    return lacksAssignment(found) ? `a member of group ${group} has no assignment` : undefined;
   }, options);
+}
+
+/** A share group is stable as soon as it has members. */
+function lacksAssignment({ type, members }: AnyGroup): boolean {
+  return type === 'share' && members.some(({ assignment }) => assignment.length === 0);
 }

@@ -1,9 +1,10 @@
 /** Disturbs groups and transactional producers, through the public protocol. */
+
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type AnyGroup, describeAnyGroup } from '../client/any-group.ts';
 import type { Client } from '../client/client.ts';
 import { KafkaError, refuseError } from '../client/errors.ts';
+import { monotonicMs, sleep } from '../client/timers.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import { describeTransaction, terminateTransaction } from '../operations/transactions/coordinated.ts';
@@ -132,9 +133,9 @@ async function visitConsumerGroup(client: Client, groupId: string): Promise<void
 }
 
 async function poll(isDone: () => Promise<boolean>, failure: string): Promise<void> {
-  const endMs = performance.now() + timeoutMs;
+  const endMs = monotonicMs() + timeoutMs;
   while (!(await isDone())) {
-    if (performance.now() > endMs) throw new Error(`${failure} within ${timeoutMs} ms`);
+    if (monotonicMs() > endMs) throw new Error(`${failure} within ${timeoutMs} ms`);
     await sleep(pollMs);
   }
 }

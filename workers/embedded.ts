@@ -49,10 +49,8 @@ let controllerPort: HeldPort | undefined;
 
 process.on('message', (order: EmbeddedOrder) => {
   if (order.kind === 'stop') stop();
-  else if (order.kind === 'refreshFaults') {
-    faults?.refresh();
-    report({ kind: 'faultsRefreshed' });
-  } else (order.kind === 'hold' ? hold() : start(order)).catch(refuse);
+  else if (order.kind === 'refreshFaults') void refreshFaults();
+  else (order.kind === 'hold' ? hold() : start(order)).catch(refuse);
 });
 process.on('disconnect', () => {
   faults?.directory.remove();
@@ -63,6 +61,13 @@ process.on('disconnect', () => {
     process.exit(exitStatus.ok);
   }
 });
+
+async function refreshFaults(): Promise<void> {
+  if ((await faults?.refresh()) === false) {
+    process.stderr.write('millrace: the clock was advanced, but some work that came due is still pending\n');
+  }
+  report({ kind: 'faultsRefreshed' });
+}
 
 async function hold(): Promise<void> {
   controllerPort = await holdPort('127.0.0.1', await supportsReusePort());

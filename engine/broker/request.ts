@@ -34,6 +34,8 @@ export interface ExchangePort {
   abort(reason: string): void;
   /** Absent where another part of the node throttles the client. */
   throttle?(forMs: number): void;
+  /** Only in test brokers: the error code with which a partition rejects the batch of this Produce request, or 0. */
+  readonly injectedError?: ((topic: string, partition: number) => number) | undefined;
   releaseRequest(): void;
 }
 

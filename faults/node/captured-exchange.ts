@@ -12,6 +12,7 @@ export class CapturedExchange implements ExchangePort {
   readonly takesFiles = false;
   overlapsKey = -1;
   isOfReplica = false;
+  injectedError: ExchangePort['injectedError'];
   private readonly outer: ExchangePort;
   private readonly onResponse: (frame: Uint8Array) => void;
 

@@ -1,11 +1,13 @@
 /** Makes the response in which the parts of a request that a rule matches have an error, and the others are served. */
-import { errorMessage } from '../../engine/protocol/errors.ts';
+import { errorCode as errorCodes, errorMessage } from '../../engine/protocol/errors.ts';
 import { type Fields, type ItemizedShape, indexOf, itemized, listIn } from '../api-shapes.ts';
 import type { Matcher } from './matching.ts';
 
 export interface FailurePlan {
   /** What the broker is to serve: the request as it came, a part of it, or nothing. */
   readonly serve: 'all' | Fields | null;
+  /** See `ExchangePort`. */
+  readonly injectedError?: (topic: string, partition: number) => number;
   /** Adds the errors to the response to that; without one it gets an empty object. */
   complete(response: Fields): Fields;
 }
@@ -29,8 +31,16 @@ export function planFailure(matcher: Matcher, request: Fields, code: number): Fa
   const shape = itemized[api];
   if (shape === undefined) return { serve: null, complete: () => ({ errorCode: code }) };
   const { kept, failed } = split(matcher, shape, request, code);
-  // A fetch session must see the request as the client sent it.
-  if (api === 'Fetch') return { serve: 'all', complete: (response) => replaceFetched(matcher, response, failed) };
+  const complete = (response: Fields): Fields => replacePartitions(matcher, shape, response, failed);
+  // A fetch session must see the request as the client sent it, and this Produce error says that the batch is in the log.
+  if (api === 'Fetch' || (api === 'Produce' && code === errorCodes.NOT_ENOUGH_REPLICAS_AFTER_APPEND))
+    return { serve: 'all', complete };
+  // The partition itself rejects the batch, so that it holds back the producer's later batches until the retry.
+  if (api === 'Produce' && code !== errorCodes.UNKNOWN_SERVER_ERROR) {
+    const injectedError = (topic: string, partition: number) =>
+      matcher.isTopic(topic) && matcher.isPartition(partition) ? code : 0;
+    return { serve: 'all', injectedError, complete };
+  }
   const hasRest = shape.request.some((name) => listIn(kept, name).length > 0);
   return {
     serve: hasRest ? kept : null,
@@ -86,15 +96,19 @@ function merge({ partitions }: ItemizedShape, served: readonly Fields[], failed:
   return [...topics.values()];
 }
 
-function replaceFetched(matcher: Matcher, response: Fields, failed: readonly Fields[]): Fields {
-  if (response.errorCode !== 0) return response;
+function replacePartitions(
+  matcher: Matcher,
+  shape: ItemizedShape,
+  response: Fields,
+  failed: readonly Fields[],
+): Fields {
+  if (response.errorCode) return response;
+  const field = shape.partitions!.response;
   const served = listIn(response, 'responses').flatMap((topic) => {
-    const partitions = listIn(topic, 'partitions').filter(
-      (each) => !matcher.isTopic(topic) || !matcher.isPartition(each),
-    );
-    return partitions.length === 0 ? [] : [{ ...topic, partitions }];
+    const partitions = listIn(topic, field).filter((each) => !matcher.isTopic(topic) || !matcher.isPartition(each));
+    return partitions.length === 0 ? [] : [{ ...topic, [field]: partitions }];
   });
-  return { ...response, responses: merge(itemized.Fetch!, served, failed) };
+  return { ...response, responses: merge(shape, served, failed) };
 }
 
 type Amend = (matcher: Matcher, response: Fields, code: number) => void;

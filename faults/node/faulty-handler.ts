@@ -130,7 +130,7 @@ export class FaultyHandler implements ApiHandler {
       }
     };
     return (request, resume) => {
-      if (plan.serve === 'all') return this.captured(body, finish)(request, resume);
+      if (plan.serve === 'all') return this.captured(body, finish, plan.injectedError)(request, resume);
       if (plan.serve === null) {
         finish(request, new Uint8Array(0));
         return true;
@@ -142,7 +142,11 @@ export class FaultyHandler implements ApiHandler {
   }
 
   /** Serves `body` in place of the request's own, and passes the response to `onResponse`. */
-  private captured(body: Uint8Array, onResponse: (request: Request, frame: Uint8Array) => void): Start {
+  private captured(
+    body: Uint8Array,
+    onResponse: (request: Request, frame: Uint8Array) => void,
+    injectedError?: FailurePlan['injectedError'],
+  ): Start {
     return (request, resume) => {
       const { exchange, peer, api, version, correlationId, clientId } = request;
       const captured = new CapturedExchange(exchange, body, (frame) => {
@@ -152,6 +156,7 @@ export class FaultyHandler implements ApiHandler {
           this.services.fail(request, error);
         }
       });
+      captured.injectedError = injectedError;
       return this.inner.start(new Request(captured, peer, api, version, correlationId, clientId, 0), resume);
     };
   }

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../engine/base/clock.ts';
 import { systemClock } from '../../engine/io/clock.ts';
 import type { Shard } from '../../engine/shard/shard.ts';
@@ -6,6 +7,10 @@ import { FaultDirectory } from '../fault-directory.ts';
 import { AdvancedClock } from './advanced-clock.ts';
 import { CutNetwork } from './cut-network.ts';
 import { FaultyHandler } from './faulty-handler.ts';
+
+/** A delivery cannot be committed while too few replicas are up. */
+const catchUpTimeoutMs = 10_000;
+const pollMs = 2;
 
 /** What makes one node, all of whose shards are on this thread, follow the faults of its test. */
 export class NodeFaults {
@@ -22,7 +27,7 @@ export class NodeFaults {
     this.directory = new FaultDirectory(path);
     this.nodeId = nodeId;
     this.nodeAt = nodeAt;
-    this.refresh();
+    void this.refresh();
   }
 
   /** Sessions and timeouts between nodes run in real time; only the time of day jumps for them. */
@@ -41,12 +46,23 @@ export class NodeFaults {
     this.shards.push(shard);
   }
 
-  /** Applies the clock and the isolation of the test. Rules need no call, because each request reads them. */
-  refresh(): void {
+  /**
+   * Applies the clock and the isolation of the test, and waits for the work that has come due. False: some of it is
+   * still pending. Rules need no call, because each request reads them.
+   */
+  async refresh(): Promise<boolean> {
     const { offsetMs, isolated } = this.directory.read();
     this.isolated = isolated;
     this.network.closeCut();
-    if (this.expiryClock.advanceTo(offsetMs)) for (const shard of this.shards) shard.clockAdvanced();
+    if (!this.expiryClock.advanceTo(offsetMs)) return true;
+    const wallMs = this.expiryClock.wallMs();
+    const deadlineMs = performance.now() + catchUpTimeoutMs;
+    for (const shard of this.shards) shard.clockAdvanced();
+    while (!isolated.includes(this.nodeId) && !this.shards.every((shard) => catchUp(shard, wallMs))) {
+      if (performance.now() > deadlineMs) return false;
+      await sleep(pollMs);
+    }
+    return true;
   }
 
   private isCut(port: number): boolean {
@@ -55,4 +71,13 @@ export class NodeFaults {
     if (peer === this.nodeId) return false;
     return this.isolated.includes(this.nodeId) || (peer !== undefined && this.isolated.includes(peer));
   }
+}
+
+/** Starts the next compaction that is due. True: retention, compaction and delayed records have reached `wallMs`. */
+function catchUp({ maintenance, cleaner, replicas }: Shard, wallMs: number): boolean {
+  cleaner.tick();
+  if (maintenance.isRetentionPending || cleaner.isBusy) return false;
+  return [...replicas.live()].every(
+    ({ delays, role, hasLog }) => delays === null || role !== 'leader' || !hasLog || delays.hasDelivered(wallMs),
+  );
 }

@@ -1,11 +1,12 @@
 /** What the coordinators of transactions say, and what they are told. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import type { TransactionState as DescribedTransaction } from '#engine/protocol/generated/describe-transactions-response.js';
 import type { ListTransactionsRequest } from '#engine/protocol/generated/list-transactions-request.js';
 import type { TransactionState as ListedTransaction } from '#engine/protocol/generated/list-transactions-response.js';
 import type { Client } from '../../client/client.ts';
 import { KafkaError, refuseError } from '../../client/errors.ts';
 import type { ClientSettings } from '../../client/settings.ts';
+import { monotonicMs, sleep } from '../../client/timers.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 
@@ -66,11 +67,11 @@ export async function terminateTransaction(
 ): Promise<void> {
   const request = { transactionalId, transactionTimeoutMs: requestTimeoutMs };
   const options = { coordinatorOf: { transaction: transactionalId }, isRepeatable: true };
-  const endMs = performance.now() + callTimeoutMs;
+  const endMs = monotonicMs() + callTimeoutMs;
   for (;;) {
     const { errorCode: code } = await client.call(apiKey.InitProducerId, request, options);
     // The coordinator responds so while it ends the transaction.
-    if (code !== errorCode.CONCURRENT_TRANSACTIONS || performance.now() + concurrentPauseMs > endMs) {
+    if (code !== errorCode.CONCURRENT_TRANSACTIONS || monotonicMs() + concurrentPauseMs > endMs) {
       refuseError(code, `transactional id ${transactionalId}`);
       return;
     }

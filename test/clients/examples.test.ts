@@ -14,8 +14,8 @@ const examples = join(root, 'examples');
 const runners = [
   { name: 'node-test', result: /pass 1\n/, flags: [] },
   { name: 'faults', result: /pass 10\n/, flags: [] },
-  { name: 'vitest', result: /Tests +2 passed/, flags: ['--testTimeout=600000', '--hookTimeout=600000'] },
-  { name: 'jest', result: /Tests: +1 passed/, flags: ['--testTimeout=600000'] },
+  { name: 'vitest', result: /Tests +3 passed/, flags: ['--testTimeout=600000', '--hookTimeout=600000'] },
+  { name: 'jest', result: /Tests: +2 passed/, flags: ['--testTimeout=600000'] },
 ];
 
 type Manifest = Readonly<Record<'dependencies' | 'devDependencies', Readonly<Record<string, string>> | undefined>>;

@@ -184,7 +184,11 @@ class ServedProduce extends ProduceCall {
       result.topicRow = topicRow;
       result.topicGeneration = topics.generationOf(topicRow);
       const from = view.recordsStart;
-      if (length >= batchHeaderBytes && batchIsTransactional(this.bytes, from)) {
+      const injected = request.exchange.injectedError?.(topics.nameOf(topicRow), view.partition) ?? 0;
+      if (injected !== 0) {
+        this.enter(result, shard, from, length);
+        this.verified(result.entry, -injected, 0);
+      } else if (length >= batchHeaderBytes && batchIsTransactional(this.bytes, from)) {
         this.transactional = added(this.transactional, { result, shard, from, length });
       } else this.enter(result, shard, from, length);
     }

@@ -68,6 +68,11 @@ export class PartitionDelays {
     return this.state.waiting.nextDueMs;
   }
 
+  /** Whether all records that were due at `wallMs` are known to be delivered. */
+  hasDelivered(wallMs: number): boolean {
+    return this.state.nextOffset >= this.target.log.highWatermark && !this.state.waiting.hasDue(wallMs);
+  }
+
   /** Records that wait for their dead-letter topic. */
   get deadCount(): number {
     return this.state.dead.count;

@@ -57,6 +57,11 @@ export class WaitingIndex {
     return this.heapSize > 0 ? this.dueOf(this.heap[0]) : Number.POSITIVE_INFINITY;
   }
 
+  /** Whether a record is due, or is being delivered. This scans all rows. */
+  hasDue(nowMs: number): boolean {
+    return this.nextDueMs <= nowMs || this.statuses.subarray(0, this.rowCount).includes(status.taken);
+  }
+
   /** Adds a record whose offset is above all others. It is not delivered before `release`. */
   add(record: WaitingRecord): void {
     assert(this.rowCount === 0 || record.offset > this.offsetOf(this.rowCount - 1), 'waiting records come in order');

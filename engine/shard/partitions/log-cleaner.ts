@@ -86,6 +86,10 @@ export class LogCleaner {
     this.nextCheckMs = 0;
   }
 
+  get isBusy(): boolean {
+    return this.isChecking || this.cleaning.size > 0;
+  }
+
   tick(): void {
     const { clock, config } = this.options;
     const now = clock.monotonicMs();

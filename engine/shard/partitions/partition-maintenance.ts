@@ -82,6 +82,10 @@ export class PartitionMaintenance {
     return this.unrecovered;
   }
 
+  get isRetentionPending(): boolean {
+    return this.isWalking || this.nextRetentionMs === 0;
+  }
+
   checkRetentionSoon(): void {
     this.nextRetentionMs = 0;
   }

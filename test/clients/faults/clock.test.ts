@@ -1,13 +1,15 @@
 /** `broker.clock.advance` lets hours pass; no test here waits for them. */
+
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { connect } from '../../../client/client.ts';
 import { describeGroup } from '../../../client/groups.ts';
 import { startBroker } from '../../../embed/index.ts';
+import { type Job, openQueue } from '../../../embed/queue.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { describeTransaction } from '../../../operations/transactions/coordinated.ts';
-import { eventually, until } from '../../support/nodes/until.ts';
+import { eventually } from '../../support/nodes/until.ts';
 
 const hourMs = 3_600_000;
 const properties = {
@@ -28,7 +30,7 @@ test('delayed records come due in their order, also after a restart', async () =
   const after = (hours: number) => ({ value: `${hours}`, headers: { 'millrace.deliver-after': `${hours * hourMs}` } });
   await broker.produce('delayed', [after(3), after(1)]);
   await broker.clock.advance(2 * hourMs);
-  assert.deepEqual(await valuesIn('delayed', 1), ['1']);
+  assert.deepEqual(await valuesIn('delayed'), ['1']);
   await broker.node.stop();
   await broker.clock.advance(2 * hourMs);
   await broker.node.start();
@@ -43,9 +45,7 @@ test('retention deletes what has become too old, and nothing younger', async () 
   });
   for (const topic of ['kept', 'gone']) await broker.produce(topic, [{ value: 'a', timestampMs: broker.clock.now() }]);
   await broker.clock.advance(2 * hourMs);
-  await until(
-    async () => (await client.admin.offsets([{ topic: 'gone', partition: 0, at: 'earliest' }]))[0]!.offset === 1,
-  );
+  assert.deepEqual(await valuesIn('gone'), []);
   assert.deepEqual(await valuesIn('kept'), ['a']);
 });
 
@@ -59,7 +59,7 @@ test('a transaction times out', async () => {
   await broker.clock.advance(hourMs / 8);
   assert.equal((await describeTransaction(client, 'slow')).transactionState, 'Ongoing');
   await broker.clock.advance(hourMs / 4);
-  await until(async () => (await describeTransaction(client, 'slow')).transactionState === 'CompleteAbort');
+  assert.equal((await describeTransaction(client, 'slow')).transactionState, 'CompleteAbort');
   await assert.rejects(transaction.commit());
   await producer.disconnect();
 });
@@ -90,4 +90,26 @@ test('a share lock expires, and the sessions of members do not', async () => {
 test('the clock only goes forward', async () => {
   for (const ms of [-1, 0.5, Number.NaN, 1e15])
     await assert.rejects(broker.clock.advance(ms), /^RangeError: ms: an integer/);
+});
+
+test('the helpers and the queue follow the clock, even under fake timers', async (t) => {
+  t.mock.timers.enable();
+  await broker.createTopics(['followed']);
+  await using queue = await openQueue({ brokers: broker.address, topic: 'followed', group: 'followed' });
+  await broker.clock.advance(200 * hourMs);
+  assert.deepEqual(await valuesIn('followed'), []);
+  await queue.add(1);
+  await broker.clock.advance(1000);
+  await broker.produce('followed', ['2']);
+  const records = await broker.read('followed');
+  assert.deepEqual(
+    records.map(({ timestampMs }) => broker.clock.now() - timestampMs < hourMs),
+    [true, true],
+  );
+  const started = Promise.withResolvers<Job>();
+  queue.work((job) => new Promise(() => started.resolve(job)), { closeTimeoutMs: 0, onLost: () => {} });
+  await broker.groupIsStable('followed');
+  const { signal } = await started.promise;
+  await broker.clock.advance(hourMs);
+  assert.ok(signal.aborted);
 });

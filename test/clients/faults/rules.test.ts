@@ -160,3 +160,37 @@ test('waiting for a rule that is removed unused is an error', async () => {
   fault.remove();
   await rejected;
 });
+
+test("after an injected error, a new producer's next batch waits for the retry, as after a real one", async () => {
+  await using client = await clientOf('pipelining');
+  for (const error of ['NOT_LEADER_OR_FOLLOWER', 'NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'] as const) {
+    await createTopic(client, error, 1);
+    using _ = cluster.faults.add({ api: 'Produce', topic: error, times: 1, effect: { error } });
+    const codes: number[] = [];
+    for (const baseSequence of [0, 1, 0, 1]) {
+      const records = testBatch({ producerId: 7n, producerEpoch: 0, baseSequence, timestampMs: Date.now() });
+      const request = {
+        acks: -1,
+        timeoutMs: 30_000,
+        topicData: [{ name: error, partitionData: [{ index: 0, records }] }],
+      };
+      const { responses } = await client.call(apiKey.Produce, request, { node: 1, newestVersion: 12 });
+      codes.push(responses[0]!.partitionResponses[0]!.errorCode);
+    }
+    const second = error.endsWith('AFTER_APPEND') ? 0 : errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    assert.deepEqual(codes, [errorCode[error], second, 0, 0]);
+    assert.equal((await cluster.read(error)).length, 2);
+  }
+});
+
+test('a reader sends the leader epoch, so that it refreshes its metadata after an election', async () => {
+  await using client = await clientOf('reading');
+  await createTopic(client, 'epochs', 1);
+  await cluster.produce('epochs', [{ partition: 0, value: 'a' }]);
+  await client.admin.topic('epochs');
+  for (const to of [2, 1]) await cluster.faults.moveLeader('epochs', 0, { to });
+  using refreshes = cluster.faults.add({ api: 'Metadata', clientId: 'reading', effect: { delayMs: 1 } });
+  await using reader = client.reader({ partitions: [{ topic: 'epochs', partition: 0, from: 0 }] });
+  assert.equal((await reader.read({ maxWaitMs: 60_000 })).length, 1);
+  assert.ok(refreshes.count > 0);
+});

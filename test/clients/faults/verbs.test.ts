@@ -55,6 +55,7 @@ test('a member of a consumer group has to revoke partitions in a rebalance, and 
   const stream = (await consumer.consume({ topics: ['orders'], maxWaitTime: 50 })).resume();
   const described = () => describeAnyGroup(client, 'new');
   const hasAll = async () => (await described()).members[0]?.assignment.length === 4;
+  await cluster.groupIsStable('new');
   await until(hasAll);
   const { epoch } = await described();
   await faults.rebalance('new');
@@ -98,6 +99,7 @@ test('an isolated leader acknowledges nothing, whichever node it is, and truncat
     expected.push(`without ${id}`);
     await cluster.produce('cut', [`without ${id}`]);
     await faults.heal();
+    assert.ok((await client.admin.topic('cut')).partitions[0]!.inSyncReplicas.includes(id));
   }
   assert.deepEqual(
     (await cluster.read('cut')).map(({ value }) => value),

@@ -1,0 +1,18 @@
+import { startBroker } from 'millrace';
+import { openQueue } from 'millrace/queue';
+import { expect, test, vi } from 'vitest';
+
+test('a delayed job runs when the clock of the broker reaches it', async () => {
+  vi.useFakeTimers();
+  const broker = await startBroker({ topics: { reminders: { configs: { 'millrace.delayed.delivery': true } } } });
+  const queue = await openQueue({ brokers: broker.address, topic: 'reminders', group: 'callers' });
+  try {
+    await queue.add('call back', { delayMs: 86_400_000 });
+    expect(await broker.read('reminders')).toEqual([]);
+    await broker.clock.advance(86_400_000);
+    expect(await new Promise((resolve) => queue.work(({ data }) => resolve(data)))).toBe('call back');
+  } finally {
+    await queue.close();
+    await broker.stop();
+  }
+});

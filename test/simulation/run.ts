@@ -3,21 +3,32 @@ import { describeFailure, range, runSeeds, withGroups } from './run-seeds.ts';
 import { shrink } from './shrink.ts';
 import type { SimulationResult } from './simulate.ts';
 
-/**
- * `node test/simulation/run.ts --seed N [--verbose] [--without 1,2] [--shrink]`: one seed again, with all that happens,
- * without some of its faults, or down to the faults that it needs to fail. `--seeds from..to`, or `--minutes M [--from
- * N]`: many; with `--first` until one fails. With `--data` the nodes are whole brokers: seeds of their own. With
- * `--groups` only those of them that have consumer groups. From seed 1000001 on, those two have a streams group
- * instead. With `--transactions` producers are transactional: in short scenarios, and with `--data` besides on whole
- * brokers. With `--delays` most records on whole brokers are delayed. With `--shares` a share group works them off.
- * With `--hosts`, alone or beside `--data`, nodes monitor each other's hosts, and these vanish or only seem to. With
- * `--damage`, alone or beside `--groups` or `--transactions`, the files of one replica are removed or truncated. With
- * `--tiered`, alone or beside one of these three, the topic is tiered to a bucket that fails. With `--handoffs`, alone
- * or beside any of these but `--hosts`, brokers hand partitions from shard to shard. With `--mirror`, alone or beside
- * `--handoffs`, the cluster mirrors a topic from a source that has faults of its own.
- */
+const usage = `Usage: node test/simulation/run.ts [options]
+
+Seeds:
+  --seed N                one seed
+  --seeds FROM..TO        a range of seeds
+  --minutes M [--from N]  as many seeds as fit into this time (default: 1)
+  --first                 stop at the first failure
+  --verbose               print everything that happens
+  --without 1,2           omit these faults
+  --shrink                find the faults that a failure needs
+
+Scenarios (default: only the quorum):
+  --data          whole brokers, which have seeds of their own
+  --groups        those of them with consumer groups; from seed 1000001 on, both have a streams group instead
+  --transactions  transactional producers, in short scenarios or with --data
+  --delays        most records are delayed
+  --shares        a share group consumes the records
+  --hosts         hosts fail or seem to; alone or with --data
+  --damage        a replica's files are deleted or truncated; alone or with --groups or --transactions
+  --tiered        the topic is tiered to a faulty bucket; alone or with --damage, --groups or --transactions
+  --handoffs      shards hand off partitions; with any scenario except --hosts
+  --mirror        a topic is mirrored from a faulty source; alone or with --handoffs`;
+
 const { values } = parseArgs({
   options: {
+    help: { type: 'boolean', short: 'h', default: false },
     seed: { type: 'string' },
     seeds: { type: 'string' },
     minutes: { type: 'string', default: '1' },
@@ -38,6 +49,11 @@ const { values } = parseArgs({
     transactions: { type: 'boolean', default: false },
   },
 });
+
+if (values.help) {
+  say(usage);
+  process.exit(0);
+}
 
 function say(line: string): void {
   process.stdout.write(`${line}\n`);

@@ -13,8 +13,8 @@ export function aclKey(acl: AclContent): string {
 }
 
 /** Null if the cluster has no authorizer. Throws KafkaError. */
-export async function describeAcls(client: Client): Promise<AclContent[] | null> {
-  const all = { resourceTypeFilter: aclAny, patternTypeFilter: aclAny, operation: aclAny, permissionType: aclAny };
+export async function describeAcls(client: Client, resourceTypeFilter: number = aclAny): Promise<AclContent[] | null> {
+  const all = { resourceTypeFilter, patternTypeFilter: aclAny, operation: aclAny, permissionType: aclAny };
   const names = { resourceNameFilter: null, principalFilter: null, hostFilter: null };
   const response = await client.call(apiKey.DescribeAcls, { ...all, ...names }, { controller: true });
   if (response.errorCode === errorCode.SECURITY_DISABLED) return null;

@@ -9,6 +9,7 @@ import { type DeletedRecords, deleteRecords, type PartitionOffset } from './dele
 import { type DescribedProducers, describeProducers, describeProducersOn } from './describe-producers.ts';
 import { KafkaError, refuseError } from './errors.ts';
 import { type FoundOffset, type IsolationLevel, listOffsets, type OffsetRequest } from './list-offsets.ts';
+import { type Listing, listingOf } from './listing.ts';
 
 export interface NewTopic {
   readonly name: string;
@@ -52,13 +53,22 @@ export class Admin {
     return [...(await this.cluster.readNodes())];
   }
 
-  /** Names of all topics, internal ones too. */
+  /** Topics with their partitions, by name; internal ones too. */
+  async listTopics(): Promise<Listing<KnownTopic>> {
+    return listingOf(this.client, 'Topic', await this.allTopics());
+  }
+
+  async listGroups(): Promise<Listing<ListedGroup>> {
+    return listingOf(this.client, 'Group', await this.groups());
+  }
+
+  /** The names of `listTopics`, without its gaps. */
   async topics(): Promise<string[]> {
     const { topics } = await this.cluster.readMetadata(null);
     return topics.flatMap(({ name }) => name ?? []).sort();
   }
 
-  /** All topics with their partitions, by name; internal ones too. */
+  /** `listTopics` without its gaps. */
   async allTopics(): Promise<KnownTopic[]> {
     const names = await this.topics();
     return names.flatMap((name) => this.cluster.lastKnown(name) ?? []);
@@ -109,7 +119,7 @@ export class Admin {
     return allOrError(describeProducers(this.cluster, partitions));
   }
 
-  /** Groups of all coordinators. It waits for those that are loading. */
+  /** `listGroups` without its gaps. It waits for coordinators that are loading. */
   async groups(): Promise<ListedGroup[]> {
     const nodes = await this.cluster.readNodes();
     const groupsOf = async (node: number): Promise<readonly ListedGroup[]> => {

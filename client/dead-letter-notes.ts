@@ -49,7 +49,7 @@ export class ReplayNotes {
 
   static async read(client: Client, topic: KnownTopic, sources: LetterSources): Promise<ReplayNotes> {
     const notes = new ReplayNotes(topic, sources);
-    const topics = await client.admin.allTopics();
+    const topics = (await client.admin.listTopics()).visible;
     if (!topics.some(({ name }) => name === replaysTopic)) return notes;
     const otherIds = new Set<string>(topics.map(({ id }) => id).filter((id) => id !== topic.id));
     const latest = new Map<string, { readonly replayedMs: number; readonly isOld: boolean }>();

@@ -230,7 +230,7 @@ async function beginWriting(client: Client): Promise<TransactionWriter> {
 
 async function makeReplaysTopic(client: Client): Promise<void> {
   const { admin } = client;
-  if ((await admin.topics()).includes(replaysTopic)) return;
+  if ((await admin.listTopics()).visible.some(({ name }) => name === replaysTopic)) return;
   const replicationFactor = Math.min(3, (await admin.nodes()).length);
   try {
     const configs = { 'cleanup.policy': 'compact' };

@@ -60,7 +60,7 @@ const isEnabling = ({ name, value }: { name: string; value: string | null }) => 
 
 /** The topics that take dead letters. */
 export async function deadLetterTopics(client: Client): Promise<DeadLetterTopics> {
-  const all = (await client.admin.allTopics()).filter(({ isInternal }) => !isInternal);
+  const all = (await client.admin.listTopics()).visible.filter(({ isInternal }) => !isInternal);
   const resources = all.map(({ name }) => {
     return { resourceType: resourceType.topic, resourceName: name, configurationKeys: [enableKey] };
   });

@@ -3,6 +3,7 @@ import { useContext } from 'preact/hooks';
 import { served } from './addresses.ts';
 import { ask } from './api.ts';
 import { useAction } from './data.ts';
+import { type AclOperation, useDenial } from './page-access.tsx';
 import { Problem } from './parts.tsx';
 
 export interface Caller {
@@ -17,9 +18,17 @@ export interface Caller {
 export const anybody: Caller = { name: null, mayChange: true, logsOut: null };
 export const CallerContext = createContext(anybody);
 
-/** What only callers see who may change something. */
-export function Changes({ children }: { readonly children: ComponentChildren }) {
-  return useContext(CallerContext).mayChange ? children : null;
+/** Controls that change something. Read-only callers do not see them, and they are disabled without the ACL in `needs`. */
+export function Changes({ needs, children }: { readonly needs?: AclOperation; readonly children: ComponentChildren }) {
+  const denial = useDenial(needs);
+  if (!useContext(CallerContext).mayChange) return null;
+  if (denial === undefined) return children;
+  return (
+    <fieldset class="denied" disabled title={denial}>
+      <p class="soft">{denial}</p>
+      {children}
+    </fieldset>
+  );
 }
 
 /** Hides the `Changes` within it if `isReadOnly`. */

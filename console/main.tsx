@@ -4,6 +4,7 @@ import { Confirmations } from './agreement.tsx';
 import { ask } from './api.ts';
 import { anybody, type Caller, CallerContext, User } from './caller.tsx';
 import { useData } from './data.ts';
+import { PageAccess } from './page-access.tsx';
 import { AccessPage } from './pages/access/page.tsx';
 import { BrokerPage } from './pages/broker.tsx';
 import { BackupsPage } from './pages/cluster/backups.tsx';
@@ -97,7 +98,11 @@ function App() {
         ))}
         <User />
       </nav>
-      <main>{pageOf(current, name, part)}</main>
+      <main>
+        <PageAccess key={`${current}/${name}`} place={place}>
+          {pageOf(current, name, part)}
+        </PageAccess>
+      </main>
       <Confirmations />
     </CallerContext.Provider>
   );

@@ -34,7 +34,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const parsed = parseOptionProgram(program, parameters);
   const isAsked = filterOf(parsed);
   await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), { stderr });
-  const groups = (await client.admin.groups()).map(groupOf).filter(isAsked);
+  const groups = (await client.admin.listGroups()).visible.map(groupOf).filter(isAsked);
   const width = columnWidth(
     groups.map(({ id }) => id),
     20,

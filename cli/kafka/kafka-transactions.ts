@@ -1,5 +1,6 @@
 /** `bin/kafka-transactions.sh`: looks at transactions and their producers, and ends transactions that hang. */
 
+import type { Writable } from 'node:stream';
 import type { Client } from '../../client/client.ts';
 import type { KafkaError } from '../../client/errors.ts';
 import { defaultSettings } from '../../client/settings.ts';
@@ -90,13 +91,15 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const asksForVersion = parameters.length === 1 && parameters[0] === '-v';
   const { command, arguments: given } = parseProgram(program, asksForVersion ? ['--version'] : parameters);
   const work = prepare[command](given);
-  const text = await withClient(serversOf(given), given.value('command-config'), { stderr }, work);
+  const text = await withClient(serversOf(given), given.value('command-config'), { stderr }, (client) =>
+    work(client, stderr),
+  );
   if (text !== undefined) stdout.write(`${text}\n`);
   return 0;
 };
 
 /** What is done once a broker responds, and then the text to show. */
-type Work = (client: Client) => Promise<string | undefined>;
+type Work = (client: Client, stderr: Writable) => Promise<string | undefined>;
 
 /** Each throws CommandError for arguments that make no sense, before anything is asked. */
 const prepare: Readonly<Record<Name, (given: Arguments) => Work>> = {
@@ -121,7 +124,7 @@ const prepare: Readonly<Record<Name, (given: Arguments) => Work>> = {
   },
   'find-hanging'(given) {
     const search = parseSearch(given);
-    return (client) => hangingText(client, search);
+    return (client, stderr) => hangingText(client, search, stderr);
   },
   forceTerminateTransaction(given) {
     const id = given.value('transactionalId')!;
@@ -143,7 +146,7 @@ function partitionOf(given: Arguments) {
 }
 
 async function listText(client: Client, filters: Parameters<typeof listTransactions>[1]): Promise<string> {
-  const listed = await explain('Failed to list transactions', listTransactions(client, filters));
+  const { visible: listed } = await explain('Failed to list transactions', listTransactions(client, filters));
   return tableText(
     ['TransactionalId', 'Coordinator', 'ProducerId', 'TransactionState'],
     listed.map((each) => [each.transactionalId, each.coordinator, each.producerId, each.transactionState]),
@@ -191,8 +194,11 @@ async function producersText(client: Client, at: ReturnType<typeof partitionOf>,
   return tableText([...headers, 'CurrentTransactionStartOffset'], rows);
 }
 
-async function hangingText(client: Client, search: Search): Promise<string> {
-  const rows = (await findHanging(client, search)).map(({ producer, ...at }) => [
+async function hangingText(client: Client, search: Search, stderr: Writable): Promise<string> {
+  const hanging = await findHanging(client, search);
+  for (const doubt of new Set(hanging.flatMap(({ doubts }) => doubts)))
+    stderr.write(`Warning: these transactions may be live, and aborting a live one breaks its atomicity. ${doubt}\n`);
+  const rows = hanging.map(({ producer, ...at }) => [
     at.topic,
     at.partition,
     producer.producerId,

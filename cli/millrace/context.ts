@@ -50,6 +50,11 @@ export class Context {
     else for (const line of tableLines(rows)) this.say(line);
   }
 
+  /** Says on standard error why a list may be incomplete. */
+  reportGaps(gaps: readonly string[]): void {
+    for (const gap of gaps) this.streams.stderr.write(`Note: ${gap}\n`);
+  }
+
   private async connect({ server, wait, commandConfig }: CommonOptions): Promise<Client> {
     const { stderr } = this.streams;
     const settings = { clientId: 'millrace-cli', stderr, waitMs: waitMsFor(wait, stderr) };

@@ -2,7 +2,8 @@ import { path } from '../addresses.ts';
 import { ask } from '../api.ts';
 import { Chart } from '../chart.tsx';
 import { useData } from '../data.ts';
-import { Card, Facts, Loading, Problem } from '../parts.tsx';
+import { useIsComplete } from '../page-access.tsx';
+import { Card, Facts, Loading, Problem, Tag } from '../parts.tsx';
 import { Table } from '../table.tsx';
 import { bytes, count, duration } from '../texts.ts';
 
@@ -17,6 +18,7 @@ interface Overview {
     readonly leads: number;
     readonly replicas: number;
   }[];
+  readonly downNodes: Overview['nodes'];
   readonly quorum: readonly { readonly id: number; readonly role: string; readonly lag: number }[];
   readonly isQuorumDenied?: true;
   readonly topics: number;
@@ -51,35 +53,43 @@ export function OverviewPage() {
 }
 
 function Health({ overview }: { readonly overview: Overview }) {
-  const { nodes, quorum, topics, partitions, outOfSync, leaderless, clusterId, version } = overview;
+  const isComplete = useIsComplete();
+  const { nodes, downNodes, quorum, topics, partitions, outOfSync, leaderless, clusterId, version } = overview;
+  const atLeast = (visible: number): string =>
+    isComplete ? count(visible) : visible === 0 ? '?' : `≥ ${count(visible)}`;
   const isWell = outOfSync === 0 && leaderless === 0;
   return (
     <>
       <Facts
         facts={{
-          Partitions: (
-            <span class={isWell ? 'good' : 'bad'}>
-              {isWell ? 'all healthy' : `${count(leaderless + outOfSync)} unhealthy`}
-            </span>
+          Partitions: isWell ? (
+            <span class={isComplete ? 'good' : 'soft'}>{isComplete ? 'all healthy' : 'unknown'}</span>
+          ) : (
+            <span class="bad">{atLeast(leaderless + outOfSync)} unhealthy</span>
           ),
-          Offline: leaderless === 0 ? 0 : <a href="#/elections">{count(leaderless)}</a>,
-          'Under-replicated': count(outOfSync),
-          'Topics · partitions': `${count(topics)} · ${count(partitions)}`,
+          ...(downNodes.length > 0 && { Brokers: <span class="bad">{downNodes.length} down</span> }),
+          Offline: leaderless === 0 ? atLeast(0) : <a href="#/elections">{atLeast(leaderless)}</a>,
+          'Under-replicated': atLeast(outOfSync),
+          'Topics · partitions': `${atLeast(topics)} · ${atLeast(partitions)}`,
         }}
       />
       <Card title="Brokers">
         <Table
           heads={['Node', 'Address', 'Rack', 'Controller', '#Leaders', '#Replicas']}
-          rows={nodes.map(({ id, address, rack, controller, leads, replicas }) => [
-            <a href={`#${path`/brokers/${id}`}`} aria-label={`Settings of broker ${id}`}>
-              {id}
-            </a>,
-            address,
-            rack ?? '',
-            controller === null ? '' : <span class="tag">{controller}</span>,
-            count(leads),
-            count(replicas),
-          ])}
+          rows={[...nodes, ...downNodes]
+            .sort((a, b) => a.id - b.id)
+            .map(({ id, address, rack, controller, leads, replicas }) => [
+              <a href={`#${path`/brokers/${id}`}`} aria-label={`Settings of broker ${id}`}>
+                {id}
+              </a>,
+              <>
+                {address} {downNodes.some((each) => each.id === id) && <Tag kind="bad">down</Tag>}
+              </>,
+              rack ?? '',
+              controller === null ? '' : <span class="tag">{controller}</span>,
+              atLeast(leads),
+              atLeast(replicas),
+            ])}
           empty="No broker is responding."
         />
       </Card>

@@ -62,7 +62,7 @@ export function Settings({ warning = '', ...resource }: Resource & { readonly wa
         <Value name={name} value={config.isSensitive ? 'hidden' : config.value} />
       ),
       <Tag kind={source === own ? 'good' : 'plain'}>{sources[source] ?? source}</Tag>,
-      <Changes>
+      <Changes needs="AlterConfigs">
         <div class="actions">
           {source === own && (
             <button type="button" disabled={isBusy} onClick={() => change(name, null)} aria-label={`Reset ${name}`}>
@@ -97,7 +97,7 @@ export function Settings({ warning = '', ...resource }: Resource & { readonly wa
           </div>
         )}
       </Loaded>
-      <Changes>{data.value !== undefined && <OtherSetting set={change} />}</Changes>
+      <Changes needs="AlterConfigs">{data.value !== undefined && <OtherSetting set={change} />}</Changes>
     </Card>
   );
 }

@@ -3,6 +3,7 @@ import { ask, restRoot } from '../api.ts';
 import { Changes } from '../caller.tsx';
 import { useAction, useData } from '../data.ts';
 import { fieldOf, onSubmit } from '../forms.ts';
+import { useIsComplete } from '../page-access.tsx';
 import { Card, NameLink, Problem, Tag } from '../parts.tsx';
 import { type Column, List } from '../table.tsx';
 import { bytes, count, tieredSize } from '../texts.ts';
@@ -24,6 +25,7 @@ interface Contents {
 }
 
 export function TopicsPage() {
+  const isComplete = useIsComplete();
   const { value, problem, reload } = useData(() => ask<readonly Topic[]>('/console/api/topics?sizes=false'), []);
   // It takes longer, so the names are shown first.
   const contents = useData(
@@ -44,7 +46,7 @@ export function TopicsPage() {
           columns={columns}
           rows={value?.filter(({ isInternal }) => !isInternal)}
           textOf={({ name }) => name}
-          empty="No topics yet."
+          empty={isComplete ? 'No topics yet.' : 'No topics are visible.'}
         >
           <label class="check">
             <input

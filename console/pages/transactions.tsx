@@ -4,6 +4,7 @@ import { ask } from '../api.ts';
 import { Changes } from '../caller.tsx';
 import { useAction, useData } from '../data.ts';
 import { fieldOf, onSubmit } from '../forms.ts';
+import { useIsComplete } from '../page-access.tsx';
 import { Card, Done, Heading, LeftOut, Loaded, Problem, Tag, Time } from '../parts.tsx';
 import { Table } from '../table.tsx';
 import { count } from '../texts.ts';
@@ -28,6 +29,7 @@ interface Hanging {
 interface Search {
   readonly minutes: string;
   readonly transactions: readonly Hanging[];
+  readonly undeterminedPartitions: readonly string[];
   readonly deniedTopics: readonly string[];
   readonly unavailablePartitions: readonly string[];
 }
@@ -59,6 +61,7 @@ function AbortButton({ isBusy, abort }: { readonly isBusy: boolean; readonly abo
 }
 
 function OpenTransactions() {
+  const isComplete = useIsComplete();
   const data = useData(() => ask<readonly Transaction[]>(address), [], 5000);
   const [problem, run, isBusy] = useAction();
   const abort = ({ id, startedAtMs }: Transaction) =>
@@ -87,7 +90,7 @@ function OpenTransactions() {
           <Table
             heads={['Transactional id', 'State', 'Coordinator', 'Since', 'Partitions', '']}
             rows={all.map(rowOf)}
-            empty="No transaction is open."
+            empty={isComplete ? 'No transaction is open.' : 'No open transaction is visible.'}
           />
         )}
       </Loaded>
@@ -99,12 +102,7 @@ function agreedToAbort({ topic, partition, startOffset }: Hanging): Promise<bool
   return agreed({
     title: `Abort the transaction at offset ${startOffset} of ${topic}-${partition}?`,
     action: 'Abort it',
-    children: (
-      <p>
-        Its records in this partition are discarded, and consumers continue after them. A transaction also appears to
-        hang if you are not authorized to describe its transactional id.
-      </p>
-    ),
+    children: <p>Its records in this partition are discarded, and consumers continue after them.</p>,
   });
 }
 
@@ -134,7 +132,9 @@ function HangingTransactions() {
     each.producerId,
     count(each.startOffset),
     <Time ms={each.lastWriteMs} />,
-    <AbortButton isBusy={isBusy} abort={() => abort(each)} />,
+    <Changes needs="Alter">
+      <AbortButton isBusy={isBusy} abort={() => abort(each)} />
+    </Changes>,
   ];
   return (
     <Card title="Hanging transactions">
@@ -161,6 +161,10 @@ function HangingTransactions() {
           empty="No hanging transaction was found."
         />
       )}
+      <LeftOut
+        reason="Idle transactions that may be live, because you cannot see all transactions"
+        names={search?.undeterminedPartitions}
+      />
       <LeftOut reason="Not searched, because you are not authorized to read them" names={search?.deniedTopics} />
       <LeftOut reason="Not searched, because they are offline" names={search?.unavailablePartitions} />
     </Card>

@@ -82,7 +82,12 @@ export class TopicQueue<Data> implements JobQueue<Data> {
   static async open<Data>(client: Client, options: JobQueueOptions<Data>): Promise<TopicQueue<Data>> {
     const { topic } = options;
     if ((await client.admin.findTopic(topic)) === null) {
-      throw new RangeError(`topic: there is no topic ${topic}${didYouMean(topic, await client.admin.topics())}`);
+      throw new RangeError(
+        `topic: there is no topic ${topic}${didYouMean(
+          topic,
+          (await client.admin.listTopics()).visible.map(({ name }) => name),
+        )}`,
+      );
     }
     const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
     return new TopicQueue(client, options, clusterId ?? '');

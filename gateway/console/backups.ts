@@ -3,6 +3,7 @@ import { type ObjectStore, StoreError } from '../../engine/base/object-store.ts'
 import { StoreSettingsError } from '../../engine/buckets/store-settings.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { BackupDestination } from '../../operations/backup/destination.ts';
+import { EncryptedBackup } from '../../operations/backup/documents.ts';
 import { inParallel } from '../../operations/backup/in-parallel.ts';
 import type { Manifest } from '../../operations/backup/manifest.ts';
 import { sumOf } from '../../operations/balance/model.ts';
@@ -90,17 +91,29 @@ class BackupList {
     const ids = all.slice(-maxListed).reverse();
     const known = new Map<string, object>();
     const unreadable: string[] = [];
+    const encrypted = new Set<string>();
     await inParallel(ids, manifestsAtOnce, async (id) => {
       try {
         known.set(id, this.known.get(id) ?? summaryOf(await destination.manifest(id)));
       } catch (error) {
         if (!(error instanceof CommandError)) throw error;
-        unreadable.push(error.message);
+        if (error instanceof EncryptedBackup) encrypted.add(id);
+        else unreadable.push(error.message);
       }
     });
     this.known = known;
-    return { count: all.length, backups: ids.flatMap((id) => known.get(id) ?? []), unreadable };
+    return {
+      count: all.length,
+      backups: ids.flatMap((id) => known.get(id) ?? []),
+      encrypted: ids.filter((id) => encrypted.has(id)).map((id) => ({ id, takenAtMs: timeOf(id) })),
+      unreadable,
+    };
   }
+}
+
+/** An id begins with its time, as in `20260101T120000000Z`. */
+function timeOf(id: string): number {
+  return Date.parse(id.replace(/^(.{4})(..)(..)T(..)(..)(..)(...)Z.*/, '$1-$2-$3T$4:$5:$6.$7Z'));
 }
 
 function summaryOf({ id, clusterId, takenAtMs, selection, topics, addedBytes, warnings }: Manifest): object {

@@ -3,6 +3,7 @@ import { isError } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { refuseError } from '../../client/errors.ts';
 import { loadRates, readLoad } from '../../client/load.ts';
+import { registeredBrokers } from '../../client/registered-brokers.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode, errorMessage } from '../../engine/protocol/errors.ts';
 import { sumOf } from '../../operations/balance/model.ts';
@@ -104,13 +105,16 @@ async function delayedRecords(client: Client): Promise<object> {
     const isReported = load?.shards.every((shard) => shard === null || shard.delayed !== undefined) ?? false;
     return { delayed: isReported ? load!.shards.flatMap((shard) => shard?.delayed ?? []) : null };
   });
-  const visible = new Set(await client.admin.topics());
+  const visible = new Set((await client.admin.listTopics()).visible.map(({ name }) => name));
+  const down = (await registeredBrokers(client)).brokers
+    .filter(({ isFenced }) => isFenced)
+    .map(({ brokerId }) => brokerId);
   const all = reports.flatMap((each) => ('delayed' in each ? (each.delayed ?? []) : []));
   const partitions = all.filter(({ topic }) => visible.has(topic));
   return {
     partitions,
     hiddenPartitions: all.length - partitions.length,
     unsupportedBrokers: reports.filter((each) => 'delayed' in each && each.delayed === null).map(({ id }) => id),
-    unavailableBrokers: reports.filter((each) => 'problem' in each).map(({ id }) => id),
+    unavailableBrokers: [...new Set([...reports.filter((each) => 'problem' in each).map(({ id }) => id), ...down])],
   };
 }

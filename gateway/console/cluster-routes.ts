@@ -1,11 +1,10 @@
 import type { Client } from '../../client/client.ts';
-import { refuseError } from '../../client/errors.ts';
+import { mayDescribeCluster } from '../../client/permitted.ts';
 import { describeMembers } from '../../client/quorum.ts';
 import { listReassignments } from '../../client/reassignments.ts';
+import { registeredBrokers } from '../../client/registered-brokers.ts';
 import { countUnderReplicated } from '../../client/under-replicated.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { Route } from '../http/route.ts';
-import { mayDescribeCluster } from '../shared/permitted.ts';
 import { clientAllowedTo } from './cluster-access.ts';
 import type { ConsoleServices } from './services.ts';
 import { replicaSizes } from './sizes.ts';
@@ -44,25 +43,29 @@ export function clusterRoutes({ client, traffic, version }: ConsoleServices): Ro
 }
 
 async function overview(client: Client): Promise<object> {
-  const cluster = await client.call(apiKey.DescribeCluster, {});
-  refuseError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
+  const cluster = await registeredBrokers(client);
   const isQuorumDenied = !(await mayDescribeCluster(client));
-  const [quorum, topics] = await Promise.all([
+  const [quorum, { visible: topics }] = await Promise.all([
     isQuorumDenied ? [] : describeMembers((key, request) => client.call(key, request)),
-    client.admin.allTopics(),
+    client.admin.listTopics(),
   ]);
   const partitions = topics.flatMap((topic) => topic.partitions);
   const roles = new Map(quorum.map(({ id, role }) => [id, role]));
+  const nodes = (areFenced: boolean) =>
+    cluster.brokers
+      .filter(({ isFenced }) => isFenced === areFenced)
+      .map(({ brokerId, host, port, rack }) => ({
+        id: brokerId,
+        address: `${host}:${port}`,
+        rack,
+        controller: roles.get(brokerId) ?? null,
+        leads: partitions.filter(({ leader }) => leader === brokerId).length,
+        replicas: partitions.filter(({ replicas }) => replicas.some((each) => each === brokerId)).length,
+      }));
   return {
     clusterId: cluster.clusterId,
-    nodes: cluster.brokers.map(({ brokerId, host, port, rack }) => ({
-      id: brokerId,
-      address: `${host}:${port}`,
-      rack,
-      controller: roles.get(brokerId) ?? null,
-      leads: partitions.filter(({ leader }) => leader === brokerId).length,
-      replicas: partitions.filter(({ replicas }) => replicas.some((each) => each === brokerId)).length,
-    })),
+    nodes: nodes(false),
+    downNodes: nodes(true),
     quorum: quorum.map(({ id, role, lag }) => ({ id, role, lag })),
     ...(isQuorumDenied && { isQuorumDenied }),
     topics: topics.length,

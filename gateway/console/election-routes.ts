@@ -44,7 +44,7 @@ export function electionRoutes(services: ConsoleServices): Route[] {
 }
 
 async function candidates(client: Client): Promise<object> {
-  const found = (await client.admin.allTopics()).flatMap(({ name: topic, partitions }) =>
+  const found = (await client.admin.listTopics()).visible.flatMap(({ name: topic, partitions }) =>
     partitions
       .filter(({ leader, replicas }) => leader !== replicas[0])
       .map(({ partition, leader, replicas, inSyncReplicas }) => ({

@@ -46,7 +46,9 @@ async function read({ client: connected, payloads }: ConsoleServices, call: Call
   const filter: Filter = filterText === '' ? () => true : parseFilter(filterText);
   const limit = Math.min(maxRecords, Math.max(1, call.count('limit') ?? defaultRecords));
   const { partitions } = await client.admin.topic(topic);
-  const places = chosenPartitions(partitions, call.count('partition')).map(({ partition }) => ({ topic, partition }));
+  const chosen = chosenPartitions(partitions, call.count('partition'));
+  const offline = chosen.filter(({ leader }) => leader < 0).map(({ partition }) => `${topic}-${partition}`);
+  const places = chosen.filter(({ leader }) => leader >= 0).map(({ partition }) => ({ topic, partition }));
   const last = filterText === '' ? limit : maxRecords;
   const match = async (record: ReadRecord): Promise<Match | null> => {
     const described = await describedRecord(payloads, record, call.flag('readable'));
@@ -77,6 +79,7 @@ async function read({ client: connected, payloads }: ConsoleServices, call: Call
     records: await withTransactionStates(client, records),
     scanned: count + earlier.scannedCount,
     isWhole,
+    ...(offline.length > 0 && { unavailablePartitions: offline }),
     next: Object.fromEntries(next.map(({ partition, offset }) => [partition, offset])),
     ...(earlier.unsearched.length > 0 && {
       before: earlier.unsearched.map(({ partition, end }) => `${partition}:${end}`).join(','),

@@ -1,4 +1,5 @@
 import type { Route } from '../http/route.ts';
+import { accessRoutes } from './access-routes.ts';
 import { backupRoutes } from './backups.ts';
 import { brokerRoutes } from './broker-routes.ts';
 import { callerRoutes } from './caller-routes.ts';
@@ -23,6 +24,7 @@ import { userRoutes } from './user-routes.ts';
 export function consoleRoutes(services: ConsoleServices): Route[] {
   return [
     ...callerRoutes(services),
+    ...accessRoutes(services),
     ...clusterRoutes(services),
     ...brokerRoutes(services),
     ...maintenanceRoutes(services),

@@ -1,5 +1,7 @@
 import { partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
+import { refuseError } from '../../client/errors.ts';
+import { unreadableTopics } from '../../client/permitted.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { abort } from '../../operations/transactions/abort.ts';
 import { describeTransaction, terminateTransaction } from '../../operations/transactions/coordinated.ts';
@@ -7,7 +9,6 @@ import { hangingAmong } from '../../operations/transactions/find-hanging.ts';
 import { HttpError } from '../http/http-error.ts';
 import { type Call, Reply, type Route } from '../http/route.ts';
 import { chosenPartitions } from '../shared/chosen-partitions.ts';
-import { unreadableTopics } from '../shared/permitted.ts';
 import { neededCount, neededText } from './query.ts';
 import type { ConsoleServices } from './services.ts';
 
@@ -61,7 +62,7 @@ async function terminate(client: Client, id: string, startedAtMs: number): Promi
 async function hanging(client: Client, call: Call): Promise<object> {
   const maxTimeoutMs = neededCount(call, 'minutes') * minuteMs;
   const name = call.text('topic') ?? '';
-  const topics = name === '' ? await client.admin.allTopics() : [await client.admin.topic(name)];
+  const topics = name === '' ? (await client.admin.listTopics()).visible : [await client.admin.topic(name)];
   const all = topics.flatMap(({ name: topic, partitions }) =>
     partitions.map(({ partition, leader }) => ({ topic, partition, leader })),
   );
@@ -70,13 +71,16 @@ async function hanging(client: Client, call: Call): Promise<object> {
   const online = readable.filter(({ leader }) => leader >= 0);
   const found = await hangingAmong(client, online, { maxTimeoutMs });
   return {
-    transactions: found.map(({ topic, partition, producer }) => ({
-      topic,
-      partition,
-      producerId: String(producer.producerId),
-      startOffset: Number(producer.currentTxnStartOffset),
-      lastWriteMs: Number(producer.lastTimestamp),
-    })),
+    transactions: found
+      .filter(({ doubts }) => doubts.length === 0)
+      .map(({ topic, partition, producer }) => ({
+        topic,
+        partition,
+        producerId: String(producer.producerId),
+        startOffset: Number(producer.currentTxnStartOffset),
+        lastWriteMs: Number(producer.lastTimestamp),
+      })),
+    undeterminedPartitions: [...new Set(found.filter(({ doubts }) => doubts.length > 0).map(partitionName))],
     deniedTopics: [...denied],
     unavailablePartitions: readable.filter(({ leader }) => leader < 0).map(partitionName),
   };
@@ -89,11 +93,14 @@ async function abortHanging(client: Client, call: Call): Promise<Reply> {
   const maxTimeoutMs = neededCount(call, 'minutes') * minuteMs;
   chosenPartitions((await client.admin.topic(place.topic)).partitions, place.partition);
   const found = await hangingAmong(client, [place], { maxTimeoutMs });
-  if (!found.some(({ producer }) => producer.currentTxnStartOffset === startOffset))
+  const chosen = found.find(({ producer }) => producer.currentTxnStartOffset === startOffset);
+  if (chosen === undefined)
     throw new HttpError(
       409,
       `No transaction hangs at offset ${startOffset} of ${partitionName(place)}, so nothing was aborted.`,
     );
+  if (chosen.doubts.length > 0)
+    throw new HttpError(409, `This transaction may be live, so nothing was aborted. ${chosen.doubts.join(' ')}`);
   await abort(client, place, { startOffset });
   return new Reply(204, null);
 }
@@ -101,7 +108,8 @@ async function abortHanging(client: Client, call: Call): Promise<Reply> {
 async function transactions(client: Client): Promise<object[]> {
   const found = await Promise.all(
     (await client.admin.nodes()).map(async (node) => {
-      const { transactionStates } = await client.call(apiKey.ListTransactions, {}, { node });
+      const { errorCode, transactionStates } = await client.call(apiKey.ListTransactions, {}, { node });
+      refuseError(errorCode, `the transactions of node ${node}`);
       const open = transactionStates.filter(({ transactionState }) => !ended.has(transactionState));
       const ids = open.map(({ transactionalId }) => transactionalId);
       if (ids.length === 0) return [];

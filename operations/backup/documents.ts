@@ -15,6 +15,9 @@ export const maxDocumentBytes = 256 * 1024 * 1024;
 /** An object of a backup is missing, or is not what was written. */
 export class DamagedBackup extends CommandError {}
 
+/** An object cannot be read without its key. */
+export class EncryptedBackup extends DamagedBackup {}
+
 export function encodeDocument(value: unknown): Uint8Array {
   const json = jsonOf(value);
   return Buffer.from(`millrace-backup ${formatVersion} ${hash('sha256', json)}\n${json}\n`);
@@ -22,7 +25,7 @@ export function encodeDocument(value: unknown): Uint8Array {
 
 /** `name` is for errors. Throws DamagedBackup, and CommandError for a later version of the format. */
 export function decodeDocument<T>(bytes: Uint8Array, shape: Shape<T>, name: string): T {
-  if (keyIdIn(bytes) !== null) throw new DamagedBackup(`${name} is encrypted, and no key was given`);
+  if (keyIdIn(bytes) !== null) throw new EncryptedBackup(`${name} is encrypted, and no key was given`);
   const text = new TextDecoder().decode(bytes);
   const [line, version, checksum] = /^millrace-backup (\d{1,4}) ([0-9a-f]{64})\r?\n/.exec(text) ?? [];
   if (line === undefined) throw new DamagedBackup(`${name} is damaged: its first line is not that of a backup`);

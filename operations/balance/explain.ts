@@ -68,6 +68,20 @@ function causeText(cause: ReassignmentCause): string {
   }
 }
 
+function changesLeader({ of, to }: PlannedReassignment): boolean {
+  return to[0] !== of.leader || to[0] !== of.replicas[0];
+}
+
+/** For reassignments that lower the replication factor. */
+export function shrinkWarnings(moves: readonly PlannedReassignment[]): string[] {
+  const shrinking = moves.filter(({ of, to }) => to.length < of.replicas.length);
+  return Array.from(
+    Map.groupBy(shrinking, ({ to }) => to.length),
+    ([count, own]) =>
+      `This lowers the replication factor: ${namesText(own.map(({ of }) => partitionName(of)))} will have only ${countText(count, 'replica')}.`,
+  );
+}
+
 export function moveSentence(move: PlannedReassignment): string {
   const { of, to, causes } = move;
   const gaining = gainers(move);
@@ -77,7 +91,7 @@ export function moveSentence(move: PlannedReassignment): string {
     const deed = losing.length === 0 ? 'is replicated' : `moves from ${brokersText(losing)}`;
     deeds.push(`(${sizeText(of.sizeBytes)}) ${deed} to ${brokersText(gaining)}`);
   } else if (losing.length > 0) deeds.push(`leaves ${brokersText(losing)}`);
-  if (to[0] !== of.leader || to[0] !== of.replicas[0]) deeds.push(`gets broker ${to[0]} as its leader`);
+  if (changesLeader(move)) deeds.push(`gets broker ${to[0]} as its leader`);
   if (deeds.length === 0) deeds.push(`gets its replicas in the order ${to.join(', ')}`);
   const reasons = [...new Set(causes.map(causeText))];
   return `${partitionName(of)} ${deeds.join(' and ')}, because ${reasons.join(', and ')}.`;
@@ -85,7 +99,7 @@ export function moveSentence(move: PlannedReassignment): string {
 
 export function summaryText(moves: readonly PlannedReassignment[]): string {
   const copying = moves.filter((move) => gainers(move).length > 0).length;
-  const leads = countText(moves.length - copying, 'change');
+  const leads = countText(moves.filter(changesLeader).length, 'change');
   return `${countText(copying, 'move')} with ${sizeText(sumOf(moves, copiedBytes))} to copy, and ${leads} of leader`;
 }
 

@@ -64,7 +64,7 @@ async function beginEstimating(client: Client, partitions: readonly ReplicaPlace
 }
 
 async function countReaders(client: Client): Promise<Map<string, number>> {
-  const groups = (await client.admin.groups()).filter(
+  const groups = (await client.admin.listGroups()).visible.filter(
     ({ groupState, groupType }) => !['Empty', 'Dead'].includes(groupState) && groupType.toLowerCase() !== 'share',
   );
   const readers = new Map<string, number>();

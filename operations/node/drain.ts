@@ -1,14 +1,13 @@
 /** Empties a broker, and fills it again. */
-import { apiKey } from '#engine/protocol/api-table.ts';
+
 import { errorCode } from '#engine/protocol/errors.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { stuckSentences } from '../balance/explain.ts';
 import { balanceOnce, planFor, type RunSettings } from '../balance/once.ts';
 import { ReassignmentExecutor } from '../balance/reassignment-executor.ts';
-import { readDisks, topicsOf } from '../balance/survey.ts';
 import { CommandError } from '../command-error.ts';
-import { countText } from '../count-text.ts';
+import { hiddenReplicas } from './hidden-topics.ts';
 import type { NodeWork } from './node-work.ts';
 import { brokerResource, cordonKey, uncordon, untilBrokerIs } from './steps.ts';
 
@@ -17,28 +16,20 @@ export async function emptyBroker(work: NodeWork, id: number, moving: RunSetting
   const settings = { ...moving, leaving: [id], evensOut: false };
   await new ReassignmentExecutor(work.cluster, settings).finishEarlierRun(settings.sampleMs);
   // Nothing is changed for a drain that cannot end.
-  if (isUp) await refuseHiddenTopics(work, id);
+  await refuseHiddenTopics(work, id);
   const { stuck } = planFor(await work.cluster.weigh(0), settings);
   if (stuck.length > 0) throw new CommandError(stuckSentences(stuck).join('\n'));
   if (isUp) await cordon(work, id);
   await balanceOnce(work.cluster, settings);
 }
 
-/** A drain sees only the topics that its user may describe, and would call the broker empty while it has others. */
+/** Throws CommandError if a drain would leave replicas behind. */
 export async function refuseHiddenTopics(
   { client, cluster }: Pick<NodeWork, 'client' | 'cluster'>,
   id: number,
 ): Promise<void> {
-  const visible = new Set(topicsOf(await cluster.survey()));
-  const stored = (await readDisks(client, id, null)).sizeBytes.keys().map((name) => name.replace(/-\d+$/, ''));
-  const topics = [...new Set(stored).difference(visible)].map((name) => ({ name }));
-  if (topics.length === 0) return;
-  const response = await client.call(apiKey.Metadata, { topics, allowAutoTopicCreation: false });
-  const hidden = response.topics.filter((each) => each.errorCode === errorCode.TOPIC_AUTHORIZATION_FAILED);
-  if (hidden.length === 0) return;
-  throw new CommandError(
-    `Broker ${id} has replicas of ${countText(hidden.length, 'topic')} that you are not authorized to describe, so you cannot drain it.`,
-  );
+  const hidden = await hiddenReplicas(client, await cluster.survey(), id);
+  if (hidden !== null) throw new CommandError(`Broker ${id} ${hidden}, so you cannot drain it.`);
 }
 
 async function cordon(work: NodeWork, id: number): Promise<void> {

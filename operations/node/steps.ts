@@ -1,4 +1,5 @@
 /** Steps that several of the `millrace node` commands take. */
+
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
@@ -6,6 +7,7 @@ import { type QuorumMember, quorumRequest } from '../../client/quorum.ts';
 import { type ClusterSurvey, readMinimums } from '../balance/survey.ts';
 import { CommandError } from '../command-error.ts';
 import { countText } from '../count-text.ts';
+import { hiddenReplicas } from './hidden-topics.ts';
 import type { NodeWork } from './node-work.ts';
 import { lagOn, partitionsText, risksOfStop, type StopRisk, votersIn } from './safety.ts';
 
@@ -45,7 +47,14 @@ export function isKnown(id: number, { brokers, partitions }: ClusterSurvey, memb
 
 export async function readRisks(work: NodeWork, id: number): Promise<StopRisk[]> {
   const survey = await work.survey();
-  return risksOfStop(id, survey.partitions.values(), await readMinimums(work.client, survey), await work.members());
+  const hidden = isUpIn(survey, id) ? await hiddenReplicas(work.client, survey, id) : null;
+  const risks = risksOfStop(
+    id,
+    survey.partitions.values(),
+    await readMinimums(work.client, survey),
+    await work.members(),
+  );
+  return hidden === null ? risks : [...risks, { text: `it ${hidden}, which may need it`, isLasting: true }];
 }
 
 /** Throws CommandError for risks that no waiting ends, unless `--force` accepts them. */

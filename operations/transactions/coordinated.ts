@@ -5,6 +5,7 @@ import type { ListTransactionsRequest } from '#engine/protocol/generated/list-tr
 import type { TransactionState as ListedTransaction } from '#engine/protocol/generated/list-transactions-response.js';
 import type { Client } from '../../client/client.ts';
 import { KafkaError, refuseError } from '../../client/errors.ts';
+import { type Listing, listingOf } from '../../client/listing.ts';
 import type { ClientSettings } from '../../client/settings.ts';
 import { monotonicMs, sleep } from '../../client/timers.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
@@ -19,14 +20,14 @@ export interface CoordinatedTransaction extends ListedTransaction {
 export async function listTransactions(
   client: Client,
   filters: Partial<Omit<ListTransactionsRequest, 'stateFilters'>>,
-): Promise<CoordinatedTransaction[]> {
+): Promise<Listing<CoordinatedTransaction>> {
   const nodes = (await client.admin.nodes()).sort((a, b) => a - b);
   const responses = nodes.map(async (coordinator) => {
     const response = await client.call(apiKey.ListTransactions, filters, { node: coordinator });
     refuseError(response.errorCode, `node ${coordinator}`);
     return response.transactionStates.map((state) => ({ ...state, coordinator }));
   });
-  return (await Promise.all(responses)).flat();
+  return listingOf(client, 'TransactionalId', (await Promise.all(responses)).flat());
 }
 
 /** Throws KafkaError. */

@@ -23,11 +23,16 @@ export interface OpenTransaction extends TopicPartition {
   readonly producer: ProducerState;
 }
 
+export interface HangingTransaction extends OpenTransaction {
+  /** Why it may be a live transaction that is missing from the list of transactions. Empty if it certainly hangs. */
+  readonly doubts: readonly string[];
+}
+
 /**
  * Transactions that are open in a partition for longer than any should be, and that their coordinator will not end there:
  * it does not know the producer, or does not count the partition to its transaction. Throws CommandError.
  */
-export async function findHanging(client: Client, search: Search): Promise<OpenTransaction[]> {
+export async function findHanging(client: Client, search: Search): Promise<HangingTransaction[]> {
   return hangingAmong(client, await partitionsToSearch(client, search), search);
 }
 
@@ -36,11 +41,11 @@ export async function hangingAmong(
   client: Client,
   partitions: readonly TopicPartition[],
   search: Pick<Search, 'broker' | 'maxTimeoutMs'>,
-): Promise<OpenTransaction[]> {
+): Promise<HangingTransaction[]> {
   const old = await withoutMirrored(client, await findOld(client, partitions, search));
   if (old.length === 0) return [];
   const producerIds = [...new Set(old.map(({ producer }) => producer.producerId))];
-  const listed = await explain(
+  const { visible: listed, gaps } = await explain(
     `Failed to list transactions for ${producerIds.length} producers`,
     listTransactions(client, { producerIdFilters: producerIds }),
   );
@@ -49,7 +54,9 @@ export async function hangingAmong(
     const described = partitionsOf(client, transactionalId);
     expected.set(producerId, await explain(`Failed to describe ${listed.length} transactions`, described));
   }
-  return old.filter((one) => expected.get(one.producer.producerId)?.has(nameOf(one)) !== true);
+  const hanging = old.filter((one) => expected.get(one.producer.producerId)?.has(nameOf(one)) !== true);
+  const doubts = hanging.length === 0 ? [] : await explain('Failed to check for hidden transactions', gaps());
+  return hanging.map((one) => ({ ...one, doubts: expected.has(one.producer.producerId) ? [] : doubts }));
 }
 
 /** The coordinator of a mirrored transaction is at the source, and its marker is still to be copied. */
@@ -98,7 +105,7 @@ async function partitionsToSearch(client: Client, { topic, partition, broker }: 
   let topics: readonly KnownTopic[];
   if (topic !== undefined) topics = [await explain('Failed to describe 1 topics', client.admin.topic(topic))];
   else {
-    const all = await explain('Failed to list topics', client.admin.allTopics());
+    const { visible: all } = await explain('Failed to list topics', client.admin.listTopics());
     topics = all.filter(({ isInternal }) => !isInternal);
   }
   return topics.flatMap(({ name, partitions }) =>

@@ -1,9 +1,10 @@
 /** An operator's work in the console, in a real browser behind a proxy. The tests share a cluster, in this order. */
+
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import type { Browser, Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { run as reassignPartitions } from '../../cli/kafka/kafka-reassign-partitions.ts';
 import { createAcls } from '../../client/acls.ts';
 import { connect } from '../../client/client.ts';
@@ -20,61 +21,18 @@ import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { openTransaction, writeInTransaction } from '../support/clients/open-transactions.ts';
 import { informed } from '../support/clients/quorum-calls.ts';
 import { longTest } from '../support/nodes/run-length.ts';
-import { skipForWant } from '../support/nodes/skip.ts';
 import { tieredAtOnce } from '../support/nodes/tiered-topic.ts';
-import { eventually, until, waitTimeoutMs } from '../support/nodes/until.ts';
-import { picture, pictures, respond, startBrowser } from './browser.ts';
-import {
-  ask,
-  authorizationOf,
-  backups,
-  bootstrap,
-  client,
-  millrace,
-  nodes,
-  root,
-  type User,
-} from './console-operations/cluster.ts';
+import { eventually, until } from '../support/nodes/until.ts';
+import { respond } from './browser.ts';
+import { ask, backups, bootstrap, client, millrace, nodes, type User } from './console-operations/cluster.ts';
+import { inBrowser, look } from './console-operations/pages.ts';
 import { holding } from './lease-checks.ts';
-
-let browser: Promise<Browser | null> | undefined;
-after(async () => (await browser)?.close());
-
-/** A test in a new page of this user. No script may fail, and no request may leave the proxy's path. */
-function inBrowser(
-  title: string,
-  user: User,
-  steps: (page: Page) => Promise<void>,
-  declare: typeof longTest = test,
-): void {
-  declare(title, async (t) => {
-    browser ??= startBrowser(t);
-    const options = { baseURL: root, extraHTTPHeaders: authorizationOf(user), viewport: { width: 1280, height: 800 } };
-    await using page = await (await browser)?.newPage(options);
-    if (page === undefined) return void skipForWant(t, 'Chromium');
-    const problems: string[] = [];
-    page.setDefaultTimeout(waitTimeoutMs);
-    page.on('pageerror', (error) => problems.push(String(error)));
-    page.on('response', (response) => response.status() >= 500 && problems.push(response.url()));
-    await steps(page);
-    assert.deepEqual(problems, []);
-  });
-}
 
 const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
 const alerted = (page: Page, text: string | RegExp) => page.getByRole('alert').getByText(text).waitFor();
 const ended = (page: Page, name: string) => page.getByRole('heading', { name: `Last operation: ${name}` }).waitFor();
 const partitionsOf = async (topic: string) =>
   (await client.admin.allTopics()).find(({ name }) => name === topic)!.partitions;
-
-/** The page does not scroll sideways on a phone. */
-async function look(page: Page, name: string): Promise<void> {
-  await picture(page, name);
-  await page.setViewportSize({ width: 380, height: 800 });
-  assert.ok((await page.locator('html').evaluate(({ scrollWidth }) => scrollWidth)) <= 380, `${name} is too wide`);
-  if (pictures !== undefined) await picture(page, `narrow-${name}`);
-  await page.setViewportSize({ width: 1280, height: 800 });
-}
 
 /** Every broker has replayed what the controller has decided so far. */
 const settled = () => informed(nodes.map(({ place }) => place.port));
@@ -397,7 +355,7 @@ inBrowser('a user who may see one topic sees no other, and each page says what i
     assert.equal(await page.locator('main :is(button, .loading)').count(), 0, place);
   }
   await page.goto('#/elections');
-  await page.getByText('Every partition is led by its preferred leader.').waitFor();
+  await page.getByText('Every visible partition is led by its preferred leader.').waitFor();
   await page.goto('#/transactions');
   await click(page, 'Find');
   await page.getByText('No hanging transaction was found.').waitFor();

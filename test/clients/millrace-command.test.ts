@@ -86,7 +86,9 @@ test('records are written from lines and read back, with keys, headers and times
   assert.match(why, / classic +1 +\S+ +- +- +\S+ joins$/m);
   const rebalances: { left: string[] }[] = JSON.parse(await output(['group', 'why', 'readers', '--format', 'json']));
   assert.equal(rebalances.flatMap(({ left }) => left).length, 2);
-  assert.match(await output(['group', 'why', 'unknown']), /no rebalance since/);
+  const unknownGroup = await millrace(['group', 'why', 'unknown']);
+  assert.equal(unknownGroup.code, 1);
+  assert.match(unknownGroup.stderr, /GROUP_ID_NOT_FOUND/);
   assert.equal(await output(['group', 'delete', 'readers']), 'deleted readers\n');
 });
 

@@ -90,7 +90,7 @@ function configLine({ name, value, isSensitive, synonyms }: DescribeConfigsResou
 
 /** Names of the entities that there are, in order. */
 async function existing(client: Client, kind: Kind, type: ResourceType): Promise<string[]> {
-  if (type === 'topics') return client.admin.topics();
+  if (type === 'topics') return (await client.admin.listTopics()).visible.map(({ name }) => name);
   if (type === 'brokers') return (await client.admin.nodes()).sort((a, b) => a - b).map(String);
   if (type === 'broker-loggers') return [];
   const response = await client.call(apiKey.ListConfigResources, { resourceTypes: [kind.type] });
@@ -100,7 +100,7 @@ async function existing(client: Client, kind: Kind, type: ResourceType): Promise
 }
 
 async function groupIds(client: Client): Promise<string[]> {
-  return (await client.admin.groups()).map(({ groupId }) => groupId);
+  return (await client.admin.listGroups()).visible.map(({ groupId }) => groupId);
 }
 
 /** Throws CommandError or KafkaError. */

@@ -84,7 +84,7 @@ async function findPartitions(
   topics: readonly string[],
 ): Promise<{ readonly partitions: TopicPartition[]; readonly missing: string[] }> {
   const asked = topics.map(parseTopicArgument);
-  const known = new Map((await client.admin.allTopics()).map((topic) => [topic.name, topic.partitions]));
+  const known = new Map((await client.admin.listTopics()).visible.map((topic) => [topic.name, topic.partitions]));
   const missing = asked.filter(({ topic, partitions }) => partitions === null && !known.has(topic));
   return {
     partitions: asked.flatMap(({ topic, partitions }) => {

@@ -21,7 +21,7 @@ const states = [
 
 /** Groups of consumers, of both protocols. */
 export async function consumerGroups(client: Client): Promise<ListedGroup[]> {
-  return (await client.admin.groups()).flatMap(({ groupId, groupType, groupState, protocolType }) => {
+  return (await client.admin.listGroups()).visible.flatMap(({ groupId, groupType, groupState, protocolType }) => {
     // Brokers before Kafka 3.8 know one type and do not name it.
     const type = types.find((each) => each.toLowerCase() === (groupType || 'classic').toLowerCase());
     if (type === undefined || (type === 'Classic' && protocolType !== '' && protocolType !== 'consumer')) return [];

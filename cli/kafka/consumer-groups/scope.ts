@@ -45,7 +45,7 @@ async function knownTopic(client: Client, topic: string): Promise<KnownTopic> {
 
 /** Throws GroupCommandFailure unless all partitions exist and have a leader. */
 export async function requirePartitions(client: Client, partitions: readonly TopicPartition[]): Promise<void> {
-  const topics = new Map((await client.admin.allTopics()).map((topic) => [topic.name, topic]));
+  const topics = new Map((await client.admin.listTopics()).visible.map((topic) => [topic.name, topic]));
   const leaders = partitions.map(({ topic, partition }) => {
     return topics.get(topic)?.partitions.find((each) => each.partition === partition)?.leader;
   });

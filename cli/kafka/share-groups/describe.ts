@@ -27,7 +27,7 @@ export function tableOf<Row>(columns: readonly Column<Row>[], rows: readonly Row
 
 /** The state of each group of a type, by name. */
 export async function groupStates(client: Client, type = 'share'): Promise<Map<string, string>> {
-  const groups = (await client.admin.groups()).filter(({ groupType }) => groupType.toLowerCase() === type);
+  const groups = (await client.admin.listGroups()).visible.filter(({ groupType }) => groupType.toLowerCase() === type);
   return new Map(
     groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1)).map((each) => [each.groupId, each.groupState]),
   );

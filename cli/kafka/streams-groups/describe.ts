@@ -98,7 +98,9 @@ async function lagTable(client: Client, group: DescribedGroup, isVerbose: boolea
     .flatMap(({ assignment }) => partitionsOfTasks(group, assignment.activeTasks))
     .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
   // Topics of one subtopology may have different numbers of partitions.
-  const sizes = new Map((await client.admin.allTopics()).map((topic) => [topic.name, topic.partitions.length]));
+  const sizes = new Map(
+    (await client.admin.listTopics()).visible.map((topic) => [topic.name, topic.partitions.length]),
+  );
   const read = partitions.filter(({ topic, partition }) => partition < (sizes.get(topic) ?? 0));
   const at = (place: 'earliest' | 'latest') => client.admin.offsets(read.map((each) => ({ ...each, at: place })));
   const [starts, ends, offsets] = await Promise.all([

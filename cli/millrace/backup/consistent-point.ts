@@ -94,7 +94,7 @@ async function tryConsistentPoint(
     if (holds) await Promise.allSettled([ask(0)]);
   }
   if (typeof seen === 'string') return seen;
-  const now = new Map((await client.admin.allTopics()).map((topic) => [topic.name, topic]));
+  const now = new Map((await client.admin.listTopics()).visible.map((topic) => [topic.name, topic]));
   if (epochsOf(now.get(transactionTopic)) !== epochsOf(log)) return 'the coordinators of transactions keep moving';
   if (now.get(offsetsTopic)?.id !== offsets?.id) return `${offsetsTopic} was just created`;
   if (log !== null && (await hasCommit(reading, log, offsetsOf(seen.before), offsetsOf(seen.after)))) {
@@ -133,7 +133,7 @@ async function readEnds(
   if (id !== undefined) return `the commit of transaction ${id} does not end`;
   const atMs = Date.now();
   const ofGroups = await endsOf(offsets);
-  const topics = (await client.admin.allTopics()).filter(({ name }) => isOfData(name));
+  const topics = (await client.admin.listTopics()).visible.filter(({ name }) => isOfData(name));
   const ends = (await offsetsAt(client, topics, 'latest')).set(offsetsTopic, ofGroups);
   return { before, atMs, topics, ends, after: await endsOf(log) };
 }

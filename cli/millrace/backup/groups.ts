@@ -35,7 +35,7 @@ export class GroupReader {
   /** Comes before a consistent point, so that no start offset of a share group lies beyond it. */
   async readShareGroups(): Promise<void> {
     const { client } = this.reading;
-    this.listed = (await client.admin.groups()).map(({ groupId, groupType }) => {
+    this.listed = (await client.admin.listGroups()).visible.map(({ groupId, groupType }) => {
       return { name: groupId, type: types.find((type) => type === groupType.toLowerCase()) ?? 'classic' };
     });
     this.shared = [];

@@ -2,10 +2,12 @@
  * Finds what the user of a backup may not see. Brokers leave that out of their lists without an error, but they do
  * reject a request that names it, whether or not it exists.
  */
+
 import { randomBytes } from 'node:crypto';
 import { describeAcls } from '../../../client/acls.ts';
 import type { Client } from '../../../client/client.ts';
 import { KafkaError, refuseError } from '../../../client/errors.ts';
+import { deniedTopics, deniedTransactionalIds } from '../../../client/listing.ts';
 import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
 import { isBrokersTopic } from '../../../engine/metadata/image/states.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
@@ -13,8 +15,6 @@ import { errorCode } from '../../../engine/protocol/errors.ts';
 import { aclPermission, aclResource } from '../../../engine/security/acl-codes.ts';
 import { some } from '../restore/notes.ts';
 import { topicPattern } from './topic-patterns.ts';
-
-const namesPerRequest = 1000;
 
 export interface Hidden {
   /** Wanted topics that are known to be left out. */
@@ -79,17 +79,6 @@ async function hostedTopics(client: Client): Promise<string[]> {
   return [...names].filter((name) => !isBrokersTopic(name));
 }
 
-async function deniedTopics(client: Client, names: readonly string[]): Promise<string[]> {
-  const denied: string[] = [];
-  for (let from = 0; from < names.length; from += namesPerRequest) {
-    const topics = names.slice(from, from + namesPerRequest).map((name) => ({ name }));
-    for (const each of (await client.call(apiKey.Metadata, { topics, allowAutoTopicCreation: false })).topics) {
-      if (each.errorCode === errorCode.TOPIC_AUTHORIZATION_FAILED) denied.push(each.name!);
-    }
-  }
-  return denied.sort();
-}
-
 /** Any broker can tell, because it authorizes a request before it looks for the coordinator. */
 async function isGroupDenied(client: Client, group: string): Promise<boolean> {
   const { groups } = await client.call(apiKey.DescribeGroups, { groups: [group] });
@@ -98,6 +87,5 @@ async function isGroupDenied(client: Client, group: string): Promise<boolean> {
 
 async function isTransactionDenied(client: Client, transactionalIds: string[]): Promise<boolean> {
   if ((await client.admin.findTopic(transactionTopic)) === null) return false;
-  const { transactionStates } = await client.call(apiKey.DescribeTransactions, { transactionalIds });
-  return transactionStates.some((each) => each.errorCode === errorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+  return (await deniedTransactionalIds(client, transactionalIds)).length > 0;
 }

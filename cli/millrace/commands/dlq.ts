@@ -4,6 +4,7 @@ import type { Client } from '../../../client/client.ts';
 import type { LetterPlace } from '../../../client/dead-letter-format.ts';
 import { purgeDeadLetters, replayDeadLetters, type SkippedLetter } from '../../../client/dead-letter-replay.ts';
 import { type DeadLetter, deadLetterTopics, listDeadLetters, readDeadLetter } from '../../../client/dead-letters.ts';
+import { listingGaps } from '../../../client/listing.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { type CommonOptions, type Context, printable, type Row, wholeNumber } from '../context.ts';
 
@@ -101,6 +102,7 @@ export function addDlq(program: Command, context: Context): void {
 async function listTopics(client: Client, format: Format, context: Context): Promise<void> {
   const { topics, denied } = await deadLetterTopics(client);
   context.print(topics, format);
+  context.reportGaps(await listingGaps(client, 'Topic'));
   if (denied.length > 0) context.streams.stderr.write(`left out, because DescribeConfigs is denied: ${some(denied)}\n`);
 }
 

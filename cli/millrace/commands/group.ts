@@ -4,6 +4,7 @@ import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { deleteGroup, groupOffsets, rebalancesOf } from '../../../client/groups.ts';
 import type { Place } from '../../../client/list-offsets.ts';
+import { listingGaps } from '../../../client/listing.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Context, Row } from '../context.ts';
 import { placeOf } from './consume.ts';
@@ -24,7 +25,8 @@ export function addGroup(program: Command, context: Context): void {
     .description('list groups')
     .action(async (_options: object, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
-        const groups = await client.admin.groups();
+        const { visible: groups, gaps } = await client.admin.listGroups();
+        context.reportGaps(await gaps());
         const rows = groups.map(({ groupId, groupState, protocolType }) => {
           return { group: groupId, state: groupState, protocol: protocolType || null };
         });
@@ -43,6 +45,7 @@ export function addGroup(program: Command, context: Context): void {
     .action(async (name: string, _options: object, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
         const found = await describeAnyGroup(client, name);
+        context.reportGaps(await listingGaps(client, 'Topic'));
         if (found.type === 'share') await printQueues(client, name, context, format);
         else context.print(await lagRows(client, found), format);
       });
@@ -58,6 +61,8 @@ export function addGroup(program: Command, context: Context): void {
       await context.withClient(command, async (client, { format }) => {
         const rebalances = await rebalancesOf(client, name);
         if (rebalances === null) throw new CommandError(`the coordinator of ${name} remembers no rebalances`);
+        // This throws for an unknown group, which has no rebalances either.
+        if (rebalances.length === 0) await describeAnyGroup(client, name);
         if (format === 'table') for (const line of explain(name, rebalances)) context.say(line);
         context.print(rebalanceRows(rebalances, format), format);
       });

@@ -1,4 +1,6 @@
 import type { Client } from '../../../client/client.ts';
+import { listingGaps } from '../../../client/listing.ts';
+import { registeredBrokers } from '../../../client/registered-brokers.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { Obstacle } from '../doctor/advice.ts';
 
@@ -21,4 +23,19 @@ export async function offlineReplicas(client: Client): Promise<Obstacle[]> {
       "The broker's log names the cause. A replica that has lost records is refilled when another broker leads; if none can, restore its files or restart the broker to accept the loss.";
     return [{ what, advice }];
   });
+}
+
+export async function downBrokers(client: Client): Promise<Obstacle[]> {
+  const { brokers } = await registeredBrokers(client);
+  return brokers
+    .filter(({ isFenced }) => isFenced)
+    .map(({ brokerId: id }) => ({
+      what: `Broker ${id} is down.`,
+      advice: `Start it, or remove it with \`millrace node drain ${id} --remove\`.`,
+    }));
+}
+
+export async function hiddenTopics(client: Client): Promise<Obstacle[]> {
+  const advice = 'The partition counts and the checks cover only the topics that you can see.';
+  return (await listingGaps(client, 'Topic')).map((what) => ({ what, advice }));
 }

@@ -4,7 +4,7 @@ import type { Obstacle } from '../doctor/advice.ts';
 import { mirrorWarnings } from '../mirror/warnings.ts';
 import { unfinishedRestores } from '../restore/unfinished.ts';
 import { listenerWarnings, schemaWarnings } from './gateway-status.ts';
-import { offlineReplicas } from './replica-status.ts';
+import { downBrokers, hiddenTopics, offlineReplicas } from './replica-status.ts';
 import { remoteMetadataReplication } from './tier-status.ts';
 
 export interface StatusCheck {
@@ -15,6 +15,8 @@ export interface StatusCheck {
 }
 
 export const statusChecks: readonly StatusCheck[] = [
+  { subject: 'for brokers that are down', run: downBrokers },
+  { subject: 'for hidden topics', run: hiddenTopics },
   { subject: 'offline replicas', run: offlineReplicas },
   { subject: 'the replication of __remote_log_metadata', run: remoteMetadataReplication },
   { subject: 'unfinished restores', run: unfinishedRestores },

@@ -73,7 +73,7 @@ async function describeNodes(client: Client, members: readonly QuorumMember[]): 
 }
 
 async function countPartitions(client: Client): Promise<Row> {
-  const topics = await client.admin.allTopics();
+  const topics = (await client.admin.listTopics()).visible;
   const partitions = topics.flatMap((topic) => topic.partitions);
   return {
     topics: topics.length,

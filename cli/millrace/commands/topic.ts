@@ -23,7 +23,8 @@ export function addTopic(program: Command, context: Context): void {
     .option('--internal', 'include internal topics')
     .action(async ({ internal = false }: { internal?: boolean }, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
-        const topics = await client.admin.allTopics();
+        const { visible: topics, gaps } = await client.admin.listTopics();
+        context.reportGaps(await gaps());
         const shown = topics.filter(({ isInternal }) => internal || !isInternal);
         const underReplicated = await countUnderReplicated(client, shown);
         context.print(

@@ -1,6 +1,8 @@
 /** Connects the commands that reassign replicas or stop nodes. */
+
 import type { Command } from 'commander';
 import type { Client } from '../../../client/client.ts';
+import { listingGaps } from '../../../client/listing.ts';
 import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
 import { clusterLease } from '../../../operations/lease/cluster-lease.ts';
 import { thisProcess } from '../../../operations/lease/holder.ts';
@@ -22,7 +24,8 @@ export function withCluster(
   );
   return context.withClient(command, (client) =>
     context.withClient(command, (leaseClient) =>
-      interruptibly((signal) => {
+      interruptibly(async (signal) => {
+        context.reportGaps(await listingGaps(client, 'Topic'));
         const withLease = clusterLease(leaseClient, { holder, waitMs, signal, say });
         return work(new LiveCluster(client, signal, withLease), signal, client);
       }),

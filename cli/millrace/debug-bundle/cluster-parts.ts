@@ -136,7 +136,7 @@ async function topicsOf(client: Client): Promise<object[]> {
 
 /** The text that a consumer commits with an offset is its own data, and is left out. */
 async function groupsOf(client: Client): Promise<object[]> {
-  const listed = await client.admin.groups();
+  const listed = (await client.admin.listGroups()).visible;
   const groups: object[] = [];
   for (const group of listed.slice(0, maxGroups)) {
     const { groupId } = group;

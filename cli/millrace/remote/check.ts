@@ -1,5 +1,7 @@
 // `millrace remote check`.
+
 import type { Client } from '../../../client/client.ts';
+import { listingGaps } from '../../../client/listing.ts';
 import type { SegmentStore } from '../../../engine/base/segment-store.ts';
 import { DirectoryStore } from '../../../engine/buckets/directory-store.ts';
 import { folders } from '../../../operations/backup/destination.ts';
@@ -39,6 +41,7 @@ export async function check(
   await withStore(file, options, async (store) => {
     if (options.repair) await refuseBackup(store);
     const compared = await compare(store, () => viewOf(client), rules);
+    context.reportGaps(await listingGaps(client, 'Topic'));
     const withStrays = livePartitions(
       compared.view,
       compared.strays.map(({ segment }) => segment),

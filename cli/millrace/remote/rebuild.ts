@@ -1,6 +1,8 @@
 // `millrace remote rebuild`.
+
 import type { Client } from '../../../client/client.ts';
 import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
+import { listingGaps } from '../../../client/listing.ts';
 import { writeRemoteEvents } from '../../../client/remote-metadata.ts';
 import { StoreError } from '../../../engine/base/object-store.ts';
 import type { SegmentName, SegmentStore } from '../../../engine/base/segment-store.ts';
@@ -22,6 +24,7 @@ export interface RebuildOptions extends StoreOptions {
 export function rebuild(client: Client, file: string, options: RebuildOptions, context: Context): Promise<void> {
   return withStore(file, options, async (store) => {
     const view = await viewOf(client);
+    context.reportGaps(await listingGaps(client, 'Topic'));
     const partitions = await tieredPartitions(client, view);
     const gaps = await findGaps(client, partitions);
     if (gaps.length === 0) return context.say('Every tiered offset is listed.');

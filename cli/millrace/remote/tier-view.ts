@@ -38,7 +38,7 @@ export async function viewOf(client: Client): Promise<TierView> {
   }
   const catalog = await readCatalog(client);
   const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
-  const topics = (await client.admin.allTopics()).map(({ id, name, partitions }) => {
+  const topics = (await client.admin.listTopics()).visible.map(({ id, name, partitions }) => {
     return [id, { name, leaderEpochs: partitions.map(({ leaderEpoch }) => leaderEpoch) }] as const;
   });
   return { clusterId: clusterId ?? '', topics: new Map(topics), catalog };

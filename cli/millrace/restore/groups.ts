@@ -43,7 +43,9 @@ export function groupIn(planned: Map<string, PlannedGroup>, name: string): Plann
 export async function activeGroups(client: Client, groups: readonly PlannedGroup[]): Promise<string[]> {
   const wanted = new Set(groups.filter(({ offsets }) => offsets.length > 0).map(({ name }) => name));
   if (wanted.size === 0) return [];
-  const active = (await client.admin.groups()).filter(({ groupState }) => !['Empty', 'Dead'].includes(groupState));
+  const active = (await client.admin.listGroups()).visible.filter(
+    ({ groupState }) => !['Empty', 'Dead'].includes(groupState),
+  );
   return [...wanted.intersection(new Set(active.map(({ groupId }) => groupId)))].sort();
 }
 

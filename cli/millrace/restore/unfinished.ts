@@ -11,7 +11,7 @@ import { timeText } from './time.ts';
 
 /** Maps all topics but Kafka's internal ones to their `restoreKey`, which is empty for a topic in use. */
 export async function restoreMarks(client: Client): Promise<Map<string, string>> {
-  const names = (await client.admin.allTopics()).filter((each) => !each.isInternal).map(({ name }) => name);
+  const names = (await client.admin.listTopics()).visible.filter((each) => !each.isInternal).map(({ name }) => name);
   const marks = new Map<string, string>();
   for (const piece of inPieces(names.filter((name) => !name.startsWith('__remote_log_')))) {
     const configurationKeys = [restoreKey];

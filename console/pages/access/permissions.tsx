@@ -34,7 +34,7 @@ export function Permissions() {
   return (
     <>
       <Problem text={problem} />
-      <Changes>
+      <Changes needs="Alter">
         <NewRule added={reload} />
       </Changes>
       <Rules known={value} deleted={reload} />
@@ -79,7 +79,7 @@ function Rules({ known, deleted }: { readonly known: Permissions | undefined; re
           wordsOf(rule.operation),
           <span class="name">{resourceText(rule)}</span>,
           rule.host === '*' ? <span class="soft">everywhere</span> : rule.host,
-          <Changes>
+          <Changes needs="Alter">
             <button
               type="button"
               class="danger"

@@ -74,7 +74,7 @@ export function Quotas() {
   return (
     <>
       <Problem text={problem || error} />
-      <Changes>
+      <Changes needs="AlterConfigs">
         <QuotaForm
           key={`${savedCount} ${chosen === undefined ? '' : JSON.stringify(chosen.entity)}`}
           quota={chosen}
@@ -92,7 +92,7 @@ export function Quotas() {
                 {names[key] ?? key}: {limit === null ? 'no limit' : count(limit)}
               </div>
             )),
-            <Changes>
+            <Changes needs="AlterConfigs">
               <div class="actions">
                 <button
                   type="button"

@@ -37,7 +37,7 @@ export function Users() {
   return (
     <>
       <Problem text={problem || error} />
-      <Changes>
+      <Changes needs="Alter">
         <UserForm key={chosen ?? ''} name={chosen} saved={saved} cancelled={() => choose(undefined)} />
       </Changes>
       <Done text={done} />
@@ -47,7 +47,7 @@ export function Users() {
           rows={value?.map(({ name, mechanisms }) => [
             <span class="name">{name}</span>,
             mechanisms.join(', '),
-            <Changes>
+            <Changes needs="Alter">
               <div class="actions">
                 <button
                   type="button"

@@ -4,10 +4,14 @@ import { Card, Facts, Heading, Loaded, Problem, Tag, Time } from '../../parts.ts
 import { Table } from '../../table.tsx';
 import { bytes, count, countOf, timeSpan } from '../../texts.ts';
 
-interface Backup {
+/** All that is known of an encrypted backup. */
+interface NamedBackup {
   readonly id: string;
-  readonly clusterId: string;
   readonly takenAtMs: number;
+}
+
+interface Backup extends NamedBackup {
+  readonly clusterId: string;
   readonly selection: readonly string[] | null;
   readonly topics: number;
   readonly sizeBytes: number;
@@ -23,6 +27,7 @@ interface Destination {
   readonly count?: number;
   /** Newest first. */
   readonly backups?: readonly Backup[];
+  readonly encrypted?: readonly NamedBackup[];
   readonly unreadable?: readonly string[];
 }
 
@@ -63,7 +68,7 @@ export function BackupsPage() {
   );
 }
 
-const ageOf = ({ takenAtMs }: Backup, nowMs: number): string => timeSpan(Math.max(0, nowMs - takenAtMs));
+const ageOf = ({ takenAtMs }: NamedBackup, nowMs: number): string => timeSpan(Math.max(0, nowMs - takenAtMs));
 
 /** A backup of some topics, or of another cluster, must not make this cluster look safe. */
 function Newest({ clusterId, nowMs, destinations }: Backups) {
@@ -72,26 +77,33 @@ function Newest({ clusterId, nowMs, destinations }: Backups) {
     .filter((each) => each.clusterId === clusterId)
     .sort((a, b) => b.takenAtMs - a.takenAtMs);
   const isAllRead = destinations.every((each) => each.backups !== undefined && each.backups.length === each.count);
-  const age = (backup: Backup | undefined) =>
+  const [encrypted] = destinations.flatMap((each) => each.encrypted ?? []).sort((a, b) => b.takenAtMs - a.takenAtMs);
+  const age = (backup: NamedBackup | undefined) =>
     backup === undefined ? <span class="bad">{isAllRead ? 'none' : '?'}</span> : `${ageOf(backup, nowMs)} old`;
   return (
     <Facts
       facts={{
-        'Newest backup': age(own[0]),
-        'Newest backup of all topics': age(own.find(({ selection }) => selection === null)),
+        ...(encrypted !== undefined && { 'Newest encrypted backup': age(encrypted) }),
+        ...((encrypted === undefined || own.length > 0) && {
+          'Newest backup': age(own[0]),
+          'Newest backup of all topics': age(own.find(({ selection }) => selection === null)),
+        }),
       }}
     />
   );
 }
 
 function DestinationCard({ destination, all }: { readonly destination: Destination; readonly all: Backups }) {
-  const { address, problem = '', count: total = 0, backups, unreadable = [] } = destination;
-  const rowOf = (backup: Backup) => [
+  const { address, problem = '', count: total = 0, backups, encrypted = [], unreadable = [] } = destination;
+  const rowOf = (backup: Backup | NamedBackup) => [
     <>
       <Time ms={backup.takenAtMs} />
       <code class="explanation name">{backup.id}</code>
     </>,
     <span class="together">{ageOf(backup, all.nowMs)}</span>,
+    ...('clusterId' in backup ? contentsOf(backup) : [<Tag kind="plain">encrypted</Tag>, '', '', '']),
+  ];
+  const contentsOf = (backup: Backup) => [
     <span class="name">
       {backup.selection === null ? `all ${count(backup.topics)}` : backup.selection.join(', ')}{' '}
       {backup.clusterId !== all.clusterId && (
@@ -125,11 +137,11 @@ function DestinationCard({ destination, all }: { readonly destination: Destinati
       {backups !== undefined && (
         <Table
           heads={['Taken', 'Age', 'Topics', '#Size', '#Added', 'Warnings']}
-          rows={backups.map(rowOf)}
+          rows={[...backups, ...encrypted].sort((a, b) => b.takenAtMs - a.takenAtMs).map(rowOf)}
           empty={total === 0 ? 'There are no backups here.' : ''}
         />
       )}
-      {backups !== undefined && total > backups.length + unreadable.length && (
+      {backups !== undefined && total > backups.length + encrypted.length + unreadable.length && (
         <p class="soft">These are the newest of {count(total)}.</p>
       )}
     </Card>

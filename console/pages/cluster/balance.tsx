@@ -75,7 +75,7 @@ function Planner({ operation }: { readonly operation: Operation }) {
       {plan !== undefined && (
         <Card title="Plan">
           <PlannedLoads plan={plan} />
-          <Changes>
+          <Changes needs="Alter">
             {plan.count > 0 && (
               <button type="button" class="main" disabled={isBusy} onClick={execute}>
                 Balance the cluster

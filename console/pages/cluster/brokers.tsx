@@ -88,7 +88,7 @@ function BrokerList({ brokers, operation }: { readonly brokers: readonly Broker[
           Settings
         </a>
       )}
-      <Changes>
+      <Changes needs="Alter">
         {isCordoned(broker) && button('Refill', broker.id, refill)}
         {(broker.replicas > 0 || (broker.isUp && !isCordoned(broker))) && button('Drain', broker.id, drain)}
       </Changes>
@@ -102,7 +102,7 @@ function BrokerList({ brokers, operation }: { readonly brokers: readonly Broker[
         rows={brokers.map(rowOf)}
         empty=""
       />
-      <Changes>
+      <Changes needs="Alter">
         <form class="row" ref={form} onSubmit={onSubmit(() => undefined)}>
           <MoveFields />
           <p class="explanation wide">These apply to a drain or a refill. The throttle holds for each broker.</p>

@@ -3,6 +3,7 @@ import { agreed } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
+import { useIsComplete } from '../../page-access.tsx';
 import { Card, Done, Heading, Loaded, Problem, Tag } from '../../parts.tsx';
 import { type Column, List } from '../../table.tsx';
 import { count, countOf } from '../../texts.ts';
@@ -53,6 +54,7 @@ function agreedToElect(chosen: readonly Candidate[], isUnclean: boolean): Promis
 }
 
 function Candidates() {
+  const isComplete = useIsComplete();
   const data = useData(() => ask<{ count: number; partitions: readonly Candidate[] }>(address), [], 2000);
   const [problem, run, isBusy] = useAction();
   const [done, setDone] = useState('');
@@ -74,7 +76,7 @@ function Candidates() {
     if (each.leader >= 0 && !isElectable(each)) return <span class="soft">the preferred leader is not in sync</span>;
     const isUnclean = each.leader < 0;
     return (
-      <Changes>
+      <Changes needs="Alter">
         <div class="actions">
           <button
             type="button"
@@ -100,9 +102,13 @@ function Candidates() {
               columns={[...columns, { head: 'Election', cell: action, by: (each) => String(isElectable(each)) }]}
               rows={partitions}
               textOf={nameOf}
-              empty="Every partition is led by its preferred leader."
+              empty={
+                isComplete
+                  ? 'Every partition is led by its preferred leader.'
+                  : 'Every visible partition is led by its preferred leader.'
+              }
             >
-              <Changes>
+              <Changes needs="Alter">
                 <button
                   type="button"
                   class="main"

@@ -82,7 +82,7 @@ function RunCard({ run }: { readonly run: Run }) {
         <h3>
           {isActive(run) ? 'Operation' : 'Last operation'}: {title} <Tag kind={stateKinds[state]}>{state}</Tag>
         </h3>
-        <Changes>
+        <Changes needs="Alter">
           {state === 'running' && (
             <button type="button" class="danger" disabled={isBusy} onClick={stop}>
               Stop

@@ -33,7 +33,7 @@ export function ReassignmentsPage({ topic }: { readonly topic: string }) {
         {(operation) => (
           <>
             <Ongoing operation={operation} />
-            <Changes>
+            <Changes needs="Alter">
               <Card title="New reassignment">
                 <form
                   class="row"
@@ -86,7 +86,7 @@ function Ongoing({ operation }: { readonly operation: Operation }) {
         </div>
       );
     }),
-    <Changes>
+    <Changes needs="Alter">
       <div class="actions">
         {!operation.isActive && (
           <button type="button" disabled={isBusy} onClick={() => cancel(each)}>
@@ -131,11 +131,16 @@ function NewReplicas({ topic, operation }: { readonly topic: string; readonly op
     run(async () => {
       const body = { ...moveFlags(form), partitions: requestsIn(form, topic, data.value!) };
       if (body.partitions.length === 0) throw new Error('Enter new replicas for at least one partition.');
-      const { moves, summary } = await ask<{ moves: string[]; summary: string }>(`${address}/plan`, 'POST', body);
+      const { moves, summary, warnings } = await ask<{ moves: string[]; summary: string; warnings: string[] }>(
+        `${address}/plan`,
+        'POST',
+        body,
+      );
       if (moves.length === 0) throw new Error('The partitions have these replicas already.');
       const children = (
         <>
           <p>{summary}</p>
+          {warnings.length > 0 && <p class="notice">{warnings.join('\n')}</p>}
           <ul class="name">
             {moves.slice(0, maxInDialog).map((text) => (
               <li key={text}>{text.replace(/, because .*/, '.')}</li>

@@ -1,5 +1,6 @@
 import { ask } from '../../api.ts';
 import { useData } from '../../data.ts';
+import { useIsComplete } from '../../page-access.tsx';
 import { Card, NameLink, Problem } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count, countOf } from '../../texts.ts';
@@ -10,6 +11,7 @@ interface LetterTopics {
 }
 
 export function DeadLetterTopicsPage() {
+  const isComplete = useIsComplete();
   const { value, problem } = useData(() => ask<LetterTopics>('/console/api/dead-letters?withDenied=true'), [], 10_000);
   return (
     <>
@@ -19,7 +21,11 @@ export function DeadLetterTopicsPage() {
         <Table
           heads={['Topic', '#Dead letters']}
           rows={value?.topics.map((each) => [<NameLink page="dead-letters" name={each.topic} />, count(each.count)])}
-          empty="No dead-letter topics yet. Create one with errors.deadletterqueue.group.enable=true."
+          empty={
+            isComplete
+              ? 'No dead-letter topics yet. Create one with errors.deadletterqueue.group.enable=true.'
+              : 'No dead-letter topics are visible.'
+          }
         />
         {value !== undefined && value.denied.length > 0 && (
           <p class="soft">

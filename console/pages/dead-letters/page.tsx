@@ -103,8 +103,10 @@ function AllLetters({ topic, group, button }: Omit<TableProps, 'letters'> & { re
       <Card title="Bulk actions">
         <div class="row">
           {button(group === '' ? 'Replay all' : 'Replay all for this group', () => sendAll(topic, group), 'main')}
-          {button('Delete replayed', () => purge(topic, true))}
-          {button('Delete all', () => purge(topic, false), 'danger')}
+          <Changes needs="Delete">
+            {button('Delete replayed', () => purge(topic, true))}
+            {button('Delete all', () => purge(topic, false), 'danger')}
+          </Changes>
         </div>
       </Card>
     </Changes>

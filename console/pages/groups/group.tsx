@@ -83,7 +83,7 @@ function GroupOverview({ name }: { readonly name: string }) {
               deadLetterTopic={value.deadLetterTopic}
             />
           )}
-          <Changes>
+          <Changes needs="Read">
             <MoveOffsets
               group={name}
               topics={[...new Set(value.lags.map(({ topic }) => topic))]}
@@ -93,7 +93,7 @@ function GroupOverview({ name }: { readonly name: string }) {
           </Changes>
           <Members group={value} />
           {value.type !== 'share' && <Rebalances group={value} />}
-          <Changes>
+          <Changes needs="Delete">
             <DeleteGroup name={name} group={value} />
           </Changes>
         </>

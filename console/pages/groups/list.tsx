@@ -3,6 +3,7 @@ import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useData } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
+import { useIsComplete } from '../../page-access.tsx';
 import { Card, NameLink, Problem } from '../../parts.tsx';
 import { type Column, List } from '../../table.tsx';
 import { count, countOrUnknown } from '../../texts.ts';
@@ -31,6 +32,7 @@ const columns: readonly Column<Group>[] = [
 ];
 
 export function GroupsPage() {
+  const isComplete = useIsComplete();
   const { value, problem } = useData(() => ask<readonly Group[]>('/console/api/groups'), [], 5000);
   return (
     <>
@@ -41,7 +43,7 @@ export function GroupsPage() {
           columns={columns}
           rows={value}
           textOf={({ name }) => name}
-          empty="No groups yet. Consumers with a group.id create them."
+          empty={isComplete ? 'No groups yet. Consumers with a group.id create them.' : 'No groups are visible.'}
         />
       </Card>
       <Changes>

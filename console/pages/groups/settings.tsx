@@ -26,7 +26,7 @@ export function GroupSettings({ name }: { readonly name: string }) {
   const [round, setRound] = useState(0);
   return (
     <>
-      <Changes>
+      <Changes needs="AlterConfigs">
         <QueueForm group={name} saved={() => setRound(round + 1)} />
       </Changes>
       <Settings key={round} type="group" name={name} />

@@ -3,7 +3,7 @@ import { Changes } from '../../caller.tsx';
 import { useAction } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { writeJson } from '../../json-text.ts';
-import { Card, Loading, Problem } from '../../parts.tsx';
+import { Card, LeftOut, Loading, Problem } from '../../parts.tsx';
 import { PlaceValue, placeOf } from '../../place.tsx';
 import { count } from '../../texts.ts';
 import type { Message } from './message.ts';
@@ -12,7 +12,8 @@ import { Shown } from './shown.tsx';
 import { NewMessage } from './write.tsx';
 
 export function Messages({ topic }: { readonly topic: string }) {
-  const { shown, empty, problem, isBusy, isLive, unfinished, start, goOn, showLast, exactly } = useRecords(topic);
+  const { shown, empty, offline, problem, isBusy, isLive, unfinished, start, goOn, showLast, exactly } =
+    useRecords(topic);
   const [error, run] = useAction();
   /** A record that is written again. */
   const [draft, setDraft] = useState<Message>();
@@ -22,6 +23,7 @@ export function Messages({ topic }: { readonly topic: string }) {
       <Search start={start} isBusy={isBusy} />
       <Problem text={problem || error} />
       <Card>
+        <LeftOut reason="Not shown, because they are offline" names={offline} />
         {isLive && <p class="soft">Records appear as they are written, before their transactions commit or abort.</p>}
         {shown === undefined && problem === '' && <Loading />}
         {shown !== undefined && <Shown messages={shown} empty={empty} writeAgain={writeAgain} />}
@@ -39,7 +41,7 @@ export function Messages({ topic }: { readonly topic: string }) {
           </button>
         )}
       </Card>
-      <Changes>
+      <Changes needs="Write">
         <NewMessage
           key={draft && `${draft.partition} ${draft.offset}`}
           topic={topic}
@@ -90,7 +92,7 @@ function Search({ start, isBusy }: { readonly start: (wanted: Wanted) => void; r
         <button type="submit" class="main" disabled={isBusy}>
           Show
         </button>
-        <Changes>
+        <Changes needs="Write">
           <button type="button" onClick={() => document.querySelector<HTMLElement>('input[name=key]')?.focus()}>
             New record
           </button>

@@ -9,6 +9,7 @@ interface Found {
   readonly records: readonly Message[];
   readonly scanned: number;
   readonly isWhole: boolean;
+  readonly unavailablePartitions?: readonly string[];
   readonly next: Readonly<Record<string, number>>;
   /** Where a search for the last records continues; absent if it has ended. */
   readonly before?: string;
@@ -27,6 +28,7 @@ export interface Records {
   readonly shown: readonly Message[] | undefined;
   /** What to say if `shown` has no record. */
   readonly empty: string;
+  readonly offline: readonly string[] | undefined;
   readonly problem: string;
   readonly isBusy: boolean;
   readonly isLive: boolean;
@@ -100,7 +102,8 @@ export function useRecords(topic: string): Records {
   const showLast = (): void => start({ ...wanted.current, from: 'last' });
   const unfinished = found === undefined || (found.isWhole && found.before === undefined) ? undefined : found.scanned;
   const empty = emptyText(isLive, unfinished !== undefined, wanted.current.filter !== '');
-  return { shown, empty, problem, isBusy, isLive, unfinished, start, goOn, showLast, exactly };
+  const offline = found?.unavailablePartitions;
+  return { shown, empty, offline, problem, isBusy, isLive, unfinished, start, goOn, showLast, exactly };
 }
 
 function emptyText(isLive: boolean, isUnfinished: boolean, hasFilter: boolean): string {

@@ -112,7 +112,7 @@ function Value({ message, writeAgain }: { readonly message: Message; readonly wr
           <Payload value={value} type={valueType} />
           <Headers message={message} />
           <div class="row">
-            <Changes>
+            <Changes needs="Write">
               <button type="button" onClick={() => writeAgain(message)}>
                 Produce again
               </button>

@@ -29,7 +29,7 @@ export function SchemasPage() {
       <Card>
         <List columns={columns} rows={value} textOf={({ subject }) => subject} empty="No schemas yet." />
       </Card>
-      <Changes>
+      <Changes needs="Write">
         <Register registered={reload} />
       </Changes>
     </>

@@ -26,11 +26,11 @@ export function SchemaPage({ subject }: { readonly subject: string }) {
       {value === undefined && problem === '' && <Loading />}
       {value !== undefined && (
         <>
-          <Changes>
+          <Changes needs="Write">
             <Compatibility subject={subject} />
           </Changes>
           <Versions versions={value} deleted={reload} />
-          <Changes>
+          <Changes needs="Write">
             <Register key={value[0]?.version} subject={subject} schema={value[0]} registered={reload} />
           </Changes>
         </>
@@ -69,7 +69,7 @@ function Versions({ versions, deleted }: { readonly versions: readonly Schema[];
             ))}
           </select>
         </label>
-        <Changes>
+        <Changes needs="Write">
           <button
             type="button"
             class="danger"

@@ -47,7 +47,7 @@ export function TopicPage({ name, part }: { readonly name: string; readonly part
         {current === 'Groups' && <Readers topic={name} />}
         {current === 'Partitions' && <Partitions topic={name} />}
         {current === 'Settings' && (
-          <Changes>
+          <Changes needs="Delete">
             <Deletion topic={name} />
           </Changes>
         )}

@@ -73,7 +73,7 @@ export function Partitions({ topic }: { readonly topic: string }) {
           rows={value?.map((each) => rowOf(each))}
           empty=""
         />
-        <Changes>
+        <Changes needs="Alter">
           <form class="row" onSubmit={more}>
             <label>
               Total partitions

@@ -1,6 +1,7 @@
 import { path } from '../../addresses.ts';
 import { ask } from '../../api.ts';
 import { useData } from '../../data.ts';
+import { useIsComplete } from '../../page-access.tsx';
 import { Card, NameLink, Problem } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { countOrUnknown } from '../../texts.ts';
@@ -16,6 +17,7 @@ export interface Reader {
 export const loadReaders = (topic: string) => ask<readonly Reader[]>(path`/console/api/topics/${topic}/groups`);
 
 export function Readers({ topic }: { readonly topic: string }) {
+  const isComplete = useIsComplete();
   const { value, problem } = useData(() => loadReaders(topic), [topic], 5000);
   return (
     <>
@@ -29,7 +31,7 @@ export function Readers({ topic }: { readonly topic: string }) {
             members ?? '?',
             state,
           ])}
-          empty="No group reads this topic."
+          empty={isComplete ? 'No group reads this topic.' : 'No visible group reads this topic.'}
         />
       </Card>
     </>

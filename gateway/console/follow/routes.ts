@@ -1,10 +1,10 @@
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
+import { unreadableTopics } from '../../../client/permitted.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { type Route, withBody } from '../../http/route.ts';
 import { listOf, object, optional, text, type ValueOf, whole } from '../../http/shapes.ts';
-import { unreadableTopics } from '../../shared/permitted.ts';
 import { type DescribedRecord, describedRecord } from '../../shared/readable.ts';
 import { allGroups } from '../groups/all-groups.ts';
 import { isInternalTopic } from '../internal-topics.ts';
@@ -111,7 +111,7 @@ async function stretchesOf(
 async function partitionsOf(client: Client, names: readonly string[], schemasTopic: string): Promise<TopicPartition[]> {
   const topics =
     names.length === 0
-      ? (await client.admin.allTopics()).filter(
+      ? (await client.admin.listTopics()).visible.filter(
           ({ name, isInternal }) => !isInternal && !isInternalTopic(name, schemasTopic),
         )
       : await Promise.all(names.map((name) => client.admin.topic(name)));

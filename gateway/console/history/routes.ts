@@ -20,7 +20,7 @@ export function historyRoutes({ client, history }: ConsoleServices): Route[] {
         const [connected, topic] = [await client(), call.part('topic')];
         // Throws if the caller may not see the topic.
         await connected.admin.topic(topic);
-        const listed = new Set((await connected.admin.groups()).map(({ groupId }) => groupId));
+        const listed = new Set((await connected.admin.listGroups()).visible.map(({ groupId }) => groupId));
         const known = history.of(topic);
         const readers = [...(known?.behind.keys() ?? [])].filter((name) => listed.has(name));
         const deniedGroups = await deniedAmong(connected, readers);

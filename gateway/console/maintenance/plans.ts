@@ -1,7 +1,7 @@
 /** What an operation would do, for the confirmation before it. */
 import type { Client } from '../../../client/client.ts';
 import { listReassignments } from '../../../client/reassignments.ts';
-import { moveSentence, planJson } from '../../../operations/balance/explain.ts';
+import { moveSentence, planJson, shrinkWarnings } from '../../../operations/balance/explain.ts';
 import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
 import { planFor, planSummary } from '../../../operations/balance/once.ts';
 import { type RequestedReplicas, requestedMoves } from '../../../operations/balance/requested.ts';
@@ -24,8 +24,8 @@ export async function balancePlan(client: Client, flags: MoveFlags, signal: Abor
   const settings = runSettings(flags, signal, () => undefined);
   const weighed = await cluster.weigh(settings.sampleMs);
   const plan = planFor(weighed, { ...settings, evensOut: settings.leaving.length === 0 });
-  for (const { id, isUp } of weighed.brokers)
-    if (isUp && settings.leaving.includes(id)) await refuseHiddenTopics({ client, cluster }, id);
+  for (const { id } of weighed.brokers)
+    if (settings.leaving.includes(id)) await refuseHiddenTopics({ client, cluster }, id);
   return {
     ...planJson({ ...plan, moves: plan.moves.slice(0, maxListed) }),
     count: plan.moves.length,
@@ -43,5 +43,9 @@ export async function requestedPlan(
   signal: AbortSignal,
 ): Promise<object> {
   const moves = requestedMoves(await (await idleCluster(client, signal)).weigh(0), requests);
-  return { moves: moves.slice(0, maxListed).map(moveSentence), summary: planSummary({ moves }, bytesPerSecond) };
+  return {
+    moves: moves.slice(0, maxListed).map(moveSentence),
+    summary: planSummary({ moves }, bytesPerSecond),
+    warnings: shrinkWarnings(moves),
+  };
 }

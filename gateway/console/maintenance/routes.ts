@@ -1,5 +1,6 @@
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
+import { mayOnCluster } from '../../../client/permitted.ts';
 import { balanceOnce, type RunSettings } from '../../../operations/balance/once.ts';
 import { ReassignmentExecutor } from '../../../operations/balance/reassignment-executor.ts';
 import { reassignAsRequested } from '../../../operations/balance/requested.ts';
@@ -12,7 +13,6 @@ import { isKnown, isUpIn } from '../../../operations/node/steps.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
 import { listOf, object, optional, whole } from '../../http/shapes.ts';
-import { mayOnCluster } from '../../shared/permitted.ts';
 import { clientAllowedTo } from '../cluster-access.ts';
 import { neededCount, neededText } from '../query.ts';
 import type { ConsoleServices } from '../services.ts';

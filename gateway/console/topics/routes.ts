@@ -74,7 +74,10 @@ export function topicRoutes({ client, schemasTopic }: ConsoleServices): Route[] 
 }
 
 async function listed(client: Client, withSizes: boolean, isInternal: (name: string) => boolean): Promise<object[]> {
-  const [topics, bytes] = await Promise.all([client.admin.allTopics(), withSizes ? bytesByTopic(client) : null]);
+  const [{ visible: topics }, bytes] = await Promise.all([
+    client.admin.listTopics(),
+    withSizes ? bytesByTopic(client) : null,
+  ]);
   const underReplicated = await countUnderReplicated(client, topics);
   return topics.map(({ name, partitions, ...topic }) => ({
     name,
@@ -91,8 +94,8 @@ async function listed(client: Client, withSizes: boolean, isInternal: (name: str
 const partitionsAtOnce = 5000;
 
 async function contents(client: Client): Promise<object> {
-  const [topics, bytes, inTier] = await Promise.all([
-    client.admin.allTopics(),
+  const [{ visible: topics }, bytes, inTier] = await Promise.all([
+    client.admin.listTopics(),
     bytesByTopic(client),
     tieredSizes(client),
   ]);

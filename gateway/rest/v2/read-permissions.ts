@@ -4,9 +4,9 @@
  */
 import type { Client } from '../../../client/client.ts';
 import { KafkaError } from '../../../client/errors.ts';
+import { unreadableTopics } from '../../../client/permitted.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
-import { unreadableTopics } from '../../shared/permitted.ts';
 
 /** A heartbeat needs Read on the group, and changes nothing for a member that does not exist. */
 export async function needGroupRead(client: Client, group: string): Promise<void> {

@@ -28,7 +28,7 @@ export function topicRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: '/topics',
       summary: 'Names of all topics',
-      handle: async () => (await services.client()).admin.topics(),
+      handle: async () => (await (await services.client()).admin.listTopics()).visible.map(({ name }) => name),
     },
     {
       method: 'GET',

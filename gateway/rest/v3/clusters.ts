@@ -47,7 +47,7 @@ export function clusterRoutes(services: RestServices): Route[] {
       handle: ofCluster(services, async (request) => {
         const { client, links } = request;
         const broker = brokerNamed(request).brokerId;
-        const topics = (await client.admin.allTopics()).toSorted((a, b) => (a.name < b.name ? -1 : 1));
+        const topics = (await client.admin.listTopics()).visible.toSorted((a, b) => (a.name < b.name ? -1 : 1));
         const replicas = topics.flatMap(({ name: topic, partitions }) =>
           partitions
             .filter((partition) => partition.replicas.includes(broker))

@@ -228,7 +228,7 @@ async function describedConfigs(request: ClusterCall, configured: Configured, na
 
 /** Of one topic after the other, because a cluster may have many. */
 async function* configsOfAllTopics(request: ClusterCall): AsyncGenerator<object[], void, void> {
-  for (const name of await request.client.admin.topics()) {
+  for (const { name } of (await request.client.admin.listTopics()).visible) {
     try {
       yield await describedConfigs(request, topics, name);
     } catch (error) {

@@ -27,7 +27,7 @@ export function groupRoutes(services: RestServices): Route[] {
       path: '/clusters/:cluster/consumer-groups',
       summary: 'All consumer groups',
       handle: ofCluster(services, async (request) => {
-        const names = (await request.client.admin.groups()).filter(
+        const names = (await request.client.admin.listGroups()).visible.filter(
           ({ protocolType }) => protocolType === 'consumer' || protocolType === '',
         );
         const groups = await Promise.all(names.map(({ groupId }) => describeGroup(request.client, groupId)));

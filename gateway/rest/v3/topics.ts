@@ -66,7 +66,7 @@ export function topicRoutes(services: RestServices): Route[] {
       summary: 'All topics',
       query: withOperations,
       handle: ofCluster(services, async (request) => {
-        const topics = await request.client.admin.allTopics();
+        const topics = (await request.client.admin.listTopics()).visible;
         const operations = await operationsOf(request, null);
         const data = topics.map((topic) => describedTopic(request, topic, operations.get(topic.name)));
         return request.links.list('KafkaTopicList', ['topics'], data);

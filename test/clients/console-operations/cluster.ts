@@ -1,5 +1,7 @@
 /** Three brokers with ACLs, tiered storage and a console, which a proxy serves below the path /kafka/. */
+
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -84,4 +86,12 @@ export async function ask(user: User, line: string, body?: object, headers = {})
   };
   const response = await fetch(`${root}console/api/${route}`, sent);
   return { status: response.status, body: JSON.parse((await response.text()) || 'null') };
+}
+
+/** The flags with which a command runs as this user. */
+export function commandOf(user: User): { server: string; config: string } {
+  const config = join(home, `${user}.properties`);
+  const jaas = `org.apache.kafka.common.security.plain.PlainLoginModule required username="${user}" password="secret";`;
+  writeFileSync(config, `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${jaas}\n`);
+  return { server: `127.0.0.1:${saslPorts[0]}`, config };
 }

@@ -138,7 +138,7 @@ function changeOf({ name, partitions }: KnownTopic, count: number): Difference {
 async function refuseChanged(client: Client, planned: readonly KnownTopic[]): Promise<void> {
   const placement = ({ id, partitions }: KnownTopic): string =>
     JSON.stringify([id, partitions.map(({ replicas }) => replicas)]);
-  const now = new Set((await withTargetReplicas(client, await client.admin.allTopics())).map(placement));
+  const now = new Set((await withTargetReplicas(client, (await client.admin.listTopics()).visible)).map(placement));
   const changed = planned.find((topic) => !now.has(placement(topic)));
   if (changed === undefined) return;
   throw new CommandError(

@@ -19,7 +19,8 @@ const timeoutMs = 30_000;
 
 export async function planTopics(planning: Planning): Promise<Step[]> {
   const { client, declared, note } = planning;
-  const present = await client.admin.allTopics();
+  const { visible: present, gaps } = await client.admin.listTopics();
+  for (const gap of await gaps()) note(gap.slice(0, -1));
   const names = new Set(present.map(({ name }) => name));
   const all = await allSettings(
     client,
@@ -171,7 +172,8 @@ function deletionSteps(client: Client, topics: readonly KnownTopic[]): Step[] {
 }
 
 export async function exportTopics({ client, note }: Sources): Promise<object> {
-  const all = await client.admin.allTopics();
+  const { visible: all, gaps } = await client.admin.listTopics();
+  for (const gap of await gaps()) note(gap.slice(0, -1));
   const topics = await withTargetReplicas(
     client,
     all.filter((topic) => !isServerTopic(topic)),

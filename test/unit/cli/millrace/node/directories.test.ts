@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { chmodSync, chownSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { registerHooks } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { lockDirectory } from '#engine/io/directory-lock.ts';
@@ -16,12 +17,21 @@ test("root formats as the owner of the parent, and a node names the owner of roo
   chownSync(home, service, service);
   const [file, data, foreign] = ['server.properties', 'lib/data', 'foreign'].map((name) => join(home, name));
   const lines = [
-    'process.roles=broker',
+    'process.roles=broker,controller',
+    'listeners=PLAINTEXT://127.0.0.1:2,CONTROLLER://127.0.0.1:1',
     'node.id=4',
-    'controller.quorum.voters=1@127.0.0.1:1',
+    'controller.quorum.voters=4@127.0.0.1:1',
     'controller.listener.names=CONTROLLER',
   ];
   writeFileSync(file, [...lines, `log.dirs=${data}`].join('\n'));
+  // The owner may be unable to read the installation.
+  const hooks = registerHooks({
+    resolve(specifier, context, next) {
+      assert.ok(process.geteuid!() === 0 || specifier.startsWith('node:'), `${specifier} is imported without root`);
+      return next(specifier, context);
+    },
+  });
+  t.after(() => hooks.deregister());
   await formatNode(file, 'kfY6lnn8QhWZ0eeGolFNqg', [], (format) => asOwnerOf(data, format));
   assert.deepEqual(
     [data, join(data, 'meta.properties')].map((path) => statSync(path).uid),

@@ -1,14 +1,15 @@
 /** Asks brokers what a caller may do, without an attempt that the audit log would show as denied. */
-import type { Client } from '../../client/client.ts';
-import { refuseError } from '../../client/errors.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import { aclOperation } from '../../engine/security/acl-codes.ts';
+
+import { apiKey } from '../engine/protocol/api-table.ts';
+import { errorCode } from '../engine/protocol/errors.ts';
+import { aclOperation } from '../engine/security/acl-codes.ts';
+import type { Client } from './client.ts';
+import { refuseError } from './errors.ts';
 
 /** A broker without an authorizer may leave out the authorized operations. */
 const omitted = -(2 ** 31);
 
-function allows(operations: number, operation: keyof typeof aclOperation): boolean {
+export function allows(operations: number, operation: keyof typeof aclOperation): boolean {
   return operations === omitted || (operations & (1 << aclOperation[operation])) !== 0;
 }
 

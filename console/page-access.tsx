@@ -1,0 +1,87 @@
+/** What the caller cannot see or do on the current page. */
+import { type ComponentChildren, createContext } from 'preact';
+import { useContext } from 'preact/hooks';
+import { ask } from './api.ts';
+import { useData } from './data.ts';
+
+export type AclOperation = 'Read' | 'Write' | 'Delete' | 'Alter' | 'AlterConfigs';
+
+interface Denials {
+  readonly resource: string;
+  readonly denied: readonly AclOperation[];
+}
+
+/** By page, the lists from which it draws its conclusions. A `*` stands for a name. */
+const listsByPage = new Map(
+  Object.entries({
+    '': ['topics'],
+    topics: ['topics'],
+    'topics/*/groups': ['groups'],
+    'topics/*/history': ['groups'],
+    groups: ['groups', 'topics'],
+    'groups/*': ['topics'],
+    follow: ['topics', 'groups'],
+    'follow/*': ['topics', 'groups'],
+    'dead-letters': ['topics'],
+    transactions: ['transactions', 'topics'],
+    brokers: ['topics'],
+    balance: ['topics'],
+    elections: ['topics'],
+  }),
+);
+
+/** Each check for a restricted user is a denial in the audit log, so it is not repeated with every refresh of a page. */
+const refreshMs = 30_000;
+
+const AccessContext = createContext<{ isComplete: boolean; denials?: Denials | undefined }>({ isComplete: false });
+
+/** The resource that the actions of a page change. By default it is the cluster. */
+function resourceOf(kind: string, name: string): Record<string, string> {
+  if (kind === 'schemas') return { schemas: 'true' };
+  if (name === '') return {};
+  if (kind === 'topics' || kind === 'dead-letters') return { topic: name };
+  return kind === 'groups' ? { group: name } : {};
+}
+
+/** Says above a page why it may be incomplete. `place` has the parts of the page's address. */
+export function PageAccess({
+  place: [kind = '', name = '', part = ''],
+  children,
+}: {
+  readonly place: readonly string[];
+  readonly children: ComponentChildren;
+}) {
+  const lists = listsByPage.get([kind, name && '*', part].filter(Boolean).join('/'));
+  const load = async () => ({
+    lists,
+    gaps: await Promise.all((lists ?? []).map((of) => ask<string[]>(`/console/api/gaps?of=${of}`))),
+  });
+  const { value, problem } = useData(load, [lists], refreshMs);
+  // If this fails, the actions stay enabled, and the brokers decide.
+  const { value: denials } = useData(
+    () => ask<Denials>(`/console/api/denied-operations?${new URLSearchParams(resourceOf(kind, name))}`),
+    [],
+    refreshMs,
+  );
+  const gaps = value?.lists === lists ? value?.gaps.flat() : undefined;
+  const notice = problem === '' ? gaps?.join('\n') : `This page may be incomplete: ${problem}`;
+  return (
+    <AccessContext.Provider value={{ isComplete: lists !== undefined && notice === '', denials }}>
+      {notice ? <p class="notice gaps">{notice}</p> : null}
+      {children}
+    </AccessContext.Provider>
+  );
+}
+
+/** Whether the page's lists are known to omit nothing. */
+export function useIsComplete(): boolean {
+  return useContext(AccessContext).isComplete;
+}
+
+/** Why the caller may not do this to the page's resource; undefined if no reason is known. */
+export function useDenial(operation: AclOperation | undefined): string | undefined {
+  const { denials } = useContext(AccessContext);
+  return operation && denials?.denied.includes(operation)
+    ? `You need ${operation} on ${denials.resource} for this.`
+    : undefined;
+}

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import type { Browser, Page } from 'playwright-core';
+import type { longTest } from '../../support/nodes/run-length.ts';
+import { skipForWant } from '../../support/nodes/skip.ts';
+import { waitTimeoutMs } from '../../support/nodes/until.ts';
+import { picture, pictures, startBrowser } from '../browser.ts';
+import { authorizationOf, root, type User } from './cluster.ts';
+
+let browser: Promise<Browser | null> | undefined;
+after(async () => (await browser)?.close());
+
+/** A test in a new page of this user. No script may fail, and no request may leave the proxy's path. */
+export function inBrowser(
+  title: string,
+  user: User,
+  steps: (page: Page) => Promise<void>,
+  declare: typeof longTest = test,
+): void {
+  declare(title, async (t) => {
+    browser ??= startBrowser(t);
+    const options = { baseURL: root, extraHTTPHeaders: authorizationOf(user), viewport: { width: 1280, height: 800 } };
+    await using page = await (await browser)?.newPage(options);
+    if (page === undefined) return void skipForWant(t, 'Chromium');
+    const problems: string[] = [];
+    page.setDefaultTimeout(waitTimeoutMs);
+    page.on('pageerror', (error) => problems.push(String(error)));
+    page.on('response', (response) => response.status() >= 500 && problems.push(response.url()));
+    await steps(page);
+    assert.deepEqual(problems, []);
+  });
+}
+
+/** The page does not scroll sideways on a phone. */
+export async function look(page: Page, name: string): Promise<void> {
+  await picture(page, name);
+  await page.setViewportSize({ width: 380, height: 800 });
+  assert.ok((await page.locator('html').evaluate(({ scrollWidth }) => scrollWidth)) <= 380, `${name} is too wide`);
+  if (pictures !== undefined) await picture(page, `narrow-${name}`);
+  await page.setViewportSize({ width: 1280, height: 800 });
+}

@@ -1,0 +1,179 @@
+/** Pages and commands for users with few permissions, and then with a broker down. The tests run in this order. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { run as kafkaTransactions } from '../../cli/kafka/kafka-transactions.ts';
+import { createAcls, deleteAcls } from '../../client/acls.ts';
+import { apiKey } from '../../engine/protocol/api-table.ts';
+import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '../../engine/security/acl-codes.ts';
+import { runOurs } from '../support/apache/same-command.ts';
+import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { openTransaction } from '../support/clients/open-transactions.ts';
+import { informed } from '../support/clients/quorum-calls.ts';
+import { until } from '../support/nodes/until.ts';
+import { ask, backups, client, commandOf, millrace, nodes, type User } from './console-operations/cluster.ts';
+import { inBrowser, look } from './console-operations/pages.ts';
+
+const settled = () => informed(nodes.map(({ place }) => place.port));
+const gapsOf = async (user: User, list: string): Promise<string> =>
+  (await ask(user, `GET gaps?of=${list}`)).body.join();
+
+function acl(user: User, operation: keyof typeof aclOperation, type: keyof typeof aclResource, resourceName: string) {
+  const pattern = { resourceType: aclResource[type], resourceName, patternType: aclPattern.literal };
+  return {
+    ...pattern,
+    principal: `User:${user}`,
+    host: '*',
+    operation: aclOperation[operation],
+    permissionType: aclPermission.allow,
+  };
+}
+
+function runAs(user: User, line: string, status = 0): Promise<string> {
+  const { server, config } = commandOf(user);
+  return new MillraceHere(server).run(`${line} --command-config ${config}`, status);
+}
+
+const placements = {
+  orders: [
+    [1, 2],
+    [1, 2],
+    [1, 2],
+  ],
+  split: [[1], [3]],
+  __consumer_offsets: [[3]],
+  __transaction_state: [[3]],
+};
+const topics = Object.entries(placements).map(([name, replicas]) => {
+  const assignments = replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }));
+  return { name, numPartitions: -1, replicationFactor: -1, assignments };
+});
+await client.call(apiKey.CreateTopics, { topics }, { controller: true });
+await createAcls(client, [
+  acl('operator', 'All', 'Cluster', clusterName),
+  acl('operator', 'All', 'Topic', 'orders'),
+  acl('limited', 'Read', 'Topic', 'orders'),
+  acl('limited', 'DescribeConfigs', 'Topic', 'orders'),
+  acl('limited', 'Describe', 'Group', 'readers'),
+]);
+await settled();
+const abort = 'DELETE transactions/hanging?topic=orders&partition=0&startOffset=0&minutes=0';
+
+test('a list is complete with a wildcard ACL, unless a DENY makes an exception', async () => {
+  for (const [list, type] of [
+    ['topics', 'Topic'],
+    ['transactions', 'TransactionalId'],
+  ] as const) {
+    const wildcard = acl('operator', 'Describe', type, '*');
+    const denial = {
+      ...wildcard,
+      resourceName: 'sp',
+      patternType: aclPattern.prefixed,
+      permissionType: aclPermission.deny,
+    };
+    assert.equal(await gapsOf('admin', list), '');
+    await createAcls(client, [wildcard]).then(settled);
+    assert.equal(await gapsOf('operator', list), '');
+    await createAcls(client, [denial]).then(settled);
+    assert.match(await gapsOf('operator', list), /ACLs may hide/);
+    await deleteAcls(client, [wildcard, denial]).then(settled);
+  }
+});
+
+test('commands say that they cannot see everything, and stop no broker that has hidden replicas', async () => {
+  for (const line of ['status', 'topic list', 'dlq list', 'export', 'balance plan --sample 0']) {
+    assert.match(await runAs('operator', line), /ACLs may hide topics/, line);
+    assert.doesNotMatch(await runAs('admin', line), /ACLs may hide/, line);
+  }
+  assert.match(await runAs('limited', 'group list'), /ACLs may hide groups/);
+  assert.match(
+    await runAs('operator', 'node restart 3 --stop-with false --start-with false', 1),
+    /not authorized to describe, which may need it/,
+  );
+});
+
+inBrowser('an encrypted backup is listed with its age', 'admin', async (page) => {
+  writeFileSync(`${backups}.key`, `${'ab'.repeat(32)}\n`, { mode: 0o600 });
+  await millrace.run(`backup create --to ${backups} --topics orders --key-file ${backups}.key`);
+  await page.goto('#/backups');
+  await page.getByRole('row', { name: /encrypted/ }).waitFor();
+  assert.match(await page.locator('dl').innerText(), /^Newest encrypted backup\s+\d.* old$/);
+  assert.equal(await page.getByRole('alert').getByText('encrypted').count(), 0);
+  await look(page, 'encrypted');
+});
+
+test('a plan counts changes of leader, and warns of fewer replicas', async () => {
+  const partitions = [{ topic: 'orders', partition: 0, replicas: [3] }];
+  const { body } = await ask('admin', 'POST reassignments/plan', { throttle: 1e6, sample: 0, partitions });
+  assert.match(body.summary, /1 change of leader/);
+  assert.match(body.warnings.join(), /orders-0 will have only 1 replica/);
+});
+
+inBrowser(
+  'a live transaction with a hidden transactional id cannot be aborted as hanging',
+  'operator',
+  async (page) => {
+    await openTransaction(client, 'checkout', 'orders');
+    await page.goto('#/transactions');
+    await page.getByText('ACLs may hide transactional IDs').waitFor();
+    await page.getByText('No open transaction is visible.').waitFor();
+    await page.getByLabel('Idle for at least').fill('0');
+    await page.getByRole('button', { name: 'Find' }).click();
+    await page.getByText(/may be live.*orders-0/).waitFor();
+    await look(page, 'hidden-transaction');
+    assert.match((await ask('operator', abort)).body.message, /may be live, so nothing was aborted/);
+    const { server, config } = commandOf('operator');
+    const words = `--bootstrap-server ${server} --command-config ${config} find-hanging --topic orders --max-transaction-timeout 0`;
+    assert.match((await runOurs(kafkaTransactions, words.split(' '))).stderr, /may be live/);
+  },
+);
+
+inBrowser('denied actions are disabled with the reason, and denied pages stop loading', 'limited', async (page) => {
+  for (const [place, reason, button] of [
+    ['topics/orders/settings', 'Delete on topic orders', 'Delete this topic'],
+    ['topics/orders', 'Write on topic orders', 'New record'],
+    ['groups/readers/settings', 'AlterConfigs on group readers', 'Save the queue'],
+    ['elections', 'Alter on the cluster', 'Elect all preferred leaders'],
+  ]) {
+    await page.goto(`#/${place}`);
+    await page.getByText(`You need ${reason}`).first().waitFor();
+    assert.ok(await page.getByRole('button', { name: button }).isDisabled(), place);
+    await look(page, `denied-${place.replaceAll('/', '-')}`);
+  }
+  for (const place of ['schemas', 'access/permissions']) {
+    await page.goto(`#/${place}`);
+    await page.getByRole('alert').first().waitFor();
+    await page.getByText('Loading…').waitFor({ state: 'hidden' });
+  }
+});
+
+test('with a broker down, commands name it, and nothing is concluded from what it coordinated', async () => {
+  await using producer = client.producer();
+  await producer.send({ topic: 'split', partition: 0, value: 'still here' });
+  await nodes[2].kill();
+  await until(async () => (await client.admin.nodes()).length === 2);
+  await informed(nodes.slice(0, 2).map(({ place }) => place.port));
+  assert.match(await runAs('operator', 'status'), /Broker 3 is down/);
+  assert.match(await runAs('admin', 'group list'), /partitions of __consumer_offsets are offline/);
+  assert.match(await runAs('operator', 'group list'), /broker 3 is down/);
+  assert.match(await runAs('operator', 'node drain 3', 1), /is down, and may have replicas/);
+  assert.match((await ask('admin', abort)).body.message, /may be live.*__transaction_state are offline/);
+});
+
+inBrowser('a restricted user sees the dead broker, and no claim of health', 'operator', async (page) => {
+  for (const place of ['topics', 'groups', 'follow', 'dead-letters', 'brokers', 'balance', 'elections', '']) {
+    await page.goto(`#/${place}`);
+    await page.locator(`a[aria-current][href="#/${place}"]`).waitFor();
+    await page.getByText('ACLs may hide topics').waitFor();
+  }
+  await page.getByRole('row', { name: /broker 3 .*down/ }).waitFor();
+  assert.match(await page.locator('dl').innerText(), /Partitions\s+unknown\s+Brokers\s+1 down/);
+  await look(page, 'hidden-overview');
+});
+
+inBrowser('an offline partition does not hide the records of the others', 'admin', async (page) => {
+  await page.goto('#/topics/split');
+  await page.getByText('Not shown, because they are offline: split-1.').waitFor();
+  await page.getByText('still here').first().waitFor();
+  await look(page, 'offline-partition');
+});

@@ -1,6 +1,8 @@
 /** Apache Kafka's client properties for connections: timeouts, TLS and SASL. */
+
 import { readFileSync } from 'node:fs';
 import { digests } from '../engine/io/digests.ts';
+import { javaOptions } from '../engine/io/java-options.ts';
 import { kerberos, useKrb5Conf } from '../engine/io/kerberos.ts';
 import { fetchToken } from '../engine/io/oauth-token.ts';
 import { clientJaasOfJavaOptions } from '../engine/metadata/config/java-options.ts';
@@ -72,6 +74,9 @@ function settingsOf(properties: ReadonlyMap<string, string>, jaas: () => string 
   }
   return {
     ...settings,
+    ...(properties.get('client.dns.lookup') === 'resolve_canonical_bootstrap_servers_only' && {
+      canonicalizesBootstrap: true,
+    }),
     ...(usesTls(protocol) ? { tls: certificatesOf(properties) } : {}),
     ...(usesSasl(protocol) ? { authenticate: loginOf(properties, jaas()) } : {}),
   };
@@ -117,7 +122,7 @@ function loginOf(properties: ReadonlyMap<string, string>, jaas: string | null): 
 
 /** `sasl.jaas.config`, or else the section KafkaClient of the JAAS file in KAFKA_OPTS. Throws ConfigError. */
 export function jaasOf(properties: ReadonlyMap<string, string>): string | null {
-  const options = process.env.KAFKA_OPTS ?? '';
+  const options = javaOptions();
   useKrb5Conf(options);
   return properties.get('sasl.jaas.config') ?? clientJaasOfJavaOptions(options, readJaasFile);
 }

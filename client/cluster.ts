@@ -1,4 +1,5 @@
 import { zeroUuid } from '../engine/base/brands.ts';
+import { canonicalNamesOf } from '../engine/io/host-names.ts';
 import { TlsClient } from '../engine/io/net/tls-client.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
@@ -69,6 +70,7 @@ export class KnownCluster implements AsyncDisposable {
   private readonly coordinators = new Map<string, number>();
   private controllerId = -1;
   private readonly lookUps = new Map<boolean, LookUp>();
+  private canonicalBootstrap: readonly Address[] | undefined;
   private turn = 0;
 
   /** Throws RangeError for settings that make no sense. */
@@ -111,8 +113,14 @@ export class KnownCluster implements AsyncDisposable {
   /** A node that responds: another one each time of those that are known, or else one of the bootstrap list. */
   async anyNode(): Promise<KnownBroker> {
     const known = [...this.nodes.values()];
+    if (this.settings.canonicalizesBootstrap) this.canonicalBootstrap ??= await canonicalized(this.bootstrap);
     const start = this.turn++ % Math.max(1, known.length);
-    const candidates = [...known.slice(start), ...known.slice(0, start), ...this.bootstrap];
+    const candidates = [
+      ...known.slice(start),
+      ...known.slice(0, start),
+      ...(this.canonicalBootstrap ?? []),
+      ...this.bootstrap,
+    ];
     let failure: unknown;
     for (const address of new Map(candidates.map((each) => [addressText(each), each])).values()) {
       try {
@@ -278,6 +286,13 @@ export class KnownCluster implements AsyncDisposable {
     const topic = { name, id: topicId, isInternal, partitions: now };
     this.topics.set(name, { topic, readAtMs: monotonicMs() });
   }
+}
+
+async function canonicalized(addresses: readonly Address[]): Promise<Address[]> {
+  const resolved = addresses.map(async ({ host, port }) =>
+    (await canonicalNamesOf(host)).map((name) => ({ host: name, port })),
+  );
+  return (await Promise.all(resolved)).flat();
 }
 
 /** Makes an object at the first call and keeps it. A failure is not kept. */

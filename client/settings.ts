@@ -7,6 +7,8 @@ export interface ConnectSettings {
   readonly bootstrap?: string;
   /** The same for controllers, which serve only the APIs of their own listener. */
   readonly bootstrapControllers?: string;
+  /** Replaces each bootstrap host with the canonical names of its addresses, as Kerberos needs for an alias (KIP-235). */
+  readonly canonicalizesBootstrap?: boolean;
   readonly clientId?: string;
   readonly connectTimeoutMs?: number;
   /** How long one request may take. */
@@ -34,6 +36,7 @@ export type ClientSettings = Required<
 
 /** Those of Apache Kafka's clients, but for the size of responses, which they do not limit. */
 export const defaultSettings: ClientSettings = {
+  canonicalizesBootstrap: false,
   clientId: 'millrace',
   connectTimeoutMs: 10_000,
   requestTimeoutMs: 30_000,

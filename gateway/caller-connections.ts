@@ -36,6 +36,9 @@ export interface CallerConnection {
   readonly clientsOf: ((header: string | null) => SaslClients) | undefined;
 }
 
+/** By credentials. A KDC locks an account after a few failures, so a wrong password is not tried for another broker. */
+type KdcRejections = Map<string, KerberosError>;
+
 /** Mechanisms that never send the password come first. With GSSAPI the gateway gets a ticket for the caller. */
 const withPassword = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN', 'GSSAPI'];
 
@@ -51,12 +54,13 @@ export async function connectCaller(
   // A caller without an address has disconnected, and must not get the gateway's address instead.
   if (forward !== undefined && caller.address === null) throw new HttpError(400, 'the connection was closed');
   const forwarded = forward === undefined ? {} : { forwardedAddress: forward(caller.address!) };
+  const kdcRejections: KdcRejections = new Map();
   const ways = [first, ...otherListeners].flatMap(({ mechanisms, kerberosService, ...listener }) =>
     usableMechanisms(mechanisms, caller.authorization).map((mechanism) => {
       const clientsOf =
         mechanism === null
           ? undefined
-          : (header: string | null) => authenticateWith(mechanism, header, kerberosService);
+          : (header: string | null) => authenticateWith(mechanism, header, kerberosService, kdcRejections);
       const authenticate = clientsOf?.(caller.authorization);
       return { clientsOf, settings: { ...listener, ...forwarded, authenticate } };
     }),
@@ -83,6 +87,7 @@ export function authenticateWith(
   mechanism: string,
   header: string | null,
   serviceOn?: CallerListener['kerberosService'],
+  kdcRejections: KdcRejections = new Map(),
 ): SaslClients {
   const { kind, content } = neededCredentials(header);
   if (kind === 'bearer') return saslClients({ mechanism, jaas: null, digests, fetchToken: async () => content });
@@ -90,7 +95,13 @@ export function authenticateWith(
   if (mechanism === 'GSSAPI') {
     return async (host) => {
       if (serviceOn === undefined) throw new KerberosError("the broker's principal names no host");
-      return gssapiClient(kerberos, { kind: 'password', principal: name, password }, serviceOn(host));
+      if (kdcRejections.has(content)) throw kdcRejections.get(content);
+      try {
+        return await gssapiClient(kerberos, { kind: 'password', principal: name, password }, serviceOn(host));
+      } catch (error) {
+        if (error instanceof KerberosError && error.reason === 'staleClientKey') kdcRejections.set(content, error);
+        throw error;
+      }
     };
   }
   const quoted = (text: string): string => `"${text.replace(/[\\"]/g, '\\$&')}"`;

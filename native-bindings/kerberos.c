@@ -25,6 +25,7 @@ typedef struct { const char *key, *value; } StoreEntry;
 typedef struct { uint32_t count; const StoreEntry *elements; } Store;
 
 enum { USAGE_INITIATE = 1, USAGE_ACCEPT = 2, FLAG_INTEGRITY = 32, GSS_CODE = 1, MECHANISM_CODE = 2, FAILURE = 13 << 16 };
+enum { KRB5_NT_UNKNOWN = 0 };
 
 static const Oid krb5_mechanism = {9, "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02"};
 static const Oid principal_name = {10, "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02\x01"};
@@ -54,6 +55,10 @@ static const OidSet only_krb5 = {1, &krb5_mechanism};
   F(int32_t, krb5_init_context, void **)                                                                              \
   F(void, krb5_free_context, void *)                                                                                  \
   F(int32_t, krb5_get_default_realm, void *, char **)                                                                 \
+  F(int32_t, krb5_kt_default_name, void *, char *, int)                                                               \
+  F(int32_t, krb5_sname_to_principal, void *, const char *, const char *, int32_t, void **)                           \
+  F(int32_t, krb5_unparse_name, void *, void *, char **)                                                              \
+  F(void, krb5_free_principal, void *, void *)                                                                        \
   F(int32_t, krb5_cc_resolve, void *, const char *, void **)                                                          \
   F(int32_t, krb5_cc_move, void *, void *, void *)                                                                    \
   F(int32_t, krb5_cc_close, void *, void *)                                                                           \
@@ -63,8 +68,9 @@ static const OidSet only_krb5 = {1, &krb5_mechanism};
 LIBRARY_FUNCTIONS(DECLARE)
 
 /* The fields of `KerberosInputs` and `KerberosOutputs` in kerberos.ts. */
-enum { PRINCIPAL, KEYTAB, CACHE, PASSWORD, SERVICE, CONTEXT, MESSAGE, INPUTS };
-static const char *const input_names[] = {"principal", "keytab", "cache", "password", "service", "context", "message"};
+enum { PRINCIPAL, KEYTAB, CACHE, PASSWORD, SERVICE, HOST, CONTEXT, MESSAGE, INPUTS };
+static const char *const input_names[] = {"principal", "keytab", "cache",   "password",
+                                          "service",   "host",   "context", "message"};
 enum { OUT_MESSAGE, OUT_CONTEXT, OUT_CLIENT, OUT_REALM, OUT_FAILURE, OUTPUTS };
 static const char *const output_names[] = {"message", "context", "client", "realm", "failure"};
 
@@ -137,6 +143,17 @@ static bool default_realm(Task *task) {
   return true;
 }
 
+/* The output is the name of the keytab that KRB5_KTNAME or default_keytab_name gives. */
+static bool default_keytab(Task *task) {
+  void *library;
+  char name[4096];
+  if (!succeeds_in_krb5(task, krb5_init_context(&library))) return false;
+  char *copy = succeeds_in_krb5(task, krb5_kt_default_name(library, name, sizeof name)) ? strdup(name) : NULL;
+  if (copy != NULL) task->out[OUT_MESSAGE] = (Buffer){strlen(copy), copy};
+  krb5_free_context(library);
+  return task->major == 0;
+}
+
 static bool find_key(Task *task) { return acquire(task, USAGE_ACCEPT, NULL); }
 
 static bool accept_ticket(Task *task) {
@@ -147,10 +164,27 @@ static bool accept_ticket(Task *task) {
          export_context(task) && default_realm(task);
 }
 
+/* The library canonicalizes the host of a host-based name. With KRB5_NT_UNKNOWN it only finds the host's realm. */
+static bool import_service(Task *task) {
+  const char *host = task->in[HOST].value, *service = task->in[SERVICE].value;
+  if (host == NULL)
+    return succeeds(task, gss_import_name(&task->minor, &task->in[SERVICE], &host_based_name, &task->peer));
+  void *library, *principal = NULL;
+  char *name = NULL;
+  if (!succeeds_in_krb5(task, krb5_init_context(&library))) return false;
+  bool is_imported =
+      succeeds_in_krb5(task, krb5_sname_to_principal(library, host, service, KRB5_NT_UNKNOWN, &principal)) &&
+      succeeds_in_krb5(task, krb5_unparse_name(library, principal, &name)) &&
+      succeeds(task, gss_import_name(&task->minor, &(Buffer){strlen(name), name}, &principal_name, &task->peer));
+  free(name);
+  krb5_free_principal(library, principal);
+  krb5_free_context(library);
+  return is_imported;
+}
+
 /* Without mutual authentication, as in Java's client, one step completes the context. */
 static bool initiate(Task *task) {
-  return acquire(task, USAGE_INITIATE, task->in[CACHE].value) &&
-         succeeds(task, gss_import_name(&task->minor, &task->in[SERVICE], &host_based_name, &task->peer)) &&
+  return acquire(task, USAGE_INITIATE, task->in[CACHE].value) && import_service(task) &&
          succeeds(task, gss_init_sec_context(&task->minor, task->credential, &task->context, task->peer, &krb5_mechanism,
                                              FLAG_INTEGRITY, 0, NULL, NULL, NULL, &task->out[OUT_MESSAGE], NULL, NULL)) &&
          export_context(task);
@@ -188,7 +222,7 @@ static const struct {
   const char *name;
   bool (*run)(Task *);
 } operations[] = {{"findKey", find_key}, {"accept", accept_ticket}, {"initiate", initiate},   {"login", login},
-                  {"wrap", wrap},        {"unwrap", unwrap},        {"realm", default_realm}};
+                  {"wrap", wrap},        {"unwrap", unwrap},        {"realm", default_realm}, {"keytab", default_keytab}};
 
 /* The library keeps the details of a failure for each thread, so they are read here. */
 static void describe_failure(Task *task) {

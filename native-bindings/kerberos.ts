@@ -1,6 +1,6 @@
 import { loadPrebuilt } from './load-native.ts';
 
-export type KerberosOperation = 'findKey' | 'accept' | 'initiate' | 'login' | 'wrap' | 'unwrap' | 'realm';
+export type KerberosOperation = 'findKey' | 'accept' | 'initiate' | 'login' | 'wrap' | 'unwrap' | 'realm' | 'keytab';
 
 /** Texts end at their first zero character. The library's defaults apply to what is absent. */
 export interface KerberosInputs {
@@ -9,8 +9,10 @@ export interface KerberosInputs {
   /** The name of a ticket cache. */
   readonly cache?: string | undefined;
   readonly password?: string | undefined;
-  /** `service@host` */
+  /** `service@host`, whose host the library canonicalizes; or only the service, with `host`. */
   readonly service?: string;
+  /** Used as it is. */
+  readonly host?: string;
   /** An exported security context. */
   readonly context?: Uint8Array;
   readonly message?: Uint8Array;

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { diskLimits } from '../base/io-limits.ts';
 import { cleanerLimits } from '../base/partition-limits.ts';
 import { withProvidedValues } from '../io/config-providers.ts';
+import { javaOptions } from '../io/java-options.ts';
 import { useKrb5Conf } from '../io/kerberos.ts';
 import { threadPoolSize } from '../io/open-files.ts';
 import { type BrokerConfig, parseBrokerConfig } from '../metadata/config/broker-config.ts';
@@ -69,7 +70,7 @@ export function sizeThreadPool(config: BrokerConfig): void {
 function propertiesOf({ file, overrides, port }: CommandLine): Map<string, string> {
   if (file === undefined) return builtInNode(withProvidedValues(overrides), port);
   const given = withProvidedValues(new Map([...parseProperties(decodeProperties(readFile(file))), ...overrides]));
-  const ofJava = keysOfJavaOptions(process.env.KAFKA_OPTS ?? '', {
+  const ofJava = keysOfJavaOptions(javaOptions(), {
     readFile: (path) => readFile(path).toString(),
     listeners: saslListeners(given.get('listener.security.protocol.map')),
     mechanisms: mechanismNames,

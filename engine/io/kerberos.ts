@@ -1,4 +1,6 @@
 /** Kerberos through MIT's library, which also reads krb5.conf and keeps the replay cache. */
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
 import {
   type KerberosAddon,
   type KerberosInputs,
@@ -12,9 +14,11 @@ import {
   type ContextStep,
   type Kerberos,
   type KerberosCause,
+  type KerberosCredentials,
   KerberosError,
   type ServiceKey,
 } from '../security/sasl/kerberos.ts';
+import { principalHostOf } from './host-names.ts';
 
 /** For each queue of each thread. Every running call has a thread of its own. */
 const maxRunningCalls = 4;
@@ -77,14 +81,52 @@ async function call(queue: Semaphore, operation: KerberosOperation, inputs: Kerb
   return outputs;
 }
 
+type ServiceName = Pick<KerberosInputs, 'service' | 'host'>;
+
+/** By `name@host`: the form that the KDC knew last time. Its ticket is cached, so it works while the KDC is down. */
+const knownServices = new Map<string, ServiceName>();
+const maxKnownServices = 10_000;
+
+/** Java's name for a service comes first, and then the name that MIT's rules in krb5.conf give. */
+async function* namesOf(service: string, wasRefused: boolean): AsyncGenerator<ServiceName> {
+  const known = knownServices.get(service);
+  if (known !== undefined && !wasRefused) yield known;
+  const [name = '', host = ''] = service.split('@');
+  yield { service: name, host: await principalHostOf(host) };
+  yield { service };
+}
+
+function failedFor(error: unknown, reason: KerberosCause): error is KerberosError {
+  return error instanceof KerberosError && error.reason === reason;
+}
+
+/** Without `keyTab`, Java uses the default keytab, or else the user's. Undefined: MIT's default client keytab. */
+async function defaultKeytabOf(principal: string): Promise<string | undefined> {
+  const ofSystem = (await call(queues.local, 'keytab', {})).message.toString();
+  for (const keytab of [ofSystem, `${homedir()}/krb5.keytab`]) {
+    if ((await keytabProblem({ principal, keytab })) === null) return keytab;
+  }
+  return undefined;
+}
+
+/** Null if the keytab has the key. */
+async function keytabProblem(key: ServiceKey): Promise<string | null> {
+  const name = key.keytab === undefined ? 'the default keytab' : `the keytab ${key.keytab}`;
+  if (key.keytab !== undefined && !key.keytab.includes(':') && !existsSync(key.keytab)) return `${name} does not exist`;
+  return call(queues.local, 'findKey', key).then(
+    () => null,
+    () => `${name} cannot be read or has no key for ${key.principal}`,
+  );
+}
+
 const reloginsAtMs = new Map<string, number>();
 
 /**
  * All threads share one cache in memory for each key. The library refills it from the keytab after half of a ticket's
  * lifetime, and uses the old tickets while that fails.
  */
-async function initiateWithKeytab({ principal, keytab }: ServiceKey, service: string, wasRefused: boolean) {
-  const inputs = { principal, keytab, service, cache: `MEMORY:millrace ${principal} ${keytab ?? ''}` };
+async function initiateWithKeytab({ principal, keytab }: ServiceKey, service: ServiceName, wasRefused: boolean) {
+  const inputs = { principal, keytab, ...service, cache: `MEMORY:millrace ${principal} ${keytab ?? ''}` };
   const nowMs = performance.now();
   if (wasRefused && nowMs - (reloginsAtMs.get(inputs.cache) ?? Number.NEGATIVE_INFINITY) >= minReloginMs) {
     reloginsAtMs.set(inputs.cache, nowMs);
@@ -93,7 +135,10 @@ async function initiateWithKeytab({ principal, keytab }: ServiceKey, service: st
   try {
     return await call(queues.kdc, 'initiate', inputs);
   } catch (error) {
-    if (!(error instanceof KerberosError) || error.reason !== 'expired') throw error;
+    // For a missing key, the library only says that there is no ticket cache.
+    const problem = failedFor(error, 'noCredentials') ? await keytabProblem({ principal, keytab }) : null;
+    if (problem !== null) throw new KerberosError(problem, 'noCredentials');
+    if (!failedFor(error, 'expired')) throw error;
     // The library would try again only 30 seconds after its last attempt.
     await call(queues.kdc, 'login', inputs);
     return call(queues.kdc, 'initiate', inputs);
@@ -101,12 +146,33 @@ async function initiateWithKeytab({ principal, keytab }: ServiceKey, service: st
 }
 
 /** The names come from unauthenticated callers, who must not choose which KDC this process connects to. */
-async function initiateWithPassword(principal: string, password: string, service: string): Promise<ContextStep> {
+async function initiateWithPassword(principal: string, password: string, service: ServiceName): Promise<ContextStep> {
   const realm = (await call(queues.local, 'realm', {})).realm.toString();
   const name = principal.endsWith(`@${realm}`) ? principal.slice(0, -realm.length - 1) : principal;
   if (!/^[^@\\\0]+$/.test(name) || !/^[^\0]+$/.test(password))
     throw new KerberosError(`a password and a principal of the realm ${realm} are needed`);
-  return call(queues.passwords, 'initiate', { principal: name, password, service });
+  return call(queues.passwords, 'initiate', { principal: name, password, ...service });
+}
+
+async function initiateAs(
+  credentials: KerberosCredentials,
+  service: ServiceName,
+  wasRefused: boolean,
+): Promise<ContextStep> {
+  if (credentials.kind === 'password')
+    return initiateWithPassword(credentials.principal, credentials.password, service);
+  const withKey = async ({ principal, keytab }: ServiceKey) =>
+    initiateWithKeytab({ principal, keytab: keytab ?? (await defaultKeytabOf(principal)) }, service, wasRefused);
+  if (credentials.kind === 'keytab') return withKey(credentials);
+  const { principal, cache, fallback } = credentials;
+  const withCache = () => call(queues.kdc, 'initiate', { principal, cache, ...service });
+  if (fallback === undefined) return withCache();
+  // Only the keytab can replace a cached ticket that a server has rejected.
+  if (wasRefused && (await keytabProblem(fallback)) === null) return withKey(fallback);
+  return withCache().catch((error: unknown) => {
+    if (failedFor(error, 'unknownService')) throw error;
+    return withKey(fallback);
+  });
 }
 
 export const kerberos: Kerberos = {
@@ -120,10 +186,20 @@ export const kerberos: Kerberos = {
     const { context, message, client, realm } = await call(queues.local, 'accept', { ...key, message: token });
     return { context, message, client: client.toString(), defaultRealm: realm.toString() };
   },
-  initiate(credentials, service, wasRefused = false) {
-    if (credentials.kind === 'keytab') return initiateWithKeytab(credentials, service, wasRefused);
-    if (credentials.kind === 'cache') return call(queues.kdc, 'initiate', { ...credentials, service });
-    return initiateWithPassword(credentials.principal, credentials.password, service);
+  async initiate(credentials, service, wasRefused = false) {
+    let firstError: unknown;
+    for await (const name of namesOf(service, wasRefused)) {
+      try {
+        const step = await initiateAs(credentials, name, wasRefused);
+        if (knownServices.size >= maxKnownServices) knownServices.clear();
+        knownServices.set(service, name);
+        return step;
+      } catch (error) {
+        if (!failedFor(error, 'unknownService')) throw error;
+        firstError ??= error;
+      }
+    }
+    throw firstError;
   },
   wrap: (context, message) => call(queues.local, 'wrap', { context, message }),
   unwrap: (context, message) => call(queues.local, 'unwrap', { context, message }),

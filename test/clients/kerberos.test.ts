@@ -1,4 +1,5 @@
 /** GSSAPI against MIT's KDC: clients of all kinds, the gateway, and what goes wrong with Kerberos. */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,8 +15,9 @@ import { GssapiServer } from '#engine/security/sasl/gssapi.ts';
 import { shortNamer } from '#engine/security/sasl/kerberos-names.ts';
 import { clientSettings } from '../../cli/kit/connect.ts';
 import { type Client, connect } from '../../client/client.ts';
+import { connectCaller } from '../../gateway/caller-connections.ts';
 import { damage } from '../fuzz/support/damage.ts';
-import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
+import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { MillraceHere } from '../support/clients/millrace-here.ts';
@@ -136,6 +138,92 @@ suite('clients', () => {
     const args = ['--bootstrap-server', bootstrap, '--command-config', config, '--list'];
     const { stdout, stderr } = await runCommand(join(import.meta.dirname, '../../bin/kafka-topics.sh'), args, { env });
     assert.equal(stdout, 'orders\n', stderr);
+  });
+
+  withKdc("an IP address and Java's JAAS forms work in both kafka-topics.sh, with the same files", async (t) => {
+    if (!requireApacheKafka(t)) return;
+    const defaults = readFileSync(process.env.KRB5_CONFIG!, 'utf8').replace(
+      'dns_canonicalize_hostname = false',
+      `default_keytab_name = ${kdc.keytabOf('etl/worker')}`,
+    );
+    const args = [
+      '--bootstrap-server',
+      `127.0.0.1:${node.port}`,
+      '--command-config',
+      fileOf('security.protocol=SASL_PLAINTEXT\n'),
+      '--list',
+    ];
+    for (const options of [
+      `principal=alice keyTab="\${kt.dir}\${/}alice.keytab"`,
+      'principal="etl/worker"',
+      `principal=alice keyTab="${kdc.home}/absent" useTicketCache=true ticketCache="${kdc.kinit('alice')}"`,
+    ]) {
+      const jaas = fileOf(`KafkaClient { ${krb5Module(`serviceName=kafka useKeyTab=true ${options}`)} };`);
+      const flags = [
+        `-Dkt.dir=${kdc.home}`,
+        `-Djava.security.auth.login.config=${jaas}`,
+        `-Djava.security.krb5.conf=${fileOf(defaults)}`,
+      ];
+      const ours = await runCommand(join(import.meta.dirname, '../../bin/kafka-topics.sh'), args, {
+        env: { KAFKA_OPTS: flags.join(' ') },
+      });
+      const theirs = await runCommand('java', [
+        ...flags,
+        '-XX:TieredStopAtLevel=1',
+        '-cp',
+        apacheKafkaClasspath()!,
+        tool.topics,
+        ...args,
+      ]);
+      for (const { stdout, stderr } of [ours, theirs])
+        assert.match(stdout, /^orders$/m, `${options}: ${stdout}${stderr}`);
+    }
+  });
+
+  withKdc('the keytab serves if the cache is empty, and an error names a keytab that cannot', async () => {
+    const login = (keytab: string) =>
+      settingsOf(krb5Module(`useTicketCache=true useKeyTab=true principal=alice keyTab="${keytab}"`)).authenticate!(
+        'localhost',
+      );
+    await login(kdc.keytabOf('alice'));
+    await assert.rejects(login(kdc.keytabOf('typo')), /typo.keytab does not exist/);
+    await assert.rejects(login(kdc.keytabOf('admin')), /admin.keytab cannot be read or has no key for alice/);
+  });
+
+  withKdc("a service that the KDC knows only by MIT's name for it is still found", async () => {
+    kdc.add('numeric/127.0.0.1');
+    const credentials = { kind: 'keytab', principal: 'alice', keytab: kdc.keytabOf('alice') } as const;
+    const { message } = await kerberos.initiate(credentials, 'numeric@127.0.0.1');
+    const key = { principal: 'numeric/127.0.0.1', keytab: kdc.keytabOf('numeric/127.0.0.1') };
+    assert.equal((await kerberos.accept(key, message)).client, `alice@${realm}`);
+  });
+
+  withKdc('client.dns.lookup replaces a bootstrap host with its canonical name', async (t) => {
+    const properties = {
+      ...kerberosClient(kdc.jaas('alice')),
+      'client.dns.lookup': 'resolve_canonical_bootstrap_servers_only',
+    };
+    const settings = clientSettings(new Map(Object.entries(properties)));
+    const authenticate = t.mock.fn(settings.authenticate!);
+    await using _ = await connect({ ...settings, authenticate, bootstrap: `127.0.0.1:${node.port}` });
+    assert.deepEqual(authenticate.mock.calls[0].arguments, ['localhost']);
+  });
+
+  withKdc('a wrong password is one failure at the KDC, with several listeners and brokers', async () => {
+    kdc.admin('addpol', '-maxfailure', '2', 'strict');
+    kdc.add('bob', '+requires_preauth', '-policy', 'strict');
+    const listener = {
+      bootstrap: `${bootstrap},127.0.0.1:${node.port}`,
+      mechanisms: ['GSSAPI'],
+      kerberosService: () => 'kafka@localhost',
+    };
+    const connectWith = (password: string) =>
+      connectCaller(
+        { ...listener, otherListeners: [listener] },
+        { authorization: `Basic ${btoa(`bob:${password}`)}`, address: null },
+      );
+    await assert.rejects(connectWith('typo'), /the KDC rejects the client's key/);
+    await (await connectWith('bob-secret')).client.close();
   });
 
   withKdc('after version 0 of the handshake, no frame follows the last message', async () => {

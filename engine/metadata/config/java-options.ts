@@ -6,7 +6,7 @@ const jaasFile = 'java.security.auth.login.config';
 /** The system properties among the options. Values may be in quotes. */
 function systemProperties(options: string): Map<string, string> {
   const found = new Map<string, string>();
-  for (const [, name = '', ...values] of options.matchAll(/(?:^|\s)-D([\w.]+)=(?:"([^"]*)"|'([^']*)'|(\S*))/g)) {
+  for (const [, name = '', ...values] of options.matchAll(/(?:^|\s)-D([\w.-]+)=(?:"([^"]*)"|'([^']*)'|(\S*))/g)) {
     found.set(name, values.find((value) => value !== undefined) ?? '');
   }
   return found;
@@ -22,7 +22,9 @@ function jaasPath(options: string): string | undefined {
 /** The login modules of clients, from the JAAS file; null if there are none. */
 export function clientJaasOfJavaOptions(options: string, readFile: (path: string) => string): string | null {
   const path = jaasPath(options);
-  return path === undefined ? null : (jaasSections(readFile(path)).get('KafkaClient') ?? null);
+  return path === undefined
+    ? null
+    : (jaasSections(readFile(path), systemProperties(options)).get('KafkaClient') ?? null);
 }
 
 export function krb5ConfOfJavaOptions(options: string): string | undefined {
@@ -52,7 +54,7 @@ export function keysOfJavaOptions(
   if (urls !== undefined) keys.set(allowedUrls, urls);
   const path = jaasPath(options);
   if (path === undefined) return keys;
-  const sections = jaasSections(readFile(path));
+  const sections = jaasSections(readFile(path), given);
   for (const listener of listeners.map((name) => name.toLowerCase())) {
     // Upper case alone would be an error in Apache Kafka.
     const names = [`${listener}.KafkaServer`, 'KafkaServer', `${listener.toUpperCase()}.KafkaServer`];
@@ -65,8 +67,16 @@ export function keysOfJavaOptions(
   return keys;
 }
 
+/** Java replaces `${name}` in the quoted values of a JAAS file with a system property. Unknown names stay as they are. */
+function expanded(quoted: string, properties: ReadonlyMap<string, string>): string {
+  return quoted.replaceAll(/\$\{([\w./-]+)\}/g, (whole, name: string) => {
+    if (name === '/' || name === 'file.separator') return '/';
+    return properties.get(name)?.replaceAll(/[\\"']/g, '\\$&') ?? whole;
+  });
+}
+
 /** The sections `NAME { modules };` of a JAAS file. */
-function jaasSections(text: string): Map<string, string> {
+function jaasSections(text: string, properties: ReadonlyMap<string, string>): Map<string, string> {
   const sections = new Map<string, string>();
   // Comments, quoted texts, braces, and what is between them.
   const parts = text.matchAll(/\/\/[^\n]*|\/\*[\s\S]*?\*\/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|[{}]|[^{}"'/]+|./g);
@@ -79,7 +89,7 @@ function jaasSections(text: string): Map<string, string> {
       if (modules !== null) sections.set(name.replaceAll(/[;\s"']/g, ''), modules.trim());
       [name, modules] = ['', null];
     } else if (modules === null) name += part;
-    else modules += part;
+    else modules += expanded(part, properties);
   }
   return sections;
 }

@@ -22,12 +22,20 @@ export function serviceKeyOf(options: Options): ServiceKey {
   throw new JaasError('Krb5LoginModule needs useKeyTab=true and a principal');
 }
 
-/** The keytab is preferred to a ticket cache, because its tickets can be renewed for ever. Throws JaasError. */
+/** As in Java, the ticket cache comes before the keytab. Throws JaasError. */
 export function credentialsOf(options: Options): KerberosCredentials {
-  if (isSet(options, 'useKeyTab')) return { kind: 'keytab', ...serviceKeyOf(options) };
-  if (!isSet(options, 'useTicketCache'))
-    throw new JaasError('Krb5LoginModule needs useKeyTab=true or useTicketCache=true');
-  return { kind: 'cache', principal: options.get('principal'), cache: pathOf(options, 'ticketCache') };
+  const usesKeytab = isSet(options, 'useKeyTab');
+  if (isSet(options, 'useTicketCache')) {
+    const principal = options.get('principal');
+    return {
+      kind: 'cache',
+      principal,
+      cache: pathOf(options, 'ticketCache'),
+      ...(usesKeytab && principal && { fallback: serviceKeyOf(options) }),
+    };
+  }
+  if (usesKeytab) return { kind: 'keytab', ...serviceKeyOf(options) };
+  throw new JaasError('Krb5LoginModule needs useKeyTab=true or useTicketCache=true');
 }
 
 /** The first component of the brokers' principals. Throws JaasError, with Apache Kafka's messages. */

@@ -11,7 +11,13 @@ export interface ServiceKey {
 /** Where a client's tickets come from. An undefined path stands for the library's default. */
 export type KerberosCredentials =
   | ({ readonly kind: 'keytab' } & ServiceKey)
-  | { readonly kind: 'cache'; readonly principal: string | undefined; readonly cache: string | undefined }
+  | {
+      readonly kind: 'cache';
+      readonly principal: string | undefined;
+      readonly cache: string | undefined;
+      /** For when the cache has no valid ticket. */
+      readonly fallback?: ServiceKey;
+    }
   | { readonly kind: 'password'; readonly principal: string; readonly password: string };
 
 /** A token, and the security context to pass to the next call. */

@@ -2,10 +2,12 @@
  * Brokers omit from a list, without an error, whatever the user may not describe and whatever has no coordinator. They
  * do reject a request that names a hidden resource, whether or not it exists, and that is how the gaps are found.
  */
+
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import { aclResource } from '../engine/security/acl-codes.ts';
 import { describeAcls } from './acls.ts';
+import { isError } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import { mayDescribeCluster } from './permitted.ts';
 import { registeredBrokers } from './registered-brokers.ts';
@@ -32,9 +34,14 @@ export function listingOf<Item>(client: Client, type: ListedType, visible: Item[
   return { visible, gaps: () => listingGaps(client, type) };
 }
 
-/** See `Listing.gaps`. Throws KafkaError, NoResponse. */
+/** See `Listing.gaps`. A check that fails is a gap too. */
 export async function listingGaps(client: Client, type: ListedType): Promise<string[]> {
-  const gaps = await Promise.all([authorizationGap(client, type), coordinatorGap(client, type)]);
+  const gaps = await Promise.all([authorizationGap(client, type), coordinatorGap(client, type)]).catch(
+    (error: unknown) => {
+      if (!isError(error)) throw error;
+      return [`The list of ${types[type].plural} could not be checked for completeness (${error.message}).`];
+    },
+  );
   return gaps.filter((gap) => gap !== null);
 }
 

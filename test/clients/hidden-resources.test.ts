@@ -55,6 +55,7 @@ await createAcls(client, [
   acl('limited', 'Read', 'Topic', 'orders'),
   acl('limited', 'DescribeConfigs', 'Topic', 'orders'),
   acl('limited', 'Describe', 'Group', 'readers'),
+  acl('limited', 'DescribeConfigs', 'Group', 'readers'),
 ]);
 await settled();
 const abort = 'DELETE transactions/hanging?topic=orders&partition=0&startOffset=0&minutes=0';

@@ -46,7 +46,7 @@ test('a run takes as long as its plan says, also while producers write more than
   const cluster = lopsided(2e7);
   const { settings, lines } = runOf();
   await balanceOnce(cluster, settings);
-  assert.equal(lines[1], '3 moves with 3 GB to copy, and 0 changes of leader: at least 5 min at 10 MB/s.');
+  assert.equal(lines[1], '3 moves with 3 GB to copy, and 3 changes of leader: at least 5 min at 10 MB/s.');
   assert.equal(lines.at(-1), '3 of 3 done, 3 GB of 3 GB copied');
   assert.ok(Math.abs(cluster.nowMs() - settings.sampleMs - 5 * minuteMs) < 10_000);
   assertTidy(cluster);

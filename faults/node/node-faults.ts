@@ -78,6 +78,7 @@ function catchUp({ maintenance, cleaner, replicas }: Shard, wallMs: number): boo
   cleaner.tick();
   if (maintenance.isRetentionPending || cleaner.isBusy) return false;
   return [...replicas.live()].every(
-    ({ delays, role, hasLog }) => delays === null || role !== 'leader' || !hasLog || delays.hasDelivered(wallMs),
+    ({ delays, role, hasLog, isReadOnly }) =>
+      delays === null || role !== 'leader' || isReadOnly || !hasLog || delays.hasDelivered(wallMs),
   );
 }

@@ -1,10 +1,19 @@
 import { NoResponse } from '../../client/errors.ts';
-import { clearTimeout, setTimeout } from '../../client/timers.ts';
+import { clearTimeout, monotonicMs, setTimeout } from '../../client/timers.ts';
+
+/** The calls of one millisecond share a timer, because a timer costs nearly as much as adding a job. */
+interface SharedDeadline {
+  readonly startMs: number;
+  readonly rejects: ((error: unknown) => void)[];
+  readonly timer: NodeJS.Timeout;
+  pendingCount: number;
+}
 
 /** Holds the calls of `add` to their deadline, whichever request they are waiting for. */
 export class PendingAdds {
   private readonly timeoutMs: number;
-  private count = 0;
+  private readonly deadlines = new Set<SharedDeadline>();
+  private newest: SharedDeadline | undefined;
   private whenSettled: (() => void) | undefined;
 
   constructor(timeoutMs: number) {
@@ -12,22 +21,48 @@ export class PendingAdds {
   }
 
   track<T>(work: Promise<T>): Promise<T> {
-    let timer: NodeJS.Timeout;
-    this.count++;
+    const deadline = this.currentDeadline();
+    deadline.pendingCount++;
     return new Promise<T>((resolve, reject) => {
-      timer = setTimeout(() => reject(this.timedOut()), this.timeoutMs);
-      work.then(resolve, reject);
-    }).finally(() => {
-      clearTimeout(timer);
-      if (--this.count === 0) this.whenSettled?.();
+      deadline.rejects.push(reject);
+      work.then(
+        (value) => {
+          resolve(value);
+          if (--deadline.pendingCount === 0) this.remove(deadline);
+        },
+        (error: unknown) => {
+          reject(error);
+          if (--deadline.pendingCount === 0) this.remove(deadline);
+        },
+      );
     });
   }
 
   async settled(): Promise<void> {
-    if (this.count === 0) return;
+    if (this.deadlines.size === 0) return;
     await new Promise<void>((resolve) => {
       this.whenSettled = resolve;
     });
+  }
+
+  private currentDeadline(): SharedDeadline {
+    const startMs = Math.floor(monotonicMs());
+    if (this.newest?.startMs === startMs) return this.newest;
+    const timer = setTimeout(() => {
+      for (const reject of deadline.rejects) reject(this.timedOut());
+      this.remove(deadline);
+    }, this.timeoutMs);
+    const deadline: SharedDeadline = { startMs, rejects: [], timer, pendingCount: 0 };
+    this.deadlines.add(deadline);
+    this.newest = deadline;
+    return deadline;
+  }
+
+  private remove(deadline: SharedDeadline): void {
+    clearTimeout(deadline.timer);
+    this.deadlines.delete(deadline);
+    if (this.newest === deadline) this.newest = undefined;
+    if (this.deadlines.size === 0) this.whenSettled?.();
   }
 
   private timedOut(): NoResponse {

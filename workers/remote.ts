@@ -37,7 +37,7 @@ try {
     compression,
     random: new SystemRandom(),
     logger: loggerOf(createLogger({ thread: 'remote', level: task.logLevels }), 'org.apache.kafka.server.log.remote'),
-    store: openSegmentStore(task.properties),
+    store: await openSegmentStore(task.properties),
     topic: new MetadataTopicClient(remoteConnection(task)),
     readSegment: ({ root, path, sizeBytes }) => fileBody(join(root, path), sizeBytes),
   });

@@ -33,7 +33,7 @@ export async function measureBackup(kind: 'directory' | 's3', options: Options, 
   ends.defer(() => server?.stop());
   const address = server === undefined ? tempDirFor(life) : `s3://${await server.newBucket()}`;
   const env = { ...process.env, ...server?.environment() };
-  const store = openAddress(address, new Map(), env);
+  const store = await openAddress(address, new Map(), env);
   ends.defer(() => store.close());
   const node = await startMillrace({ properties: options.properties }, life);
   const sizeBytes = (isGiven('--max-gb') ? options.maxGb : 1) * 1e9;

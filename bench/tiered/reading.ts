@@ -37,7 +37,7 @@ export async function measureReading(options: Options, progress: Progress): Prom
   // This also seals the active segment, so it is set when the topic is full.
   await new NodeClient(wire).configure(name, { 'local.retention.bytes': '0' });
   await untilOnlyTiered(wire, name, 0, endOffset);
-  const logs = (await bucketOf(stage, ends).list('', null)).objects.filter(({ key }) => key.endsWith('.log'));
+  const logs = (await (await bucketOf(stage, ends)).list('', null)).objects.filter(({ key }) => key.endsWith('.log'));
   const frames = await fetchFrames({ topic, connections: 1, partitionBytes, batch, batches: batchCount });
   const rounds = await ownRounds(options, progress, async (number) => {
     const plainRate = await curlRate(stage, logs);

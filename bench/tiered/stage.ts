@@ -25,8 +25,8 @@ export async function startStage(options: Options, ends: AsyncDisposableStack) {
 
 export type Stage = Awaited<ReturnType<typeof startStage>>;
 
-export function bucketOf({ server, bucket }: Stage, ends: AsyncDisposableStack): ObjectStore {
-  const { objects } = openSegmentStore(new Map(Object.entries(server.brokerProperties(bucket))));
+export async function bucketOf({ server, bucket }: Stage, ends: AsyncDisposableStack): Promise<ObjectStore> {
+  const { objects } = await openSegmentStore(new Map(Object.entries(server.brokerProperties(bucket))));
   ends.defer(() => objects.close());
   return objects;
 }

@@ -21,7 +21,7 @@ export async function measureUpload(options: Options, progress: Progress): Promi
   await using ends = new AsyncDisposableStack();
   const stage = await startStage(options, ends);
   const { node, wire } = stage;
-  const objects = bucketOf(stage, ends);
+  const objects = await bucketOf(stage, ends);
   const batch = await batchOf(shape, 0);
   const produce = async (name: string, isTiered: boolean) => {
     const configs = { 'segment.bytes': String(segmentBytes), 'remote.storage.enable': String(isTiered) };

@@ -10,6 +10,7 @@ import { BucketSettings, StoreSettingsError } from './store-settings.ts';
 const writeCount = 4;
 
 const addressForm = /^([a-z][a-z\d+.-]*):\/\/([^/]*)\/?(.*)$/is;
+const kmsKey = 's3.sse.kms.key.id';
 const credentialKeys = [
   'aws.access.key.id',
   'aws.secret.access.key',
@@ -54,19 +55,37 @@ export function withOverrides(text: string, all: ReadonlyMap<string, string>, en
   };
   const region = firstSet('AWS_REGION', 'AWS_DEFAULT_REGION');
   if (region !== undefined && env[region] !== storage.text('s3.region')) override(region, ['s3.region']);
+  const kmsKeyId = storage.text(kmsKey);
+  if (region !== undefined && kmsKeyId !== undefined && !mayExistIn(env[region]!, kmsKeyId, storage.text('s3.region')))
+    override(region, [kmsKey]);
   override(firstSet('AWS_ACCESS_KEY_ID'), credentialKeys);
   return { properties, notes };
+}
+
+/** A KMS key belongs to one region, but an alias or the id of a multi-region key may exist in several. */
+function mayExistIn(region: string, keyId: string, regionOfTier = region): boolean {
+  if (keyId.startsWith('arn:')) return keyId.split(':')[3] === region;
+  return region === regionOfTier || /^(alias\/|mrk-)/.test(keyId);
+}
+
+/** The properties with a KMS key of the address's own. */
+export function withKmsKey(
+  properties: ReadonlyMap<string, string>,
+  keyId: string | undefined,
+): ReadonlyMap<string, string> {
+  if (keyId === undefined) return properties;
+  return new Map(properties).set(BucketSettings.ofBroker(properties).under('storage.').nameOf(kmsKey), keyId);
 }
 
 /**
  * The store at `s3://bucket/prefix` or in a directory, which the first write creates. `properties` may have a broker's
  * keys for S3 (`rsm.config.storage.*`); the environment gives the rest. Sends no request.
  */
-export function openAddress(
+export async function openAddress(
   text: string,
   properties: ReadonlyMap<string, string> = new Map(),
   env: Variables = process.env,
-): ObjectStore {
+): Promise<ObjectStore> {
   const match = addressForm.exec(text);
   if (match === null) {
     if (text.trim() !== '' && !/^s3:/i.test(text)) return new DirectoryStore(text, { createsRoot: true, writeCount });
@@ -79,6 +98,6 @@ export function openAddress(
     );
   }
   if (bucket.includes('@')) throw new StoreSettingsError('An address takes no credentials: set AWS_ACCESS_KEY_ID');
-  const client = new S3Client(s3Options(bucket, BucketSettings.ofBroker(properties).under('storage.'), env));
+  const client = new S3Client(await s3Options(bucket, BucketSettings.ofBroker(properties).under('storage.'), env));
   return new S3Store(client, path === '' || path.endsWith('/') ? path : `${path}/`);
 }

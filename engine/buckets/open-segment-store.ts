@@ -27,7 +27,7 @@ const minKeyBits = 1296;
 /** A broker needs a directory that it can write. A command takes one as it is, and creates nothing. */
 type DirectoryNeed = 'writable' | 'existing';
 
-type Backend = (storage: BucketSettings, env: Variables, need: DirectoryNeed) => ObjectStore;
+type Backend = (storage: BucketSettings, env: Variables, need: DirectoryNeed) => ObjectStore | Promise<ObjectStore>;
 
 function absent(instead: string): Backend {
   return (storage) => {
@@ -37,7 +37,11 @@ function absent(instead: string): Backend {
 
 /** A new kind of store is an ObjectStore and a row here. */
 const backends = new Map<string, Backend>([
-  [s3Backend, (storage, env) => new S3Store(new S3Client(s3Options(storage.required('s3.bucket.name'), storage, env)))],
+  [
+    s3Backend,
+    async (storage, env) =>
+      new S3Store(new S3Client(await s3Options(storage.required('s3.bucket.name'), storage, env))),
+  ],
   [directoryBackend, (storage, _, need) => openDirectory(storage, 'root', '', need)],
   [
     `${backendPackage}gcs.GcsStorage`,
@@ -50,11 +54,11 @@ const backends = new Map<string, Backend>([
 ]);
 
 /** `properties` are all of the broker's, as they were written. Sends no request. An error names the key at fault. */
-export function openSegmentStore(
+export async function openSegmentStore(
   properties: ReadonlyMap<string, string>,
   env: Variables = process.env,
   need: DirectoryNeed = 'writable',
-): SegmentStore {
+): Promise<SegmentStore> {
   const broker = new BucketSettings(properties, '');
   const settings = BucketSettings.ofBroker(properties);
   const manager = broker.text(managerKey);
@@ -82,7 +86,7 @@ function openDirectory(settings: BucketSettings, key: string, made: string, need
   return new DirectoryStore(root);
 }
 
-function openAiven(settings: BucketSettings, env: Variables, need: DirectoryNeed): SegmentStore {
+async function openAiven(settings: BucketSettings, env: Variables, need: DirectoryNeed): Promise<SegmentStore> {
   if ((settings.text('segment.format')?.toLowerCase() ?? 'kafka') !== 'kafka') {
     throw settings.error('segment.format', 'must be kafka: Millrace writes no Iceberg tables');
   }
@@ -113,7 +117,7 @@ function openAiven(settings: BucketSettings, env: Variables, need: DirectoryNeed
   if (backend === undefined) {
     throw storage.error('backend.class', `is ${name ?? 'not set'}. Use ${s3Backend} or ${directoryBackend}.`);
   }
-  return new AivenLayout(backend(storage, env, need), options);
+  return new AivenLayout(await backend(storage, env, need), options);
 }
 
 function readKeyRing(settings: BucketSettings): KeyRing {

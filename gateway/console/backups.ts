@@ -76,7 +76,7 @@ class BackupList {
     const { BackupDestination } = await import('../../operations/backup/destination.ts');
     let objects: ObjectStore | undefined;
     try {
-      objects = openAddress(this.address, withOverrides(this.address, this.properties).properties);
+      objects = await openAddress(this.address, withOverrides(this.address, this.properties).properties);
       return { address, ...(await this.list(new BackupDestination(objects))) };
     } catch (error) {
       if (!(error instanceof StoreError || error instanceof StoreSettingsError)) throw error;

@@ -20,7 +20,7 @@ const what = hasPlugin
 async function check(cases: readonly [Keys, Sample][]): Promise<void> {
   if (hasPlugin) return compareBothWays(classpath, cases);
   for (const [keys, { segment, content }] of cases) {
-    const [writer, reader] = [1, 2].map(() => openSegmentStore(new Map(Object.entries(keys)), {}));
+    const [writer, reader] = await Promise.all([1, 2].map(() => openSegmentStore(new Map(Object.entries(keys)), {})));
     const stored = { ...segment, customMetadata: await writer.copy(segment, content) };
     await assertStored(reader, { content, segment: stored });
     await reader.delete(stored);

@@ -117,19 +117,19 @@ test('the S3 server copies tiered segments, and the backup outlives their topic'
   assert.equal(labelsIn(await throughBroker.read(await throughBroker.create({ segmentBytes: 1e6 }))), expected);
 
   await client.admin.deleteTopic('old');
-  const open = (text: string) => {
-    const store = openAddress(text, new Map(), server.environment());
+  const open = async (text: string) => {
+    const store = await openAddress(text, new Map(), server.environment());
     t.after(() => store.close());
     return store;
   };
-  const tier = open(`s3://${bucket}/tier`);
+  const tier = await open(`s3://${bucket}/tier`);
   await eventually(async () => (await Array.fromAsync(listAll(tier, ''))).length === 0);
   assert.match(
     await millrace.run(`backup prune --from ${address} --config ${config} --keep-last 2`),
     /0 unused objects/,
   );
   assert.match(await millrace.run(`backup verify --from ${address} --config ${config}`), /is sound/);
-  const place = new BackupDestination(open(address));
+  const place = new BackupDestination(await open(address));
   assert.equal(labelsIn((await readPartitions(place, await place.manifest(created.id), 'old'))[0]!), expected);
 });
 

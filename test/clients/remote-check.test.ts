@@ -36,7 +36,7 @@ test('The check finds missing objects and orphans, and removes only orphans', as
   writeFileSync(file, propertiesText(properties));
   const millrace = new MillraceHere(node.bootstrap);
   const check = (words: string, status = 0) => millrace.run(`remote check ${file} ${words}`, status);
-  const store = openSegmentStore(new Map(Object.entries(properties)));
+  const store = await openSegmentStore(new Map(Object.entries(properties)));
   await using client = await connect({ bootstrap: node.bootstrap });
   await client.admin.createTopic({
     name: 'orders',

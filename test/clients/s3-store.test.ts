@@ -21,7 +21,7 @@ interface World {
   readonly bucket: string;
   readonly store: ObjectStore;
   /** The same place, with other keys of `rsm.config.storage.`. */
-  open(keys: Record<string, string>): ObjectStore;
+  open(keys: Record<string, string>): Promise<ObjectStore>;
 }
 
 let shared: S3Server | null = null;
@@ -39,7 +39,7 @@ async function world(t: TestContext): Promise<World | null> {
     const properties = new Map(all.map(([key, value]) => [`rsm.config.storage.${key}`, value]));
     return openAddress(`s3://${bucket}/some place`, properties, server.environment(proxy.url));
   };
-  return { server, proxy, bucket, store: open({}), open };
+  return { server, proxy, bucket, store: await open({}), open };
 }
 
 function withS3(title: string, run: (world: World) => Promise<void>): void {
@@ -89,7 +89,7 @@ withS3(
     await store.put('k', small);
     const cut: HttpFault = { afterBytes: 20_000, next: 'cut' };
     const left = inTurn(proxy, /^GET/, [...Array(7).fill(cut), { status: 503 }, { afterBytes: 5, next: 'silence' }]);
-    const hasty = open({ 's3.api.call.attempt.timeout': '1000' });
+    const hasty = await open({ 's3.api.call.attempt.timeout': '1000' });
     assert.ok(small.subarray(7).equals(await bytesOf(hasty.get('k', { startBytes: 7 }))));
     assert.deepEqual(left, []);
 
@@ -140,9 +140,9 @@ withS3('Each failure has its reason, and only those that may pass are tried agai
   await assert.rejects(store.delete('k'), { reason: 'unreachable' });
   assert.equal(proxy.seen.length, 6);
   proxy.fault = () => s3Error(503, 'SlowDown');
-  await assert.rejects(open({ 's3.api.call.timeout': '2000' }).delete('k'), { reason: 'throttled' });
+  await assert.rejects((await open({ 's3.api.call.timeout': '2000' })).delete('k'), { reason: 'throttled' });
   proxy.fault = () => ({ until: never });
-  await assert.rejects(open({ 's3.api.call.timeout': '100' }).head('k'), {
+  await assert.rejects((await open({ 's3.api.call.timeout': '100' })).head('k'), {
     reason: 'unreachable',
     message: /no response for 100 ms/,
   });
@@ -150,9 +150,9 @@ withS3('Each failure has its reason, and only those that may pass are tried agai
   await assert.rejects(keysIn(store), { reason: 'damaged' });
   await assert.rejects(bytesOf(store.get('k', { startBytes: 3 })), { reason: 'damaged' });
   proxy.fault = () => null;
-  const stranger = open({ 'aws.access.key.id': 'millrace-test', 'aws.secret.access.key': 'not-the-secret' });
+  const stranger = await open({ 'aws.access.key.id': 'millrace-test', 'aws.secret.access.key': 'not-the-secret' });
   await assert.rejects(keysIn(stranger), { reason: 'forbidden', message: /SignatureDoesNotMatch/ });
-  const nowhere = openAddress('s3://no-such-bucket', new Map(), server.environment());
+  const nowhere = await openAddress('s3://no-such-bucket', new Map(), server.environment());
   for (const call of [() => nowhere.head('k'), () => bytesOf(nowhere.get('k', null)), () => nowhere.delete('k')]) {
     await assert.rejects(call, { reason: 'refused', message: /NoSuchBucket/ });
   }
@@ -221,7 +221,7 @@ withS3('A bucket is reached by its virtual host, with MD5 and a storage class', 
   };
   const settings = new BucketSettings(new Map(Object.entries(keys)), '');
   const hosted = new S3Store(
-    new S3Client(s3Options(bucket, settings, server.environment(`http://s3.test:${port}`)), agent),
+    new S3Client(await s3Options(bucket, settings, server.environment(`http://s3.test:${port}`)), agent),
   );
   await hosted.put('some place/k', small);
   assert.deepEqual(await keysIn(hosted), ['some place/k']);
@@ -230,7 +230,7 @@ withS3('A bucket is reached by its virtual host, with MD5 and a storage class', 
 
 withS3("A broker's keys give a store of segments", async ({ server, bucket }) => {
   const properties = { ...server.brokerProperties(bucket), 'rsm.config.compression.enabled': 'true' };
-  const store = openSegmentStore(new Map(Object.entries(properties)), {});
+  const store = await openSegmentStore(new Map(Object.entries(properties)), {});
   const { segment, content } = sampleSegment('a', 100_000);
   await store.copy(segment, content);
   assert.deepEqual(await bytesOf(store.fetch(segment, { startBytes: 5 })), content.log.subarray(5));

@@ -20,12 +20,12 @@ for (const [name, keys] of Object.entries(aivenVariants)) {
     const open = () => openSegmentStore(new Map(Object.entries({ ...aivenDirectoryKeys(tempDirFor(t)), ...keys })));
     const { customMetadata, objects } = golden[name];
     const { segment, content } = sampleSegment('golden', 3500);
-    const theirs = open();
+    const theirs = await open();
     for (const [key, base64] of Object.entries(objects)) await theirs.objects.put(key, Buffer.from(base64, 'base64'));
     const custom = customMetadata === null ? null : Buffer.from(customMetadata, 'base64');
     await assertStored(theirs, { segment: { ...segment, customMetadata: custom }, content });
 
-    const ours = open();
+    const ours = await open();
     const ourCustom = await ours.copy(segment, content);
     assert.deepEqual(await keysIn(ours.objects), Object.keys(objects));
     if (name !== 'both') assert.deepEqual(ourCustom && Buffer.from(ourCustom), custom);

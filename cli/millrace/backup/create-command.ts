@@ -48,7 +48,7 @@ export async function create(command: Command, context: Context): Promise<void> 
     using signals = new CommandSignals();
     if (flags.metrics !== undefined) await metrics.listen(flags.metrics);
     if (metricsFile !== undefined && !existsSync(metricsFile)) metrics.write(metricsFile);
-    const tier = openTier(properties, note);
+    const tier = await openTier(properties, note);
     const once = async (): Promise<void> => {
       const options = { ...optionsOf(flags), tier, signal: signals.signal, note };
       const isFull = flags.full === true && metrics.last === null;
@@ -95,12 +95,12 @@ async function repeat(everyMs: number, once: () => Promise<void>, failed: (error
   }
 }
 
-function openTier(properties: Properties, note: (text: string) => void): SegmentStore | null {
+async function openTier(properties: Properties, note: (text: string) => void): Promise<SegmentStore | null> {
   const isOn = (key: string): boolean => isTrue(properties.get(key));
   if (!isOn('remote.log.storage.system.enable')) return null;
   let tier: SegmentStore;
   try {
-    tier = openSegmentStore(properties);
+    tier = await openSegmentStore(properties);
   } catch (error) {
     throw new CommandError((error as Error).message);
   }

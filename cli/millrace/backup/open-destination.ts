@@ -1,6 +1,6 @@
 import type { ObjectStore } from '../../../engine/base/object-store.ts';
 import { StoreError } from '../../../engine/base/object-store.ts';
-import { openAddress, withOverrides } from '../../../engine/buckets/open-address.ts';
+import { openAddress, withKmsKey, withOverrides } from '../../../engine/buckets/open-address.ts';
 import { BackupDestination } from '../../../operations/backup/destination.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { readPropertiesFile } from '../../kit/properties-file.ts';
@@ -38,7 +38,10 @@ export async function withDestination<T>(
   try {
     const overrides = withOverrides(address, properties);
     for (const note of overrides.notes) streams.stderr.write(`Note: ${printable(note)}.\n`);
-    objects = openAddress(address, overrides.properties);
+    objects = await openAddress(
+      address,
+      withKmsKey(overrides.properties, process.env.MILLRACE_BACKUP_KMS_KEY_ID || undefined),
+    );
   } catch (error) {
     throw new CommandError((error as Error).message);
   }

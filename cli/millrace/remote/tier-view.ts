@@ -21,7 +21,7 @@ export async function withStore(file: string, options: StoreOptions, use: (store
   const properties = new Map([...readPropertiesFile(file), ...(options.override ?? []).map(keyAndValue)]);
   let store: SegmentStore | undefined;
   try {
-    store = openSegmentStore(properties, process.env, 'existing');
+    store = await openSegmentStore(properties, process.env, 'existing');
     await use(store);
   } catch (error) {
     if (error instanceof StoreError || error instanceof StoreSettingsError) throw new CommandError(error.message);

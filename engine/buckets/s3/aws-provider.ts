@@ -31,7 +31,7 @@ const unlimitedLeaseMs = 600_000;
 
 /** The provider reads `process.env`. It is loaded at the first request, and its credentials are renewed at half-life. */
 export function fromAwsProvider(scope: ProviderScope, region: string, nowMs = Date.now): CredentialSource {
-  return renewed(async (): Promise<CredentialLease> => {
+  const load = async (): Promise<CredentialLease> => {
     const { accessKeyId, secretAccessKey, sessionToken, expiration } = await resolve(scope, region);
     const credentials = credentialsOf(accessKeyId, secretAccessKey, sessionToken);
     const validUntilMs = expiration?.getTime() ?? nowMs() + unlimitedLeaseMs;
@@ -39,7 +39,8 @@ export function fromAwsProvider(scope: ProviderScope, region: string, nowMs = Da
       throw new StoreError('forbidden', "The credentials for S3 from AWS's provider lack a key or a valid expiration");
     }
     return { credentials, renewAtMs: nowMs() + Math.max((validUntilMs - nowMs()) / 2, rereadMs), validUntilMs };
-  }, nowMs);
+  };
+  return renewed(load, nowMs, true);
 }
 
 async function resolve(scope: ProviderScope, region: string) {

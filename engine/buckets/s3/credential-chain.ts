@@ -1,23 +1,26 @@
 // Chooses the source of credentials, in the order of the AWS SDK for Java, which Aiven's plugin uses.
+import { existsSync } from 'node:fs';
 import { type BucketSettings, StoreSettingsError } from '../store-settings.ts';
 import { credentialsAdvice, fromAwsProvider, hasContainerRole } from './aws-provider.ts';
 import {
   type CredentialSource,
   credentialsOf,
   fromEnvironment,
-  fromProfile,
   fromPropertiesFile,
-  profileConfig,
-  profileCredentials,
   type Variables,
 } from './credentials.ts';
+import { fromProfileKeys, loadProfile } from './profile.ts';
 
 const providerKey = 'aws.credentials.provider.class';
 /** A profile with one of these keys is a source of credentials. */
-const sourceKeys = /^(aws_access_key_id|role_arn|credential_process|sso_session|sso_start_url|login_session)$/;
+const sourceKeys = /^(role_arn|credential_process|sso_session|sso_start_url|login_session)$/;
 
 /** Sends no request. Throws StoreSettingsError, or StoreError for a file of credentials. */
-export function credentialSource(storage: BucketSettings, env: Variables, region: string): CredentialSource {
+export async function credentialSource(
+  storage: BucketSettings,
+  env: Variables,
+  region: string,
+): Promise<CredentialSource> {
   const ways = ['aws.access.key.id', 'aws.credentials.file', providerKey].filter(
     (key) => storage.text(key) !== undefined,
   );
@@ -32,7 +35,7 @@ export function credentialSource(storage: BucketSettings, env: Variables, region
   return file === undefined ? fromChain(storage, env, region) : fromPropertiesFile(file);
 }
 
-function fromChain(storage: BucketSettings, env: Variables, region: string): CredentialSource {
+async function fromChain(storage: BucketSettings, env: Variables, region: string): Promise<CredentialSource> {
   const provider = storage.text(providerKey)?.split('.').pop() ?? 'DefaultCredentialsProvider';
   const hasWebIdentity = Boolean(env.AWS_WEB_IDENTITY_TOKEN_FILE && env.AWS_ROLE_ARN);
   const hasContainer = hasContainerRole(env);
@@ -43,10 +46,10 @@ function fromChain(storage: BucketSettings, env: Variables, region: string): Cre
     if (!hasEarlier) return fromAwsProvider('role', region);
     throw storage.error(providerKey, `names ${provider}: unset AWS_ROLE_ARN and AWS_CONTAINER_CREDENTIALS_*_URI`);
   };
-  const chain = new Map([
+  const chain = new Map<string, () => CredentialSource | null | Promise<CredentialSource | null>>([
     ['EnvironmentVariableCredentialsProvider', () => fromEnvironment(env)],
     ['WebIdentityTokenFileCredentialsProvider', () => role(hasWebIdentity, false)],
-    ['ProfileCredentialsProvider', () => fromProfile(env) ?? fromProfileSource(env, region)],
+    ['ProfileCredentialsProvider', () => fromProfileSource(env, region)],
     ['ContainerCredentialsProvider', () => role(hasContainer, hasWebIdentity)],
     ['InstanceProfileCredentialsProvider', () => role(mayBeInstance, hasWebIdentity || hasContainer)],
   ]);
@@ -55,7 +58,7 @@ function fromChain(storage: BucketSettings, env: Variables, region: string): Cre
     throw storage.error(providerKey, `names ${provider}; Millrace has the equals of ${[...chain.keys()].join(', ')}`);
   }
   for (const [name, find] of chain) {
-    const source = isAny || name === provider ? find() : null;
+    const source = isAny || name === provider ? await find() : null;
     if (source !== null) return source;
   }
   throw new StoreSettingsError(
@@ -65,9 +68,14 @@ function fromChain(storage: BucketSettings, env: Variables, region: string): Cre
 }
 
 /** Null if the profile has only settings such as a region. */
-function fromProfileSource(env: Variables, region: string): CredentialSource | null {
-  const { path, entries } = profileCredentials(env);
-  const keys = [...entries.keys(), ...profileConfig(env).keys()];
+async function fromProfileSource(env: Variables, region: string): Promise<CredentialSource | null> {
+  const profile = await loadProfile(env);
+  const { credentialsPath: path, entries } = profile;
+  if (env.AWS_SHARED_CREDENTIALS_FILE && !existsSync(path))
+    throw new StoreSettingsError(`${path} (AWS_SHARED_CREDENTIALS_FILE) does not exist`);
+  const assumesRole = entries.has('role_arn') && (entries.has('source_profile') || entries.has('credential_source'));
+  if (entries.has('aws_access_key_id') && !assumesRole) return fromProfileKeys(profile, env);
+  const keys = [...entries.keys()];
   if (keys.some((key) => sourceKeys.test(key))) return fromAwsProvider('profile', region);
   // After a typo, the chain would go on to the instance's role, which is another identity.
   if (keys.length === 0 && env.AWS_PROFILE && env.AWS_PROFILE !== 'default') {

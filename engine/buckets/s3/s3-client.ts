@@ -178,6 +178,12 @@ export class S3Client {
     if (response.status < 300 || request.expects?.includes(response.status)) return response;
     const rejection = await this.read(request, response);
     const error = errorOf(what, rejection);
+    // The response to HEAD has no body that would name the cause.
+    const mayHaveExpired = method === 'HEAD' && rejection.status === 400 && credentials.sessionToken !== undefined;
+    if (mayHaveExpired) {
+      const { sessionToken } = await untilStopped(options.credentials(true), signal, what);
+      if (sessionToken !== credentials.sessionToken) throw new RetriableError('forbidden', error.message);
+    }
     const isAdapted = this.adaptTo(rejection, signedAt.getTime(), 'content-md5' in own || request.body === undefined);
     throw isAdapted ? new RetriableError(error.reason, error.message) : error;
   }

@@ -1,7 +1,9 @@
 // The keys of Aiven's S3Storage, and the variables of AWS's tools where a key is not set.
+
 import { type BucketSettings, StoreSettingsError } from '../store-settings.ts';
 import { credentialSource } from './credential-chain.ts';
-import { profileConfig, type Variables } from './credentials.ts';
+import type { Variables } from './credentials.ts';
+import { loadProfile } from './profile.ts';
 import type { S3Options } from './s3-client.ts';
 
 const defaultPartBytes = 8 << 20;
@@ -20,22 +22,24 @@ function awsUrl(region: string): URL {
   return new URL(`https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`);
 }
 
-function endpointIn(env: Variables): URL | null {
+async function endpointIn(env: Variables): Promise<URL | null> {
   const found = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'].find((each) => env[each]);
-  return found === undefined ? null : urlOf(env[found]!, found);
+  if (found !== undefined) return urlOf(env[found]!, found);
+  const { name, s3Endpoint } = await loadProfile(env);
+  return s3Endpoint === undefined ? null : urlOf(s3Endpoint, `endpoint_url of the profile ${name}`);
 }
 
 /** Sends no request. Throws StoreSettingsError, or StoreError for a file of credentials. */
-export function s3Options(bucket: string, storage: BucketSettings, env: Variables): S3Options {
+export async function s3Options(bucket: string, storage: BucketSettings, env: Variables): Promise<S3Options> {
   if (!/^\w[\w.-]{1,254}$/.test(bucket))
     throw new StoreSettingsError(`${JSON.stringify(bucket)} is not the name of a bucket`);
   const region =
     storage.text('s3.region') ??
-    (env.AWS_REGION || env.AWS_DEFAULT_REGION || profileConfig(env).get('region')?.trim() || 'us-east-1');
+    (env.AWS_REGION || env.AWS_DEFAULT_REGION || (await loadProfile(env)).entries.get('region') || 'us-east-1');
   if (!/^[\w-]{1,63}$/.test(region))
     throw new StoreSettingsError(`${JSON.stringify(region)} is not the name of a region`);
   const url = storage.text('s3.endpoint.url');
-  const own = url === undefined ? endpointIn(env) : urlOf(url, storage.nameOf('s3.endpoint.url'));
+  const own = url === undefined ? await endpointIn(env) : urlOf(url, storage.nameOf('s3.endpoint.url'));
   const storageClass = storage.text('s3.storage.class') ?? 'STANDARD';
   if (!/^[A-Z_]+$/.test(storageClass)) throw storage.error('s3.storage.class', `cannot be ${storageClass}`);
   const kmsKeyId = storage.text('s3.sse.kms.key.id') ?? null;
@@ -50,7 +54,7 @@ export function s3Options(bucket: string, storage: BucketSettings, env: Variable
     endpoint: own ?? awsUrl(region),
     // A name with a dot does not fit the certificate of AWS's hosts.
     isPathStyle: storage.flag('s3.path.style.access.enabled') ?? (own !== null || !/^[a-z\d-]+$/.test(bucket)),
-    credentials: credentialSource(storage, env, region),
+    credentials: await credentialSource(storage, env, region),
     checksCertificate: storage.flag('aws.certificate.check.enabled') ?? true,
     sendsMd5: storage.flag('s3.legacy.md5.plugin.enabled') ?? false,
     storageClass: storageClass === 'STANDARD' ? null : storageClass,

@@ -20,7 +20,7 @@ const copies = Object.entries(aivenVariants).map(([name, keys]) => {
 await java.run(process.argv[2]);
 const all: Record<string, unknown> = {};
 for (const { name, root, read } of copies) {
-  const objects = (await keysIn(openAddress(root))).map((key) => [key, readFileSync(join(root, key), 'base64')]);
+  const objects = (await keysIn(await openAddress(root))).map((key) => [key, readFileSync(join(root, key), 'base64')]);
   all[name] = {
     customMetadata: read('customMetadata')?.toString('base64') ?? null,
     objects: Object.fromEntries(objects),

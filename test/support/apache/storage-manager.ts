@@ -45,7 +45,7 @@ export async function compareBothWays(classpath: string, cases: readonly [Keys, 
   const java = new JavaCalls();
   const checks: (() => Promise<void>)[] = [];
   for (const [keys, { segment, content }] of cases) {
-    const store = openSegmentStore(new Map(Object.entries(keys)), {});
+    const store = await openSegmentStore(new Map(Object.entries(keys)), {});
     const ours = { content, segment: { ...segment, customMetadata: await store.copy(segment, content) } };
     const theirs = { content, segment: { ...segment, segmentId: idOf('theirs') } };
     const fetched = java.add('fetch', keys, ours);

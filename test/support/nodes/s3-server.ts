@@ -68,7 +68,7 @@ export async function startS3Server(t: Skippable): Promise<S3Server | null> {
     }),
     async newBucket() {
       const bucket = `bucket-${++bucketCount}`;
-      const client = new S3Client(s3Options(bucket, new BucketSettings(new Map(), ''), server.environment()));
+      const client = new S3Client(await s3Options(bucket, new BucketSettings(new Map(), ''), server.environment()));
       await client.call({ what: `Making ${bucket}`, method: 'PUT', key: '', expects: [409] }, undefined);
       client.close();
       return bucket;

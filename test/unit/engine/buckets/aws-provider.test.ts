@@ -1,4 +1,5 @@
 /** AWS's credential provider against a mock on loopback. The metadata service stays disabled throughout. */
+
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -7,6 +8,7 @@ import { type TestContext, test } from 'node:test';
 import { openAddress } from '../../../../engine/buckets/open-address.ts';
 import { fromAwsProvider } from '../../../../engine/buckets/s3/aws-provider.ts';
 import { MockAws } from '../../../support/nodes/mock-aws.ts';
+import { until } from '../../../support/nodes/until.ts';
 
 /** The provider reads the variables of the process. */
 async function world(t: TestContext) {
@@ -26,7 +28,7 @@ async function world(t: TestContext) {
   };
   const signer = async (provider?: string): Promise<string | undefined> => {
     const properties = new Map(provider ? [['rsm.config.storage.aws.credentials.provider.class', provider]] : []);
-    const store = openAddress('s3://bucket', properties);
+    const store = await openAddress('s3://bucket', properties);
     await store.list('', null).finally(() => store.close());
     return aws.signers.at(-1);
   };
@@ -72,6 +74,11 @@ test("profiles take a role with static keys or an instance's role (IMDSv2), or u
   const session = { accessToken: 'ada', expiresAt: new Date(Date.now() + 3_600_000) };
   write(`.aws/sso/cache/${hash('sha1', 'work')}.json`, JSON.stringify(session));
   assert.equal(await signerOf('sso'), 'sso-ada token');
+  write(
+    '.aws/credentials',
+    `[both]\naws_access_key_id = own\naws_secret_access_key = hush\n${role}\nsource_profile = both\n`,
+  );
+  assert.equal(await signerOf('both'), 'role-of-own token');
   await assert.rejects(signerOf('typo'), { name: 'StoreSettingsError', message: /profile typo .* is neither in/ });
 });
 
@@ -87,10 +94,11 @@ test('credentials are loaded once for many requests, renewed before they expire,
     write('token', `${token}\n`);
     return (await Promise.all([source(hasExpired), source()]))[0].accessKeyId;
   };
-  assert.deepEqual(
-    [await idAt(0, 'a'), await idAt(29, 'b'), await idAt(31, 'b'), await idAt(70, 'bad')],
-    ['web-a', 'web-a', 'web-b', 'web-b'],
-  );
+  // No request waits for a renewal while the old credentials are valid.
+  assert.deepEqual([await idAt(0, 'a'), await idAt(29, 'b'), await idAt(31, 'b')], ['web-a', 'web-a', 'web-a']);
+  await until(async () => (await source()).accessKeyId === 'web-b');
+  assert.equal(await idAt(70, 'bad'), 'web-b');
+  assert.equal((await source(true)).accessKeyId, 'web-b');
   await assert.rejects(idAt(92, 'bad'), { reason: 'forbidden', message: /400 InvalidIdentityToken/ });
   assert.deepEqual([await idAt(93, 'c'), await idAt(94, 'd', true)], ['web-c', 'web-d']);
   assert.deepEqual(aws.issued, ['web-a', 'web-b', 'web-bad', 'web-bad', 'web-c', 'web-d']);

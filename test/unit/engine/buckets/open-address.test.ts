@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withOverrides } from '../../../../engine/buckets/open-address.ts';
+import { withKmsKey, withOverrides } from '../../../../engine/buckets/open-address.ts';
 import '../../../support/nodes/no-cloud-credentials.ts';
 
 const tier = {
@@ -36,4 +36,11 @@ test("the broker's properties count for its own bucket, and where the environmen
   assert.deepEqual(dropped('s3://tier/backups', { ...account, AWS_ENDPOINT_URL: 'http://127.0.0.1:1/' }), untouched);
   assert.deepEqual(dropped('s3://backups', {}), untouched);
   assert.deepEqual(dropped('/mnt/backups', { AWS_ENDPOINT_URL: 'http://127.0.0.1:2' }), untouched);
+});
+
+test("a bucket in another region does not get a KMS key of the tier's region", () => {
+  const isKept = (keyId: string) =>
+    [...withOverrides('s3://backups', withKmsKey(properties, keyId), account).properties.values()].includes(keyId);
+  const keyIds = ['1234abcd', 'arn:aws:kms:eu-west-1:1:key/a', 'arn:aws:kms:us-west-2:1:key/a', 'alias/kafka'];
+  assert.deepEqual(keyIds.map(isKept), [false, false, true, true]);
 });

@@ -35,7 +35,9 @@ async function storeWith(t: TestContext, intercept: Intercept, settings = {}, en
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const endpoint = { AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
   const storage = new BucketSettings(new Map(Object.entries<string>(settings)), '');
-  const store = new S3Store(new S3Client(s3Options('bucket', storage, { HOME: tempDirFor(t), ...endpoint, ...env })));
+  const store = new S3Store(
+    new S3Client(await s3Options('bucket', storage, { HOME: tempDirFor(t), ...endpoint, ...env })),
+  );
   t.after(() => void server.close().closeAllConnections());
   return store;
 }
@@ -87,6 +89,9 @@ test('credentials are read again when their token has expired', async (t) => {
   };
   const store = await storeWith(t, intercept, {}, { AWS_SHARED_CREDENTIALS_FILE: file });
   assert.equal(await store.put('a', content), 10);
+  write('old');
+  const other = await storeWith(t, intercept, {}, { AWS_SHARED_CREDENTIALS_FILE: file });
+  assert.equal((await other.head('a'))?.sizeBytes, 10);
 });
 
 test('writes ask for SSE-KMS with the configured key', async (t) => {
@@ -98,20 +103,20 @@ test('writes ask for SSE-KMS with the configured key', async (t) => {
   assert.equal(await store.put('a', content), 10);
 });
 
-test("the region is that of the profile in AWS's config file, unless a variable names one", (t) => {
+test("the region is that of the profile in AWS's config file, unless a variable names one", async (t) => {
   const home = tempDirFor(t);
   mkdirSync(join(home, '.aws'));
   const text =
     '\uFEFF[default]\r\nregion = eu-north-1\r\n\r\n[profile backup]\r\nregion=us-west-2\r\ns3 =\r\n  region = no\r\n';
   writeFileSync(join(home, '.aws/config'), text);
-  const regionWith = (env = {}) =>
-    s3Options('bucket', new BucketSettings(new Map(), ''), { HOME: home, ...keys, ...env }).region;
+  const regionWith = async (env = {}) =>
+    (await s3Options('bucket', new BucketSettings(new Map(), ''), { HOME: home, ...keys, ...env })).region;
   assert.deepEqual(
     [
-      regionWith(),
-      regionWith({ AWS_PROFILE: 'backup' }),
-      regionWith({ AWS_PROFILE: 'x' }),
-      regionWith({ AWS_REGION: 'r' }),
+      await regionWith(),
+      await regionWith({ AWS_PROFILE: 'backup' }),
+      await regionWith({ AWS_PROFILE: 'x' }),
+      await regionWith({ AWS_REGION: 'r' }),
     ],
     ['eu-north-1', 'us-west-2', 'us-east-1', 'r'],
   );

@@ -24,7 +24,7 @@ const optionsOf = (keys: Record<string, string>, env: Variables, bucket = 'bucke
   return s3Options(bucket, new BucketSettings(mapOf(keys), ''), env);
 };
 
-test('A wrong configuration names its key and shows no secret', () => {
+test('A wrong configuration names its key and shows no secret', async () => {
   const backend = (name: string) => ({ 'storage.backend.class': `io.aiven.kafka.tieredstorage.storage.${name}` });
   const s3 = {
     ...backend('s3.S3Storage'),
@@ -58,26 +58,29 @@ test('A wrong configuration names its key and shows no secret', () => {
     const properties = mapOf({ ...aivenDirectoryKeys(home), ...aivenVariants.encrypted });
     for (const [key, value] of Object.entries(changes)) properties.set(`rsm.config.${key}`, value);
     const open = () => openSegmentStore(properties, { HOME: home, ...noCloudCredentials });
-    assert.throws(open, { name: 'StoreSettingsError', message });
-    assert.throws(open, (error: Error) => !error.message.includes('hush'));
+    await assert.rejects(open, { name: 'StoreSettingsError', message });
+    await assert.rejects(open, (error: Error) => !error.message.includes('hush'));
   }
   const manager = 'remote.log.storage.manager.class.name';
-  assert.throws(() => openSegmentStore(mapOf({ [manager]: 'com.example.Own' })), /Java classes cannot be loaded/);
+  await assert.rejects(
+    () => openSegmentStore(mapOf({ [manager]: 'com.example.Own' })),
+    /Java classes cannot be loaded/,
+  );
 });
 
-test('Addresses are read, and AWS is the server where none is named', () => {
-  const addressOf = (address: string) => openAddress(address, new Map(), keysInEnvironment).address;
-  const addresses = ['s3://bucket', 's3://bucket/', 's3://bucket/a/b', `${home}/x/`].map(addressOf);
+test('Addresses are read, and AWS is the server where none is named', async () => {
+  const addressOf = async (address: string) => (await openAddress(address, new Map(), keysInEnvironment)).address;
+  const addresses = await Promise.all(['s3://bucket', 's3://bucket/', 's3://bucket/a/b', `${home}/x/`].map(addressOf));
   assert.deepEqual(addresses, ['s3://bucket/', 's3://bucket/', 's3://bucket/a/b/', `${home}/x/`]);
   for (const bad of ['', 's3:/bucket', 's3://', 'gs://bucket', 's3://bucket/../x', 's3://me:hush@bucket']) {
-    assert.throws(
+    await assert.rejects(
       () => addressOf(bad),
       (error: Error) => /^Store/.test(error.name) && !error.message.includes('hush'),
     );
   }
-  const { endpoint, isPathStyle } = optionsOf({}, { ...keysInEnvironment, AWS_REGION: 'eu-north-1' });
+  const { endpoint, isPathStyle } = await optionsOf({}, { ...keysInEnvironment, AWS_REGION: 'eu-north-1' });
   assert.deepEqual([endpoint.href, isPathStyle], ['https://s3.eu-north-1.amazonaws.com/', false]);
-  assert.ok(optionsOf({}, keysInEnvironment, 'with.dot').isPathStyle);
+  assert.ok((await optionsOf({}, keysInEnvironment, 'with.dot')).isPathStyle);
 });
 
 test('Files of credentials are read with CRLF and BOM, and again after a while', async () => {
@@ -85,7 +88,7 @@ test('Files of credentials are read with CRLF and BOM, and again after a while',
   const profiles =
     '[default]\r\naws_access_key_id=no\r\n[ops]\r\naws_access_key_id = a\r\naws_secret_access_key = b=\r\n';
   writeFileSync(file, `\ufeff${profiles}`);
-  const { credentials } = optionsOf({}, { AWS_SHARED_CREDENTIALS_FILE: file, AWS_PROFILE: 'ops' });
+  const { credentials } = await optionsOf({}, { AWS_SHARED_CREDENTIALS_FILE: file, AWS_PROFILE: 'ops' });
   assert.deepEqual(await credentials(), { accessKeyId: 'a', secretAccessKey: 'b=', sessionToken: undefined });
 
   let nowMs = 0;
@@ -108,10 +111,28 @@ test('A server with an unknown certificate is refused unless the check is off', 
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
   const env = { ...keysInEnvironment, AWS_ENDPOINT_URL: `https://127.0.0.1:${(server.address() as AddressInfo).port}` };
-  const read = (checks: boolean) => {
+  const read = async (checks: boolean) => {
     const keys = mapOf({ 'rsm.config.storage.aws.certificate.check.enabled': String(checks) });
-    return text(openAddress('s3://bucket', keys, env).get('k', null));
+    return text((await openAddress('s3://bucket', keys, env)).get('k', null));
   };
   await assert.rejects(read(true), { reason: 'refused', message: /certificate/ });
   assert.equal(await read(false), 'bytes');
+});
+
+test("a profile gives the endpoint, region and keys as AWS's tools read them", async () => {
+  const env = { AWS_CONFIG_FILE: join(home, 'aws-config'), AWS_SHARED_CREDENTIALS_FILE: join(home, 'aws-keys') };
+  const keys = 'aws_access_key_id = id # mine\nAWS_SECRET_ACCESS_KEY = s';
+  writeFileSync(
+    env.AWS_CONFIG_FILE,
+    `[default]\nregion = eu-west-1 # Ireland\nendpoint_url = http://127.0.0.1:1
+[profile own]\nservices = local\nendpoint_url = http://127.0.0.1:1\n[services local]\ns3 =\n  endpoint_url = http://127.0.0.1:2\n`,
+  );
+  writeFileSync(env.AWS_SHARED_CREDENTIALS_FILE, `[default]\n${keys}\n[own]\nregion = eu-north-1\n${keys}\n`);
+  const resolved = async (more: Variables) => {
+    const { endpoint, region, credentials } = await optionsOf({}, { ...env, ...more });
+    return `${endpoint.port} ${region} ${(await credentials()).accessKeyId}`;
+  };
+  assert.equal(await resolved({}), '1 eu-west-1 id');
+  assert.equal(await resolved({ AWS_PROFILE: 'own' }), '2 eu-north-1 id');
+  assert.equal(await resolved({ AWS_ENDPOINT_URL: 'http://127.0.0.1:3' }), '3 eu-west-1 id');
 });

@@ -42,7 +42,7 @@ export async function listingGaps(client: Client, type: ListedType): Promise<str
       return [`The list of ${types[type].plural} could not be checked for completeness (${error.message}).`];
     },
   );
-  return gaps.filter((gap) => gap !== null);
+  return gaps.flatMap((gap) => gap ?? []);
 }
 
 async function authorizationGap(client: Client, type: ListedType): Promise<string | null> {

@@ -1,5 +1,8 @@
 /** All mirrors of a broker: starts, replaces and stops them as the metadata says. */
+
+import { Client } from '../client/client.ts';
 import {
+  type ClientProperties,
   clientPrefix,
   clientPropertiesShape,
   type MirrorDefinition,
@@ -8,11 +11,14 @@ import {
 } from '../engine/base/mirror.ts';
 import type { MirrorReport, PromotionCheck, PromotionRequest } from '../engine/protocol/mirror-report.ts';
 import type { MirroredTopic, MirrorMetadata } from '../engine/threads/mirror-task.ts';
-import { type MirrorHost, RunningMirror } from './running-mirror.ts';
+import { callTimeoutMs, type MirrorHost, RunningMirror } from './running-mirror.ts';
+import { StateLog } from './state-log.ts';
+import { fencesIn, unfenceSource } from './sync/fence.ts';
 
 interface Applied {
   readonly definition: MirrorDefinition;
-  /** Absent unless the state is MIRRORING and the mirror could be started. */
+  readonly properties?: ClientProperties;
+  /** Absent if the mirror is STOPPED, or could not be started. */
   readonly running?: RunningMirror;
   /** Why it could not be started. */
   readonly error?: string;
@@ -23,9 +29,16 @@ export class Mirrors {
   private readonly topics = new Map<string, MirroredTopic>();
   private readonly applied = new Map<string, Applied>();
   private applying: Promise<void> = Promise.resolve();
+  private readonly state: StateLog;
+  private isCoordinator = false;
 
-  constructor(host: Omit<MirrorHost, 'topics'>) {
-    this.host = { ...host, topics: this.topics };
+  constructor(host: Omit<MirrorHost, 'topics' | 'storeOf'> & { readonly stateReplicationFactor: number }) {
+    this.state = new StateLog(
+      Client.unconnected({ ...host.local, callTimeoutMs }),
+      host.stateReplicationFactor,
+      host.logger,
+    );
+    this.host = { ...host, topics: this.topics, storeOf: (mirror) => this.state.storeOf(mirror) };
   }
 
   /** Changes take effect in their order. */
@@ -38,13 +51,17 @@ export class Mirrors {
     return Array.from(this.applied, ([name, { definition, running, error }]) => {
       const sync =
         error === undefined ? [] : [{ task: 'topics', succeededAtMs: null, count: 0, error, skipped: [] } as const];
-      return { name, version: definition.version, topics: [], sync, ...running?.report() };
+      const fencedTopics = this.isCoordinator ? [...fencesIn(this.state.storeOf(name)).keys()].sort() : [];
+      return { name, version: definition.version, topics: [], sync, fencedTopics, ...running?.report() };
     });
   }
 
   async prepare(request: PromotionRequest): Promise<PromotionCheck> {
     const { mirror } = request;
-    const { running, error, definition } = this.applied.get(mirror) ?? {};
+    const { running, error, definition, properties } = this.applied.get(mirror) ?? {};
+    if (request.removesFence && definition !== undefined && properties !== undefined) {
+      return unfenceSource(definition, properties, this.state.storeOf(mirror), request.topics);
+    }
     const check = await running?.prepare(request);
     if (check !== undefined) return check;
     const isIdle = definition !== undefined && definition.state !== 'MIRRORING';
@@ -68,23 +85,33 @@ export class Mirrors {
       } else {
         await running?.close();
         this.applied.delete(name);
+        if (!wanted.has(name)) this.state.forget(name);
       }
     }
     for (const [name, definition] of wanted)
       this.applied.set(name, this.start(name, definition, configs.get(clientPrefix + name)));
     for (const { running } of this.applied.values()) await running?.setCoordinator(isCoordinator);
+    if (isCoordinator && !this.isCoordinator) {
+      // A stopped mirror has no task that would read its fences.
+      this.state
+        .refresh()
+        .catch(({ message }: Error) =>
+          this.host.logger.warn({ reason: message }, 'the state of mirrors cannot be read'),
+        );
+    }
+    this.isCoordinator = isCoordinator;
   }
 
   private start(name: string, definition: MirrorDefinition, client = ''): Applied {
     const { state, version } = definition;
     this.host.logger.info({ mirror: name, state, version }, 'applying the definition of a mirror');
-    if (state !== 'MIRRORING') return { definition };
     try {
       const properties = parseStored(client, clientPropertiesShape);
       if (typeof properties === 'string') throw new Error(`The client properties are invalid: ${properties}.`);
+      if (state === 'STOPPED') return { definition, properties };
       const running = new RunningMirror(name, definition, properties, this.host);
       for (const topic of this.topics.keys()) running.topicChanged(topic);
-      return { definition, running };
+      return { definition, properties, running };
     } catch (error) {
       const { message } = error as Error;
       this.host.logger.error({ mirror: name, reason: message }, 'a mirror cannot be started');

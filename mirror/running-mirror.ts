@@ -4,17 +4,19 @@ import { KnownCluster } from '../client/cluster.ts';
 import type { ConnectSettings } from '../client/settings.ts';
 import type { Clock } from '../engine/base/clock.ts';
 import type { Logger } from '../engine/base/logger.ts';
-import { type ClientProperties, type MirrorDefinition, mirrorNameKey } from '../engine/base/mirror.ts';
+import { type ClientProperties, isTopicStopped, type MirrorDefinition, mirrorNameKey } from '../engine/base/mirror.ts';
+import { copiesConfig } from '../engine/base/mirror-selection.ts';
+import type { MirrorStore } from '../engine/base/mirror-store.ts';
 import type { MirrorReport, PromotionCheck, PromotionRequest } from '../engine/protocol/mirror-report.ts';
 import type { MirroredTopic } from '../engine/threads/mirror-task.ts';
 import { LocalBroker, sourceOf } from './connections.ts';
 import { MirrorFetchers } from './fetch/fetchers.ts';
 import { MirrorSync } from './sync/mirror-sync.ts';
-import { copiesConfig, topicSelection } from './sync/selection.ts';
+import { topicSelection } from './sync/selection.ts';
 import { sourceSettings } from './sync/source-connection.ts';
 
 /** A failover waits until the coordinator's calls to this cluster have ended. */
-const callTimeoutMs = 15_000;
+export const callTimeoutMs = 15_000;
 
 /** What the mirrors of a broker share. */
 export interface MirrorHost {
@@ -23,6 +25,10 @@ export interface MirrorHost {
   readonly local: ConnectSettings;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** `socket.request.max.bytes` and `default.replication.factor` of this broker. */
+  readonly maxRequestBytes: number;
+  readonly defaultReplicationFactor: number;
+  readonly storeOf: (mirror: string) => MirrorStore;
   /** The mirrored topics of all mirrors. */
   readonly topics: ReadonlyMap<string, MirroredTopic>;
 }
@@ -54,8 +60,15 @@ export class RunningMirror {
     this.source = new KnownCluster(this.settings);
     this.local = Client.unconnected(host.local);
     this.destination = new LocalBroker(this.local, host.nodeId, name);
-    const { clock, logger } = host;
-    const environment = { source: sourceOf(this.source), destination: this.destination, clock, logger };
+    const { clock, logger, maxRequestBytes } = host;
+    const environment = {
+      source: sourceOf(this.source),
+      destination: this.destination,
+      store: host.storeOf(name),
+      maxRequestBytes,
+      clock,
+      logger,
+    };
     this.fetchers = new MirrorFetchers({ name, definition, followsLogStart, environment });
   }
 
@@ -63,12 +76,12 @@ export class RunningMirror {
   topicChanged(name: string): void {
     const topic = this.host.topics.get(name);
     const isOwn = topic?.configs.get(mirrorNameKey) === this.name && this.isSelected(name);
-    this.fetchers.setTopic(name, isOwn ? topic : null);
+    this.fetchers.setTopic(name, isOwn && !isTopicStopped(this.definition, name) ? topic : null);
   }
 
   async setCoordinator(isCoordinator: boolean): Promise<void> {
     const { name, definition, properties, host, coordinator } = this;
-    if (isCoordinator && coordinator === undefined) {
+    if (isCoordinator && definition.state === 'MIRRORING' && coordinator === undefined) {
       // Responses come in order, so the coordinator's slow requests must not share a connection with appends.
       const [source, local] = [Client.unconnected(this.settings), Client.unconnected({ ...host.local, callTimeoutMs })];
       const sync = new MirrorSync({
@@ -79,6 +92,8 @@ export class RunningMirror {
         local,
         topics: () => host.topics,
         logger: host.logger,
+        store: host.storeOf(name),
+        defaultReplicationFactor: host.defaultReplicationFactor,
       });
       this.coordinator = { sync, clients: [source, local] };
       sync.start();

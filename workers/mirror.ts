@@ -19,11 +19,14 @@ const task = workerData as RemoteTask;
 const report = (message: RemoteReport): void => port.postMessage(message);
 
 try {
-  const { nodeId } = parseBrokerConfig(task.properties);
+  const { nodeId, values } = parseBrokerConfig(task.properties);
   const mirrors = new Mirrors({
     nodeId,
     local: brokerConnection(task, `millrace-mirror-${nodeId}`),
     clock: systemClock,
+    maxRequestBytes: values.number('socket.request.max.bytes'),
+    defaultReplicationFactor: values.number('default.replication.factor'),
+    stateReplicationFactor: values.number('offsets.topic.replication.factor'),
     logger: createLogger({ thread: 'mirror', level: task.logLevels }),
   });
   let isServing = false;

@@ -8,6 +8,17 @@ export const mirrorNameKey = 'millrace.mirror.name';
 export const sourceTopicIdKey = 'millrace.mirror.source.topic.id';
 /** When the mirror created the topic. */
 export const mirrorStartKey = 'millrace.mirror.start.ms';
+/** The source's highest leader epoch. When it changes, the controller raises the topic's epochs above it. */
+export const sourceEpochKey = 'millrace.mirror.source.leader.epoch';
+
+/** The compacted topic in which brokers store the progress and the failures of mirrors (docs/decisions/0058). */
+export const mirrorStateTopic = '__millrace_mirror_state';
+
+/** The metadata of a committed offset that was lowered because its records were truncated. */
+export const truncatedOffsetMetadata = 'millrace.mirror.truncated';
+
+/** What this release supports. Level 1 knows none of the optional fields of definitions, requests and reports. */
+export const mirrorLevel = 2;
 
 /** Cluster-wide broker configs, each followed by the name of a mirror: its definition and its client properties. */
 export const definitionPrefix = 'millrace.mirror.definition.';
@@ -51,6 +62,30 @@ export interface MirrorDefinition {
   readonly refreshIntervalMs: number;
   /** A failback: the mirror adopts existing topics of which the source's are promoted copies. */
   readonly isReverse: boolean;
+  /** The `mirrorLevel` of all nodes when the mirror was created. */
+  readonly level?: number | undefined;
+  /** Records from before this time are not needed, except in compacted topics. */
+  readonly startTimeMs?: number | null | undefined;
+  /** New topics that are not compacted use tiered storage, with this `local.retention.bytes`. */
+  readonly localRetentionBytes?: number | null | undefined;
+  /** The names of the topics that were promoted or failed over while the mirror kept running. */
+  readonly stoppedTopics?: readonly string[] | undefined;
+  /** The names of promoted topics that the mirror may adopt again. */
+  readonly resumedTopics?: readonly string[] | undefined;
+  /** The command that stored the state STOPPED. */
+  readonly stoppedBy?: 'promote' | 'failover' | 'delete' | undefined;
+}
+
+/** Whether the topic's cutover has begun. The topics of a mirror that does not exist are stopped too. */
+export function isTopicStopped(definition: MirrorDefinition | undefined, topic: string): boolean {
+  return (
+    definition === undefined || definition.state === 'STOPPED' || definition.stoppedTopics?.includes(topic) === true
+  );
+}
+
+/** How long a topic must be absent to count as deleted. A restarting ZooKeeper cluster lists none for a moment. */
+export function deletionGraceMs({ refreshIntervalMs }: MirrorDefinition): number {
+  return Math.min(3 * refreshIntervalMs, 30_000);
 }
 
 const patterns = shape.listOf(shape.text);
@@ -71,6 +106,12 @@ export const mirrorDefinitionShape = shape.fields<MirrorDefinition>({
   replicationFactor: shape.orNull(shape.whole(1, 32_767)),
   refreshIntervalMs: shape.whole(100, 3_600_000),
   isReverse: shape.flag,
+  level: shape.optional(shape.whole(2)),
+  startTimeMs: shape.optional(shape.orNull(shape.whole(0))),
+  localRetentionBytes: shape.optional(shape.orNull(shape.whole(1))),
+  stoppedTopics: shape.optional(shape.listOf(shape.text)),
+  resumedTopics: shape.optional(shape.listOf(shape.text)),
+  stoppedBy: shape.optional(shape.oneOf('promote', 'failover', 'delete')),
 });
 
 /** Apache Kafka's client properties for the source, such as `security.protocol`. */

@@ -4,6 +4,7 @@ import {
   clientPropertiesShape,
   definitionPrefix,
   isMirrorConfig,
+  isTopicStopped,
   type MirrorDefinition,
   mirrorDefinitionShape,
   mirrorEpochLead,
@@ -11,11 +12,12 @@ import {
   mirrorNamePattern,
   mirrorsIn,
   parseStored,
+  sourceEpochKey,
   sourceTopicIdKey,
 } from '../base/mirror.ts';
+import { controlsConfig } from '../base/mirror-selection.ts';
 import { restoreKey } from '../base/restore.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
-import { isTrue } from '../metadata/config/types.ts';
 import { internalTopics } from '../metadata/image/states.ts';
 import { partitionRecordVersion } from '../metadata/record-versions.ts';
 import { errorCode } from '../protocol/errors.ts';
@@ -41,7 +43,8 @@ export function mirrorChangeProblem(
   keys: readonly string[],
 ): ApiError | null {
   let problem: string | null = null;
-  if (type === configResourceType.topic) problem = topicProblem(context, name, before, after);
+  if (type === configResourceType.topic)
+    problem = topicProblem(context, name, before, after) ?? copiedConfigProblem(context, before, after, keys);
   else if (type === configResourceType.broker) {
     for (const key of keys.filter(isMirrorConfig)) {
       if (before.get(key) === after.get(key)) continue;
@@ -82,7 +85,21 @@ function definitionProblem(
     return `The addresses of the mirror ${name} can change only together with its client properties.`;
   }
   const version = (old?.version ?? 0) + 1;
-  return definition.version === version ? null : `The next version of the mirror ${name} must be ${version}.`;
+  if (definition.version !== version) return `The next version of the mirror ${name} must be ${version}.`;
+  return old === undefined || definition.state === 'STOPPED' ? null : transitionProblem(context, name, old, definition);
+}
+
+/** A topic is mirrored, then stopped, then writable. Only a writable one can be mirrored again. */
+function transitionProblem({ image }: DecisionContext, name: string, old: MirrorDefinition, next: MirrorDefinition) {
+  // Commands of level 1 drop the fields that they do not know.
+  const lost = (['stoppedTopics', 'startTimeMs', 'localRetentionBytes'] as const).find(
+    (key) => old[key] && next[key] === undefined,
+  );
+  if (lost !== undefined) return `The mirror ${name} has ${lost}, so only a newer command can change it.`;
+  const unfinished = [...new Set(old.stoppedTopics).difference(new Set(next.stoppedTopics))].find(
+    (topic) => image.configs(configResourceType.topic, topic).get(mirrorNameKey) === name,
+  );
+  return unfinished === undefined ? null : `The cutover of the topic ${unfinished} must be finished first.`;
 }
 
 /** Only the commands of its mirror can abort a read-only topic's open transactions and make it writable. */
@@ -97,12 +114,10 @@ function topicProblem({ image }: DecisionContext, topic: string, before: Configs
   const [old, name] = [before.get(mirrorNameKey) ?? '', after.get(mirrorNameKey) ?? ''];
   if (old === '' && name === '') return null;
   const mirrors = mirrorsIn(image.configs(configResourceType.broker, ''));
-  const isRunning = (each: string): boolean => (mirrors.get(each)?.state ?? 'STOPPED') !== 'STOPPED';
+  const isRunning = (each: string): boolean => !isTopicStopped(mirrors.get(each), topic);
   if (old !== '' && name === '') {
     return isRunning(old) ? `The topic ${topic} stays read-only until the mirror ${old} is promoted.` : null;
   }
-  if (isTrue(after.get('remote.storage.enable')))
-    return 'A mirrored topic cannot use tiered storage before it is promoted.';
   if (after.get(restoreKey)) return 'A topic cannot be restored and mirrored at once.';
   if (old !== '') {
     const isSame = old === name && before.get(sourceTopicIdKey) === after.get(sourceTopicIdKey);
@@ -111,12 +126,29 @@ function topicProblem({ image }: DecisionContext, topic: string, before: Configs
   if (!isRunning(name)) return `There is no running mirror ${name}.`;
   if (internalTopics.has(topic)) return `The internal topic ${topic} cannot be mirrored.`;
   const isExisting = image.topicByName(topic) !== undefined;
-  return isExisting && !mirrors.get(name)!.isReverse ? 'Only a reverse mirror can adopt an existing topic.' : null;
+  const { isReverse, resumedTopics } = mirrors.get(name)!;
+  return isExisting && !isReverse && !resumedTopics?.includes(topic)
+    ? 'Only a reverse mirror can adopt an existing topic.'
+    : null;
 }
 
 /**
- * An existing topic that becomes mirrored gets new leader epochs. The promoted copy that it now follows is one lead
- * above it, so two put it one lead above that.
+ * The mirror would undo such a change, but perhaps only after it has destroyed records. Coordinators of level 2 mark
+ * their own requests by repeating the ID of the source's topic.
+ */
+function copiedConfigProblem({ image }: DecisionContext, before: Configs, after: Configs, keys: readonly string[]) {
+  const name = before.get(mirrorNameKey);
+  if (!name || keys.includes(sourceTopicIdKey)) return null;
+  const mirror = mirrorsIn(image.configs(configResourceType.broker, '')).get(name);
+  if (mirror?.level === undefined) return null;
+  const key = keys.find((each) => before.get(each) !== after.get(each) && controlsConfig(mirror, each));
+  if (key === undefined) return null;
+  return `The mirror ${name} copies ${key} from its source. Change it there, or add it to the mirror's --exclude-configs.`;
+}
+
+/**
+ * A mirrored topic's leader epochs must be one lead above the source's. An adopted topic rises by two leads, because
+ * its promoted copy is usually one lead above it. If the source is further ahead, the mirror names its epoch.
  */
 export function adoptionRecords(
   { image }: DecisionContext,
@@ -124,15 +156,20 @@ export function adoptionRecords(
   before: Configs,
   after: Configs,
 ): MetadataRecord[] {
-  const isAdopted = type === configResourceType.topic && !before.get(mirrorNameKey) && after.get(mirrorNameKey);
-  const topic = isAdopted ? image.topicByName(name) : undefined;
+  if (type !== configResourceType.topic || !after.get(mirrorNameKey)) return [];
+  const isAdopted = !before.get(mirrorNameKey);
+  const topic =
+    isAdopted || before.get(sourceEpochKey) !== after.get(sourceEpochKey) ? image.topicByName(name) : undefined;
   if (topic === undefined) return [];
   const version = partitionRecordVersion(image.featureLevel(metadataVersionFeature));
   const states = Array.from(
     { length: image.partitionCount(topic.id) },
     (_, index) => image.partition(topic.id, index)!,
   );
-  const leaderEpoch = states.reduce((max, state) => Math.max(max, state.leaderEpoch), 0) + 2 * mirrorEpochLead;
+  const ownEpoch = states.reduce((max, state) => Math.max(max, state.leaderEpoch), 0);
+  const aboveSource = Number(after.get(sourceEpochKey) ?? -1) + mirrorEpochLead;
+  const leaderEpoch = Math.max(isAdopted ? ownEpoch + 2 * mirrorEpochLead : 0, aboveSource);
+  if (leaderEpoch <= ownEpoch) return [];
   return states.map((state, index) =>
     partitionStateRecord(topic.id, index, { ...state, leaderEpoch, partitionEpoch: state.partitionEpoch + 1 }, version),
   );

@@ -49,10 +49,11 @@ millrace_tier_unlisted_offsets | gauge | topic | Offsets that are neither on dis
 millrace_tier_failing | gauge | work | 1 while a tiered storage operation is failing: copy, delete, read or metadata. Run millrace status for the cause.
 millrace_tier_copy_throttled_seconds_total | counter | | Time that uploads were throttled by remote.log.manager.copy.max.bytes.per.second.
 millrace_mirror_lag_records | gauge | mirror, topic | Records that the source had at its last response and this node has not copied, in the partitions that it leads. Mirror metrics exist only while the cluster has a mirror.
-millrace_mirror_lag_seconds | gauge | mirror, topic | The longest time since one of these partitions had all that the source had. It grows while the source is unreachable.
+millrace_mirror_lag_seconds | gauge | mirror, topic | The longest time since one of these partitions had all that the source had. It grows while the source is unreachable or the mirror is paused.
 millrace_mirror_copied_bytes_total | counter | mirror, topic | Bytes copied from the source.
-millrace_mirror_partitions | gauge | mirror, state | Mirrored partitions that this node leads: LOG_ALIGNMENT, MIRRORING or FAILED. All are 0 while the mirror is paused.
-millrace_mirror_sync_failing | gauge | mirror, task | On the coordinator of mirrors, 1 while topics, groups, acls or schemas cannot be copied.
+millrace_mirror_partitions | gauge | mirror, state | Mirrored partitions that this node leads: LOG_ALIGNMENT, MIRRORING or FAILED. Only failed ones count while the mirror is paused.
+millrace_mirror_sync_failing | gauge | mirror, task | On the coordinator of mirrors, 1 while topics, groups, acls or schemas cannot be copied, or some of them would block a promotion.
+millrace_mirror_incomplete_partitions | gauge | mirror | Mirrored partitions that this node leads, and that lack the oldest records of their source.
 kafka_network_requestmetrics_requests_total | counter | request, version | Requests begun, by API and version. A Fetch also counts as FetchConsumer or FetchFollower, here and in the times. Millrace's private APIs count under their own names, not under the API that carries them.
 kafka_network_requestmetrics_errors_total | counter | request, error | Error codes in responses, including NONE.
 kafka_network_requestmetrics_totaltimems | summary | request | Milliseconds from a request's last byte until its response is handed to the socket. Quantiles cover the last five minutes.

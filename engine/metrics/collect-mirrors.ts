@@ -19,7 +19,11 @@ export function collectMirrors(out: Exposition, source: MetricsSource): void {
   if (reports.length === 0) return;
   for (const [metric, figure] of ofTopics) {
     out.begin(metric);
-    for (const { name, topics } of reports) for (const each of topics) out.sample(each[figure], name, each.topic);
+    for (const { name, topics } of reports) {
+      // An unknown lag in records has no sample. The lag in seconds is then a lower bound, which lets the alert fire.
+      for (const each of topics)
+        if (figure !== 'lagRecords' || !each.unmeasured) out.sample(each[figure], name, each.topic);
+    }
   }
   out.begin('millrace_mirror_partitions');
   for (const { name, topics } of reports) {
@@ -32,5 +36,12 @@ export function collectMirrors(out: Exposition, source: MetricsSource): void {
   }
   out.begin('millrace_mirror_sync_failing');
   for (const { name, sync } of reports)
-    for (const { task, error } of sync) out.sample(Number(error !== null), name, task);
+    for (const { task, error, blockers = [] } of sync)
+      out.sample(Number(error !== null || blockers.length > 0), name, task);
+  out.begin('millrace_mirror_incomplete_partitions');
+  for (const { name, topics } of reports)
+    out.sample(
+      topics.reduce((sum, each) => sum + (each.startingLate ?? 0), 0),
+      name,
+    );
 }

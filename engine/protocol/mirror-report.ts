@@ -11,7 +11,7 @@ export const failureRecoveries = {
   recreated: 'recopy',
   /** The source may have compacted tombstones or markers that were not copied yet. */
   compacted: 'recopy',
-  /** The topic is kept, and a promotion opens it. */
+  /** The topic is kept, and a promotion must waive it. */
   deleted: 'none',
   /** A batch cannot be appended here. */
   rejected: 'none',
@@ -47,6 +47,12 @@ export interface MirroredTopicReport {
   readonly failures: readonly PartitionFailure[];
   /** An error that is being retried, such as an unreachable source. */
   readonly error: string | null;
+  /** Partitions whose lag is neither stored nor measured yet. */
+  readonly unmeasured?: number | undefined;
+  /** Partitions whose logs lack the oldest records that the source has. */
+  readonly startingLate?: number | undefined;
+  /** Offsets that the source deleted before they were copied, in logs that had nothing to lose. */
+  readonly skippedOffsets?: number | undefined;
 }
 
 export const maxReportedFailures = 10_000;
@@ -59,12 +65,18 @@ export interface SyncReport {
   readonly task: SyncTask;
   /** When its last successful run began; null if there was none since the mirror thread started. */
   readonly succeededAtMs: number | null;
+  /** The same for earlier coordinators, as far as they have stored it. */
+  readonly storedSuccessMs?: number | undefined;
   /** How many topics, groups, ACLs or schema versions are mirrored. */
   readonly count: number;
   /** Why the last run failed as a whole; null if it did not. */
   readonly error: string | null;
   /** What the last run left out, and why: at most 100 sentences. */
   readonly skipped: readonly string[];
+  /** Those of these sentences that prevent a promotion. */
+  readonly blockers?: readonly string[] | undefined;
+  /** How many selected topics could not be added to the mirror. */
+  readonly missingCount?: number | undefined;
 }
 
 /** What the mirror thread of one broker reports about a mirror. */
@@ -72,10 +84,12 @@ export interface MirrorReport {
   readonly name: string;
   /** The version of the definition that the thread has applied. Nothing of an earlier version is in flight. */
   readonly version: number;
-  /** Empty unless the mirror's state is MIRRORING. */
+  /** Empty if the mirror is STOPPED. */
   readonly topics: readonly MirroredTopicReport[];
   /** Empty unless this broker is the coordinator. */
   readonly sync: readonly SyncReport[];
+  /** Only from the coordinator: the topics that a promotion has fenced at the source. */
+  readonly fencedTopics?: readonly string[] | undefined;
 }
 
 export interface DescribedMirror {
@@ -87,6 +101,8 @@ export interface MirrorDescriptions {
   readonly mirrors: readonly DescribedMirror[];
   /** Null if the mirror thread does not respond. */
   readonly reports: readonly MirrorReport[] | null;
+  /** The broker's `mirrorLevel`. */
+  readonly level?: number | undefined;
 }
 
 export interface PromotionRequest {
@@ -95,6 +111,19 @@ export interface PromotionRequest {
   readonly fencesProducers: boolean;
   /** How long the source's end offsets must have stood still. */
   readonly quietMs: number;
+  /** Patterns of the topics to promote. The default is all. */
+  readonly topics?: readonly string[] | undefined;
+  readonly waived?: Waivers | undefined;
+  /** Nothing is verified. The fence of these topics is removed instead. */
+  readonly removesFence?: boolean | undefined;
+}
+
+/** The names of what an operator lets a promotion pass without proof. */
+export interface Waivers {
+  readonly topics: readonly string[];
+  readonly groups: readonly string[];
+  /** Topics that may lack their oldest records, and are otherwise verified. */
+  readonly logStarts: readonly string[];
 }
 
 /** Without blockers, all records and offsets of the source were here when the response was made. */
@@ -105,6 +134,8 @@ export interface PromotionCheck {
   readonly isFatal: boolean;
   /** The number of groups whose offsets were copied. */
   readonly groupCount: number;
+  /** For `removesFence`: the topics whose fence was removed. */
+  readonly unfenced?: readonly string[] | undefined;
 }
 
 /** A shard's requests to the mirror thread. The response is null if the thread does not respond in time. */
@@ -115,6 +146,16 @@ export interface MirrorThreadCalls {
 
 const count = shape.whole(0);
 
+const texts = shape.listOf(shape.text);
+
+export const partitionFailureShape = shape.fields<PartitionFailure>({
+  partition: count,
+  reason: shape.oneOf(...(Object.keys(failureRecoveries) as FailureReason[])),
+  message: shape.text,
+  endOffset: shape.number,
+  recoveryOffset: shape.number,
+});
+
 const topicReportShape = shape.fields<MirroredTopicReport>({
   topic: shape.text,
   aligning: count,
@@ -123,16 +164,11 @@ const topicReportShape = shape.fields<MirroredTopicReport>({
   lagRecords: shape.number,
   lagSeconds: shape.number,
   copiedBytes: shape.number,
-  failures: shape.listOf(
-    shape.fields<PartitionFailure>({
-      partition: count,
-      reason: shape.oneOf(...(Object.keys(failureRecoveries) as FailureReason[])),
-      message: shape.text,
-      endOffset: shape.number,
-      recoveryOffset: shape.number,
-    }),
-  ),
+  failures: shape.listOf(partitionFailureShape),
   error: shape.orNull(shape.text),
+  unmeasured: shape.optional(count),
+  startingLate: shape.optional(count),
+  skippedOffsets: shape.optional(shape.number),
 });
 
 const syncReportShape = shape.fields<SyncReport>({
@@ -140,7 +176,10 @@ const syncReportShape = shape.fields<SyncReport>({
   succeededAtMs: shape.orNull(shape.number),
   count,
   error: shape.orNull(shape.text),
-  skipped: shape.listOf(shape.text),
+  skipped: texts,
+  blockers: shape.optional(texts),
+  missingCount: shape.optional(count),
+  storedSuccessMs: shape.optional(shape.number),
 });
 
 export const mirrorDescriptionsShape = shape.fields<MirrorDescriptions>({
@@ -152,19 +191,25 @@ export const mirrorDescriptionsShape = shape.fields<MirrorDescriptions>({
         version: count,
         topics: shape.listOf(topicReportShape),
         sync: shape.listOf(syncReportShape),
+        fencedTopics: shape.optional(texts),
       }),
     ),
   ),
+  level: shape.optional(count),
 });
 
 export const promotionRequestShape = shape.fields<PromotionRequest>({
   mirror: shape.text,
   fencesProducers: shape.flag,
   quietMs: shape.whole(0, 600_000),
+  topics: shape.optional(texts),
+  waived: shape.optional(shape.fields<Waivers>({ topics: texts, groups: texts, logStarts: texts })),
+  removesFence: shape.optional(shape.flag),
 });
 
 export const promotionCheckShape = shape.fields<PromotionCheck>({
   blockers: shape.listOf(shape.text),
   isFatal: shape.flag,
   groupCount: count,
+  unfenced: shape.optional(texts),
 });

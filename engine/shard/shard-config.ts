@@ -1,7 +1,8 @@
 import type { TopicRow } from '../base/brands.ts';
 import { compressionCodec } from '../base/codec.ts';
 import { addressBytes, type HostLookup } from '../base/host-address.ts';
-import { type MirrorDefinition, mirrorNameKey, mirrorsIn } from '../base/mirror.ts';
+import { isTopicStopped, type MirrorDefinition, mirrorNameKey, mirrorsIn } from '../base/mirror.ts';
+import { controlsConfig } from '../base/mirror-selection.ts';
 import { restoreKey } from '../base/restore.ts';
 import { SchemaIds } from '../base/schema-ids.ts';
 import { ListenerSettingsCache } from '../connections/listener-settings.ts';
@@ -112,18 +113,21 @@ export class ShardConfig {
     if (known !== undefined && known.generation === generation) return known.settings;
     const overrides = this.decode(bytes);
     // Retention would delete the records of segments that are still needed. Brokers trim this topic themselves.
+    const name = this.topics.nameOf(row);
     const settings = this.derive(
-      this.topics.nameOf(row) === remoteMetadataTopic ? new Map([...overrides, ...noRetention]) : overrides,
+      name === remoteMetadataTopic ? new Map([...overrides, ...noRetention]) : overrides,
+      name,
     );
     this.settings.set(row, { generation, settings });
     return settings;
   }
 
-  private derive(overrides: ReadonlyMap<string, string>): TopicSettings {
+  private derive(overrides: ReadonlyMap<string, string>, name = ''): TopicSettings {
     const topic = topicConfig(overrides, this.effective.values);
     const { nodeId } = this.fixed;
+    const mirror = this.mirrors.get(topic.mirrorName);
     return {
-      log: topic,
+      log: mirror === undefined ? topic : withoutCopiedRetention(topic, mirror),
       validation: {
         maxMessageBytes: topic.maxMessageBytes,
         maxInflatedRecordBytes: topic.maxDecompressedMessageBytes,
@@ -139,14 +143,10 @@ export class ShardConfig {
       },
       minInsyncReplicas: topic.minInsyncReplicas,
       restoreSource: topic.restoreSource,
-      mirror: this.mirrorNamed(topic.mirrorName),
+      mirror: topic.mirrorName === '' ? undefined : { name: topic.mirrorName, isStopped: isTopicStopped(mirror, name) },
       leaderThrottled: throttledPartitions(topic.leaderThrottledReplicas, nodeId),
       followerThrottled: throttledPartitions(topic.followerThrottledReplicas, nodeId),
     };
-  }
-
-  private mirrorNamed(name: string): TopicSettings['mirror'] {
-    return name === '' ? undefined : { name, isStopped: (this.mirrors.get(name)?.state ?? 'STOPPED') === 'STOPPED' };
   }
 
   get isSchemaTopicRefused(): boolean {
@@ -160,6 +160,16 @@ export class ShardConfig {
     new SchemaIds(ids).want();
     return { ofKeys, ofValues, ofPayloads, ids };
   }
+}
+
+/** A mirrored log follows the source's log start. Its segments differ, so the same limits would delete other records. */
+function withoutCopiedRetention(topic: TopicConfig, mirror: MirrorDefinition): TopicConfig {
+  if (!controlsConfig(mirror, 'retention.ms')) return topic;
+  return {
+    ...topic,
+    retentionMs: -1,
+    retentionBytes: controlsConfig(mirror, 'retention.bytes') ? -1 : topic.retentionBytes,
+  };
 }
 
 function levelOf(topic: TopicConfig): number | undefined {

@@ -10,6 +10,7 @@ import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../../native-bindings/checksum.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { Decision, SchemaLog } from './decision.ts';
+import { FailbackWatch } from './failback-watch.ts';
 import { LegacyKeys } from './legacy-keys.ts';
 import type { RegistryState } from './state.ts';
 import { decodeRecord, type StoredRecord, textIn } from './stored-records.ts';
@@ -78,15 +79,17 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   #topicId: string | null = null;
   /** The offset after the last record in the state. */
   #applied = 0;
-  /** The topic has lost records that the state has. Only a new topic ends that. */
+  /** The topic has lost records that the state has. Only a new topic or a failback ends that. */
   #isTruncated = false;
   readonly #legacyKeys = new LegacyKeys();
+  readonly #failback: FailbackWatch;
   readonly #waiting = new Set<PromiseWithResolvers<void>>();
   #writer: Writer | null = null;
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(options: SchemaLogOptions) {
     this.#options = options;
+    this.#failback = new FailbackWatch(options.topic.name);
   }
 
   /**
@@ -107,9 +110,10 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     const { name } = this.#options.topic;
     const topic = await client.admin.findTopic(name);
     const topicId = topic?.id ?? null;
-    if (topicId !== this.#topicId) this.#startOver();
+    if (topicId !== this.#topicId || (await this.#failback.isReplaced(client))) this.#startOver();
     this.#topicId = topicId;
     if (topic === null) return;
+    if (this.#applied === 0) await this.#failback.begin(client, topic);
     refuseProblem(await this.#problemOf(client, topic));
     const [end] = await client.admin.offsets([{ topic: name, partition: 0, at: 'latest' }]);
     this.#read(client);
@@ -124,12 +128,13 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
 
   async #problemOf(client: Client, topic: KnownTopic | null): Promise<RegistryWarning | null> {
     let problem = topic && (await schemaTopicProblem(client, topic));
-    if (this.#isTruncated && topic?.id === this.#topicId) problem ??= truncatedTopic(topic.name);
+    if (this.#isTruncated && topic?.id === this.#topicId && !(await this.#failback.isReplaced(client)))
+      problem ??= truncatedTopic(topic.name);
     this.#options.checked?.(problem);
     return problem;
   }
 
-  /** The topic was deleted and created again. */
+  /** The topic was deleted and created again, or a failback has replaced its newest records. */
   #startOver(): void {
     this.#options.state.clear();
     this.#legacyKeys.clear();
@@ -253,7 +258,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     const partition = { topic: this.#options.topic.name, partition: 0, from: this.#applied };
     const reader = client.reader({ partitions: [partition], outOfRange: null });
     this.#reader = reader;
-    this.#reading = this.#readAll(reader).then(
+    this.#reading = this.#readAll(client, reader).then(
       () => this.#ended(new NoResponse('closed', 'the registry was closed')),
       async (error) => {
         this.#isTruncated = error instanceof KafkaError && error.code === errorCode.OFFSET_OUT_OF_RANGE;
@@ -266,13 +271,17 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     );
   }
 
-  async #readAll(reader: RecordReader): Promise<void> {
+  async #readAll(client: Client, reader: RecordReader): Promise<void> {
     while (this.#reader === reader) {
       const records = await reader.read();
       const position = reader.positions[0]?.offset ?? this.#applied;
       // A reader goes back only in a new topic of the same name.
       if ((records[0]?.offset ?? position) < this.#applied) this.#startOver();
+      else if (records.length > 0 && (await this.#failback.isReplaced(client))) {
+        throw new NoResponse('disconnected', 'the schemas must be read again after a failback');
+      }
       for (const record of records) this.#apply(record);
+      if (records.length > 0) this.#failback.applied(records.at(-1)!);
       // After the last record, the log may end with a marker.
       this.#applied = position;
       this.#wake((waiting) => waiting.resolve());

@@ -1,6 +1,7 @@
-/** LOG_ALIGNMENT: compares logs here with the source's, before they are fetched. It never truncates a log with records. */
+/** LOG_ALIGNMENT: compares logs here with the source's, before they are fetched. It discards records only in a first copy. */
 import { KafkaError } from '../../client/errors.ts';
 import { readerId } from '../../engine/base/fetch-reader.ts';
+import { restoreEpochStep } from '../../engine/base/restore.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { MirroredLog } from '../../engine/protocol/generated/write-txn-markers-response.js';
@@ -44,6 +45,7 @@ export async function align(
   environment: FetchEnvironment,
   connection: SourceConnection,
   located: readonly Located[],
+  startTimeMs: number | null,
 ): Promise<readonly AlignmentOutcome[]> {
   const logs = await environment.destination.alter(
     mirrorAction.describe,
@@ -57,6 +59,7 @@ export async function align(
   });
   const open = (): Entry[] => entries.filter(({ outcome }) => outcome === null);
   await readSourceOffsets(environment, connection, open());
+  if (startTimeMs !== null) await findStartTime(connection, open(), startTimeMs);
   await compareEpochs(connection, open());
   for (const entry of open()) {
     const { wasOutOfRange, endOffset, sourceStartOffset, sourceEndOffset } = entry.partition;
@@ -93,21 +96,34 @@ function* withResults<Result extends { readonly errorCode: number }>(
   }
 }
 
+async function listOffsets(connection: SourceConnection, entries: readonly Entry[], timestamp: bigint) {
+  const topics = byTopic(entries, ({ partition, sourceEpoch }) => ({
+    partitionIndex: partition.index,
+    currentLeaderEpoch: sourceEpoch,
+    timestamp,
+  })).map(([name, partitions]) => ({ name, partitions }));
+  const response = await connection.call(apiKey.ListOffsets, { replicaId: readerId.consumer, topics });
+  const results = response.topics.flatMap(({ name, partitions }) =>
+    partitions.map((each) => [`${name}-${each.partitionIndex}`, each] as const),
+  );
+  return new Map(withResults(entries, results));
+}
+
+/** A compacted topic is copied whole, because an old record may be the current value of its key. */
+async function findStartTime(connection: SourceConnection, entries: readonly Entry[], timeMs: number): Promise<void> {
+  const asked = entries.filter(({ partition: { topic, endOffset, logStartOffset, sourceStartOffset } }) => {
+    return topic.tombstoneRetentionMs === null && (endOffset === 0 || logStartOffset > sourceStartOffset);
+  });
+  if (asked.length === 0) return;
+  for (const [{ partition }, { offset }] of await listOffsets(connection, asked, BigInt(timeMs))) {
+    partition.startTimeOffset = offset < 0n ? partition.sourceEndOffset : Number(offset);
+  }
+}
+
 async function readSourceOffsets({ clock }: FetchEnvironment, connection: SourceConnection, entries: readonly Entry[]) {
   if (entries.length === 0) return;
-  const ask = async (timestamp: bigint) => {
-    const topics = byTopic(entries, ({ partition, sourceEpoch }) => ({
-      partitionIndex: partition.index,
-      currentLeaderEpoch: sourceEpoch,
-      timestamp,
-    })).map(([name, partitions]) => ({ name, partitions }));
-    const response = await connection.call(apiKey.ListOffsets, { replicaId: readerId.consumer, topics });
-    const results = response.topics.flatMap(({ name, partitions }) =>
-      partitions.map((each) => [`${name}-${each.partitionIndex}`, each] as const),
-    );
-    return new Map(withResults(entries, results));
-  };
   const nowMs = clock.wallMs();
+  const ask = (timestamp: bigint) => listOffsets(connection, entries, timestamp);
   const [starts, ends] = await Promise.all([ask(lookUp.earliest), ask(lookUp.latest)]);
   for (const [entry, start] of starts) {
     const end = ends.get(entry);
@@ -116,9 +132,14 @@ async function readSourceOffsets({ clock }: FetchEnvironment, connection: Source
 }
 
 async function compareEpochs(connection: SourceConnection, entries: readonly Entry[]): Promise<void> {
-  let asked = new Map(
-    entries.flatMap((entry) => entry.log.epochs.slice(-1).map(({ epoch }) => [entry, epoch] as const)),
-  );
+  let asked = new Map<Entry, number>();
+  for (const entry of entries) {
+    // Records that were written here after a cutover have epochs far above the source's, which it cannot look up.
+    const isOwn = ({ epoch }: { readonly epoch: number }) => epoch - entry.sourceEpoch > restoreEpochStep / 2;
+    entry.commonOffset = entry.log.epochs.find(isOwn)?.startOffset ?? entry.commonOffset;
+    const last = entry.log.epochs.findLast((each) => !isOwn(each));
+    if (last !== undefined) asked.set(entry, last.epoch);
+  }
   while (asked.size > 0) {
     const ends = await askEpochEnds(connection, asked);
     const next = new Map<Entry, number>();
@@ -187,24 +208,29 @@ function failureOf({ partition, commonOffset, log }: Entry): AlignmentOutcome | 
     return { kind: 'failed', reason: 'compacted', message };
   }
   if (commonOffset < endOffset) {
-    const message = `The source no longer has the records at offsets ${commonOffset} to ${endOffset - 1}, as after an unclean election. They may exist only here.`;
+    const message = `The source does not have the records at offsets ${commonOffset} to ${endOffset - 1}, as after a failover or an unclean election. They may exist only here.`;
     return { kind: 'failed', reason: 'diverged', message, offset: commonOffset };
   }
-  if (endOffset === 0 || endOffset >= sourceStartOffset) return null;
+  if (partition.isFirstCopy || endOffset === partition.logStartOffset || endOffset >= sourceStartOffset) return null;
   const message = `The source deleted offsets ${endOffset} to ${sourceStartOffset - 1} before they were copied.`;
   return { kind: 'failed', reason: 'overtaken', message, offset: sourceStartOffset };
 }
 
-/** A log that has never had a record begins where the source's does. */
+/** An empty log, or a first copy that the source's retention has overtaken, begins where the source's log does. */
 async function skipToSourceStart({ destination }: FetchEnvironment, entries: readonly Entry[]): Promise<void> {
-  const behind = entries.filter(({ partition }) => partition.endOffset < partition.sourceStartOffset);
+  const startOf = (each: MirroredPartition) => (each.endOffset === 0 ? each.wantedStartOffset : each.sourceStartOffset);
+  const behind = entries.filter(({ partition }) => partition.endOffset < startOf(partition));
   if (behind.length === 0) return;
-  const changes = behind.map(({ partition }) => changeOf(partition, partition.sourceStartOffset));
+  const changes = behind.map(({ partition }) => changeOf(partition, startOf(partition)));
   const logs = await destination.alter(mirrorAction.skip, changes);
   behind.forEach((entry, index) => {
     const { errorCode: code, errorMessage, logStartOffset, endOffset } = logs[index]!;
     if (code !== 0) entry.outcome = retryAfter(code, entry.partition.name, errorMessage);
     else if (endOffset !== changes[index]!.offset) entry.outcome = { kind: 'retry', error: null };
-    else entry.partition.appended(logStartOffset, endOffset);
+    else {
+      const { partition } = entry;
+      if (partition.endOffset > 0) partition.skippedOffsets += endOffset - partition.endOffset;
+      partition.appended(logStartOffset, endOffset);
+    }
   });
 }

@@ -2,6 +2,7 @@
 import type { ApiKey, RequestOf, ResponseOf } from '../../client/api.ts';
 import type { Clock } from '../../engine/base/clock.ts';
 import type { Logger } from '../../engine/base/logger.ts';
+import type { MirrorStore } from '../../engine/base/mirror-store.ts';
 import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
 import type { MirroredLogChange } from '../../engine/protocol/generated/write-txn-markers-request.js';
 import type { MirroredLog } from '../../engine/protocol/generated/write-txn-markers-response.js';
@@ -33,6 +34,9 @@ export interface Destination {
 export interface FetchEnvironment {
   readonly source: MirrorSource;
   readonly destination: Destination;
+  readonly store: MirrorStore;
+  /** The size of the largest request that the destination accepts. */
+  readonly maxRequestBytes: number;
   readonly clock: Clock;
   readonly logger: Logger;
 }

@@ -20,6 +20,8 @@ const fetchWaitMs = { usual: 500, long: 5000 };
 const lastFetchWithIds = 14;
 /** Also the size of an append. One that fits a chunk of the shard's arena causes no garbage collection there. */
 const partitionMaxBytes = 3 * 1024 * 1024;
+/** Upper bounds of what an append needs besides its batches. */
+const overheadBytes = { request: 512, partition: 64 };
 /** Release 0.4.0 does not wait for the commit of records before it sends them to a mirror, so the fetch is repeated. */
 const uncommittedPauseMs = 20;
 
@@ -55,16 +57,16 @@ interface Fetched {
 
 const sizeOf = (fetched: readonly Fetched[]): number => fetched.reduce((sum, { batches }) => sum + batches.length, 0);
 
-function inAppends(fetched: readonly Fetched[]): Fetched[][] {
+function inAppends(fetched: readonly Fetched[], maxBytes: number): Fetched[][] {
   const appends: Fetched[][] = [];
   let room = -1;
   for (const each of fetched) {
     if (each.batches.length > room) {
       appends.push([]);
-      room = partitionMaxBytes;
+      room = maxBytes;
     }
     appends.at(-1)!.push(each);
-    room -= each.batches.length;
+    room -= each.batches.length + overheadBytes.partition;
   }
   return appends;
 }
@@ -142,6 +144,7 @@ export class MirrorFetcher {
     const { clock } = this.environment;
     const { usesIds } = this.route;
     const maxBytes = this.owner.maxBytes();
+    const appendBytes = Math.min(partitionMaxBytes, this.environment.maxRequestBytes - overheadBytes.request);
     // Without topic IDs, a topic could be deleted, created and filled again during one long wait.
     this.waitMs = usesIds && this.size >= sessionSize.large ? fetchWaitMs.long : fetchWaitMs.usual;
     const request = {
@@ -150,7 +153,7 @@ export class MirrorFetcher {
       maxWaitMs: this.waitMs,
       minBytes: 1,
       maxBytes,
-      ...this.session.request(partitionMaxBytes),
+      ...this.session.request(appendBytes),
     };
     const sentMs = clock.wallMs();
     const response = await this.connection.call(apiKey.Fetch, request, usesIds ? lastFetchWithIds : lastFetchWithNames);
@@ -161,7 +164,7 @@ export class MirrorFetcher {
     const { fetched, hasUncommitted } = this.take(response, sentMs);
     if (!isSessionLost && response.throttleTimeMs === 0) this.quietUntilMs = sentMs;
     if (fetched.length > 0)
-      this.appending = Promise.all(inAppends(this.staged(fetched)).map((some) => this.append(some)));
+      this.appending = Promise.all(inAppends(this.staged(fetched), appendBytes).map((some) => this.append(some)));
     const bytes = sizeOf(fetched);
     const pauseMs = Math.max(
       response.throttleTimeMs,
@@ -214,6 +217,10 @@ export class MirrorFetcher {
     if (found.hasGaps && partition.mayMissTombstones(nowMs)) {
       const message = `The mirror lagged for longer than delete.retention.ms, and the source has compacted records after offset ${member.fetchOffset}. Deletions may be missing here.`;
       return this.stop(member, { kind: 'failed', reason: 'compacted', message });
+    }
+    if (found.batches.length > this.environment.maxRequestBytes - overheadBytes.request) {
+      const message = `The batch at offset ${found.baseOffset} has ${found.batches.length} bytes, which socket.request.max.bytes does not allow here.`;
+      return this.stop(member, { kind: 'failed', reason: 'rejected', message });
     }
     if (found.isCorrupt && found.batches.length === 0) {
       return this.stop(

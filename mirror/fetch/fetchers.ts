@@ -1,7 +1,7 @@
 /** Keeps the partitions of one mirror that this broker leads aligned and fetched. */
 import { zeroUuid } from '../../engine/base/brands.ts';
 import type { Timer } from '../../engine/base/clock.ts';
-import type { MirrorDefinition } from '../../engine/base/mirror.ts';
+import { deletionGraceMs, type MirrorDefinition } from '../../engine/base/mirror.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
 import type { MirroredTopicReport } from '../../engine/protocol/mirror-report.ts';
@@ -12,6 +12,7 @@ import { type FetcherOwner, type FetchRoute, MirrorFetcher } from './fetcher.ts'
 import { locate } from './locate.ts';
 import { type FetchedTopic, MirroredPartition } from './partition.ts';
 import { topicReports } from './report.ts';
+import { StoredProgress } from './stored-progress.ts';
 import { fetchedTopic, tombstoneRetentionOf } from './topic-settings.ts';
 
 const partitionsPerAlignment = 2000;
@@ -19,6 +20,7 @@ const mib = 1024 * 1024;
 /** For the responses of all fetchers together; each has two at a time. */
 const fetchMemoryBytes = 256 * mib;
 const backoffMs = { min: 20, max: 1000 };
+const maxSaveIntervalMs = 5000;
 
 export interface MirrorFetchersOptions {
   readonly name: string;
@@ -37,6 +39,10 @@ export class MirrorFetchers implements FetcherOwner {
   /** Failed partitions that wait to be checked again. */
   private readonly failed = new Set<MirroredPartition>();
   private readonly fetchers = new Map<MirrorFetcher, string>();
+  /** By route: the fetchers that may have room for another partition. */
+  private readonly vacant = new Map<string, Set<MirrorFetcher>>();
+  private readonly progress: StoredProgress;
+  private saveTimer: Timer | undefined;
   private readonly fetcherOf = new Map<MirroredPartition, MirrorFetcher>();
   private alignTimer: Timer | undefined;
   private recheckTimer: Timer | undefined;
@@ -48,6 +54,8 @@ export class MirrorFetchers implements FetcherOwner {
   constructor(options: MirrorFetchersOptions) {
     this.options = options;
     this.followsLogStart = options.followsLogStart;
+    this.progress = new StoredProgress(options.environment.store);
+    this.saveLater();
   }
 
   /** Null: the topic is not this mirror's. */
@@ -74,12 +82,23 @@ export class MirrorFetchers implements FetcherOwner {
   }
 
   report(): MirroredTopicReport[] {
-    return topicReports(this.topics.values(), this.options.environment.clock.wallMs(), this.fetcherOf);
+    return topicReports(
+      this.options.definition,
+      this.topics.values(),
+      this.options.environment.clock.wallMs(),
+      this.fetcherOf,
+    );
   }
 
   /** No append begins after this. */
   close(): void {
+    const nowMs = this.options.environment.clock.wallMs();
+    for (const [partition, fetcher] of this.fetcherOf) {
+      partition.quietUntil(fetcher.quietUntilMs);
+      this.progress.save(partition, nowMs);
+    }
     for (const name of this.topics.keys()) this.setTopic(name, null);
+    this.saveTimer?.cancel();
     this.alignTimer?.cancel();
     this.recheckTimer?.cancel();
   }
@@ -98,9 +117,11 @@ export class MirrorFetchers implements FetcherOwner {
     return this.throttledUntilMs - nowMs;
   }
 
-  stopped(partition: MirroredPartition, outcome: AlignmentOutcome): void {
-    this.fetcherOf.delete(partition);
+  stopped(partition: MirroredPartition, found: AlignmentOutcome): void {
+    const wasFetched = this.leaveFetcher(partition);
     if (partition.isReleased) return;
+    if (wasFetched) this.save(partition);
+    const outcome = this.onceLasting(partition, found);
     if (outcome.kind === 'failed') this.fail(partition, outcome);
     else {
       const error = outcome.kind === 'retry' ? outcome.error : null;
@@ -111,16 +132,51 @@ export class MirrorFetchers implements FetcherOwner {
   }
 
   ended(fetcher: MirrorFetcher): void {
+    this.vacant.get(this.fetchers.get(fetcher)!)?.delete(fetcher);
     this.fetchers.delete(fetcher);
   }
 
   private release(partition: MirroredPartition): void {
-    partition.isReleased = true;
-    partition.topic.partitions.delete(partition.index);
+    partition.release();
     this.waiting.delete(partition);
     this.failed.delete(partition);
     this.fetcherOf.get(partition)?.remove(partition);
-    this.fetcherOf.delete(partition);
+    this.leaveFetcher(partition);
+  }
+
+  /** Returns whether the partition had a fetcher. */
+  private leaveFetcher(partition: MirroredPartition): boolean {
+    const fetcher = this.fetcherOf.get(partition);
+    const route = fetcher && this.fetchers.get(fetcher);
+    if (route !== undefined) this.vacant.get(route)!.add(fetcher!);
+    return this.fetcherOf.delete(partition);
+  }
+
+  private save(partition: MirroredPartition): void {
+    this.progress.save(partition, this.options.environment.clock.wallMs());
+  }
+
+  private saveLater(): void {
+    const { definition, environment } = this.options;
+    this.saveTimer = environment.clock.schedule(Math.min(definition.refreshIntervalMs, maxSaveIntervalMs), () => {
+      const nowMs = environment.clock.wallMs();
+      for (const [partition, fetcher] of this.fetcherOf) {
+        partition.quietUntil(fetcher.quietUntilMs);
+        this.progress.saveIfChanged(partition, nowMs);
+      }
+      this.saveLater();
+    });
+  }
+
+  /** A topic that the source does not list is retried at first, and fails only if that lasts. */
+  private onceLasting(partition: MirroredPartition, outcome: AlignmentOutcome): AlignmentOutcome {
+    const { definition, environment } = this.options;
+    const isAbsent = outcome.kind === 'failed' && outcome.reason === 'deleted';
+    const nowMs = environment.clock.monotonicMs();
+    partition.absentSinceMs = isAbsent ? (partition.absentSinceMs ?? nowMs) : null;
+    if (partition.absentSinceMs === null || partition.failure?.reason === 'deleted') return outcome;
+    if (nowMs - partition.absentSinceMs >= deletionGraceMs(definition)) return outcome;
+    return { kind: 'retry', error: 'The source does not list the topic at present.' };
   }
 
   private fail(
@@ -128,8 +184,10 @@ export class MirrorFetchers implements FetcherOwner {
     { reason, message, offset }: Extract<AlignmentOutcome, { kind: 'failed' }>,
   ): void {
     const { name, environment } = this.options;
-    const isFirst = partition.topic.partitions.values().every((each) => each.failure?.reason !== reason);
-    if (partition.fail(reason, message, offset) && isFirst) {
+    const isFirst = !partition.topic.failed.get(reason)?.size;
+    partition.fail(reason, message, offset);
+    this.save(partition);
+    if (isFirst) {
       environment.logger.error(
         { mirror: name, partition: partition.name, reason: message },
         'a mirrored partition has failed',
@@ -181,8 +239,16 @@ export class MirrorFetchers implements FetcherOwner {
   }
 
   /** It never rejects. Each leader of the source has its own connection, so one that hangs delays no other. */
-  private async alignAll(partitions: readonly MirroredPartition[]): Promise<void> {
+  private async alignAll(waiting: readonly MirroredPartition[]): Promise<void> {
     const { definition, environment } = this.options;
+    const storeError = await this.progress.restore(waiting);
+    const partitions: MirroredPartition[] = [];
+    for (const partition of waiting) {
+      if (!this.progress.isRestored(partition)) this.stopped(partition, { kind: 'retry', error: storeError });
+      else if (!partition.isReleased && partition.failure?.reason !== 'compacted') partitions.push(partition);
+    }
+    // A paused mirror only reports the stored progress.
+    if (partitions.length === 0 || definition.state === 'PAUSED') return;
     let metadata: MetadataResponse;
     try {
       metadata = await environment.source.readMetadata(topicNames(partitions));
@@ -196,14 +262,15 @@ export class MirrorFetchers implements FetcherOwner {
   }
 
   private async alignWith(node: number, all: readonly Located[]): Promise<void> {
-    const { environment } = this.options;
+    const { definition, environment } = this.options;
     const connection = environment.source.connect(node);
     let from = 0;
     try {
       const knowsIds = (await connection.versionOf(apiKey.Fetch)) > lastFetchWithNames;
       for (; from < all.length; from += partitionsPerAlignment) {
         const some = all.slice(from, from + partitionsPerAlignment).filter(({ partition }) => !partition.isReleased);
-        const outcomes = some.length === 0 ? [] : await align(environment, connection, some);
+        const outcomes =
+          some.length === 0 ? [] : await align(environment, connection, some, definition.startTimeMs ?? null);
         const others = some.flatMap(({ partition }, at) =>
           outcomes[at]!.kind === 'aligned' ? [] : [[partition, outcomes[at]!] as const],
         );
@@ -242,9 +309,10 @@ export class MirrorFetchers implements FetcherOwner {
     const created: MirrorFetcher[] = [];
     for (const [topic, some] of Map.groupBy(aligned, ({ partition }) => partition.topic)) {
       const route = { node, usesIds: knowsIds && some[0]!.sourceTopicId !== zeroUuid };
-      const recreated = topic.partitions
-        .values()
-        .find((each) => each.failure?.reason === 'recreated' && each.endOffset > 0);
+      const recreated = topic.failed
+        .get('recreated')
+        ?.values()
+        .find((each) => each.endOffset > 0);
       for (const located of some) {
         const { partition } = located;
         if (partition.isReleased) continue;
@@ -255,6 +323,8 @@ export class MirrorFetchers implements FetcherOwner {
           const fetcher = this.fetcherFor(route, created);
           fetcher.add(located);
           this.fetcherOf.set(partition, fetcher);
+          partition.absentSinceMs = null;
+          this.save(partition);
         }
       }
     }
@@ -263,9 +333,14 @@ export class MirrorFetchers implements FetcherOwner {
 
   private fetcherFor(route: FetchRoute, created: MirrorFetcher[]): MirrorFetcher {
     const key = `${route.node} ${route.usesIds}`;
-    for (const [fetcher, its] of this.fetchers) if (its === key && fetcher.hasRoom) return fetcher;
+    const vacant = this.vacant.get(key) ?? new Set<MirrorFetcher>();
+    for (const fetcher of vacant) {
+      if (fetcher.hasRoom) return fetcher;
+      vacant.delete(fetcher);
+    }
     const fetcher = new MirrorFetcher(this.options.environment, this, route);
     this.fetchers.set(fetcher, key);
+    this.vacant.set(key, vacant.add(fetcher));
     created.push(fetcher);
     return fetcher;
   }

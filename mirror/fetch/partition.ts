@@ -15,9 +15,29 @@ export interface FetchedTopic {
   tombstoneRetentionMs: number | null;
   copiedBytes: number;
   readonly partitions: Map<number, MirroredPartition>;
+  /** Those of the partitions that have failed. */
+  readonly failed: Map<FailureReason, Set<MirroredPartition>>;
 }
 
 export type MirrorPartitionState = 'LOG_ALIGNMENT' | 'MIRRORING' | 'FAILED';
+
+const legalTransitions: Readonly<Record<MirrorPartitionState, readonly MirrorPartitionState[]>> = {
+  LOG_ALIGNMENT: ['MIRRORING', 'FAILED'],
+  MIRRORING: ['LOG_ALIGNMENT', 'FAILED'],
+  FAILED: ['MIRRORING', 'FAILED'],
+};
+
+/** What the partition's next leader needs to know. The fields are those of `MirroredPartition`. */
+export interface PartitionProgress {
+  readonly endOffset: number;
+  readonly sourceEndOffset: number;
+  readonly isMeasured: boolean;
+  readonly caughtUpMs: number;
+  readonly isFirstCopy: boolean;
+  readonly skippedOffsets: number;
+  readonly tombstoneRetentionMs: number | null;
+  readonly failure: PartitionFailure | null;
+}
 
 /** Checking again would not find these failures, because they show only in fetched batches. */
 const finalReasons: ReadonlySet<FailureReason> = new Set(['compacted', 'rejected']);
@@ -41,12 +61,23 @@ export class MirroredPartition {
   /** An error that is being retried. */
   error: string | null = null;
   isReleased = false;
+  /** The source's end offset is known, from a response or from the stored progress. */
+  isMeasured = false;
+  /** The log began empty, and has never reached the source's end. */
+  isFirstCopy = false;
+  /** How many offsets the source deleted before they were copied. */
+  skippedOffsets = 0;
+  /** The offset of the mirror's start time. Earlier records are not needed. */
+  startTimeOffset = 0;
+  /** Since when the source has not listed the topic. */
+  absentSinceMs: number | null = null;
   private current: MirrorPartitionState = 'LOG_ALIGNMENT';
   private lastFailure: PartitionFailure | null = null;
   /** The log has all that the source had at this time. */
   private caughtUpMs: number;
-  private isLogKnown = false;
-  private isFirstCopy = false;
+  private isTimeKnown = false;
+  /** The topic's, or a lower one that the current lag has already exceeded. */
+  private tombstoneRetentionMs: number | null;
   /** The source's high watermark at an earlier time, which the log has not reached yet. */
   private target: { readonly offset: number; readonly atMs: number } | null = null;
 
@@ -55,6 +86,7 @@ export class MirroredPartition {
     this.index = index;
     this.leaderEpoch = leaderEpoch;
     this.caughtUpMs = nowMs;
+    this.tombstoneRetentionMs = topic.tombstoneRetentionMs;
   }
 
   get name(): string {
@@ -82,21 +114,66 @@ export class MirroredPartition {
     return Math.max(0, nowMs - (this.lagRecords === 0 ? Math.max(this.caughtUpMs, quietUntilMs) : this.caughtUpMs));
   }
 
+  /** The first offset that this log should have. */
+  get wantedStartOffset(): number {
+    return Math.max(this.sourceStartOffset, this.startTimeOffset);
+  }
+
+  progress(nowMs: number): PartitionProgress {
+    this.followTombstoneRetention(nowMs);
+    const {
+      endOffset,
+      sourceEndOffset,
+      isMeasured,
+      caughtUpMs,
+      isFirstCopy,
+      skippedOffsets,
+      tombstoneRetentionMs,
+      failure,
+    } = this;
+    return {
+      endOffset,
+      sourceEndOffset,
+      isMeasured,
+      caughtUpMs,
+      isFirstCopy,
+      skippedOffsets,
+      tombstoneRetentionMs,
+      failure,
+    };
+  }
+
+  restore(progress: PartitionProgress): void {
+    assert(this.current === 'LOG_ALIGNMENT', 'mirror: progress is restored after the first alignment');
+    this.endOffset = progress.endOffset;
+    this.sourceEndOffset = progress.sourceEndOffset;
+    this.isFirstCopy = progress.isFirstCopy;
+    this.skippedOffsets = progress.skippedOffsets;
+    this.tombstoneRetentionMs = progress.tombstoneRetentionMs;
+    this.caughtUpMs = Math.min(this.caughtUpMs, progress.caughtUpMs);
+    this.isMeasured = progress.isMeasured;
+    this.isTimeKnown = progress.isMeasured;
+    if (progress.failure !== null) this.enter('FAILED', progress.failure);
+  }
+
   /**
-   * Nothing is remembered across restarts. But the log has all that was written before its newest record, and a first
-   * copy has missed nothing from before its start.
+   * Without stored progress, the time of the last catch-up is estimated: the log has all that was written before its
+   * newest record, and a first copy has missed nothing from before its start. A timestamp in the future proves nothing.
    */
   described(logStartOffset: number, endOffset: number, maxTimestampMs: number): void {
-    const { startMs } = this.topic;
-    if (!this.isLogKnown && maxTimestampMs >= 0)
-      this.caughtUpMs = Math.min(this.caughtUpMs, Math.max(maxTimestampMs, startMs));
-    this.isLogKnown = true;
+    if (!this.isTimeKnown && maxTimestampMs >= 0) {
+      const newestMs = maxTimestampMs > this.caughtUpMs ? 0 : maxTimestampMs;
+      this.caughtUpMs = Math.min(this.caughtUpMs, Math.max(newestMs, this.topic.startMs));
+    }
+    this.isTimeKnown = true;
     this.appended(logStartOffset, endOffset);
   }
 
   appended(logStartOffset: number, endOffset: number): void {
     this.logStartOffset = logStartOffset;
     this.endOffset = endOffset;
+    if (endOffset === 0) this.isFirstCopy = true;
+    else if (endOffset > logStartOffset && endOffset >= this.sourceEndOffset) this.isFirstCopy = false;
     if (this.target === null || endOffset < this.target.offset) return;
     this.caughtUp(this.target.atMs);
     this.target = null;
@@ -110,6 +187,7 @@ export class MirroredPartition {
   sourceResponded(startOffset: number, endOffset: number, nowMs: number): void {
     this.sourceStartOffset = startOffset;
     this.sourceEndOffset = endOffset;
+    this.isMeasured = true;
     if (endOffset > this.endOffset) this.target ??= { offset: endOffset, atMs: nowMs };
     else if (endOffset === this.endOffset) this.caughtUp(nowMs);
   }
@@ -119,7 +197,8 @@ export class MirroredPartition {
    * here. The source keeps those for `delete.retention.ms` after they were written.
    */
   mayMissTombstones(nowMs: number): boolean {
-    const { tombstoneRetentionMs } = this.topic;
+    this.followTombstoneRetention(nowMs);
+    const { tombstoneRetentionMs } = this;
     if (tombstoneRetentionMs === null || this.endOffset === this.logStartOffset) return false;
     return nowMs - this.caughtUpMs > Math.max(tombstoneRetentionMs, this.isFirstCopy ? firstCopyGraceMs : 0);
   }
@@ -136,10 +215,9 @@ export class MirroredPartition {
    * log again, and without a new leader epoch nothing would show that its records are others.
    */
   aligned(): boolean {
-    assert(this.current !== 'MIRRORING', 'mirror: a partition is aligned while it is fetched');
+    assert(this.lastFailure?.reason !== 'compacted', 'mirror: a log that may lack tombstones is aligned');
     if (this.lastFailure?.reason === 'diverged' && this.lastFailure.endOffset === this.endOffset) return false;
-    this.current = 'MIRRORING';
-    this.lastFailure = null;
+    this.enter('MIRRORING', null);
     this.error = null;
     this.wasOutOfRange = false;
     return true;
@@ -148,20 +226,40 @@ export class MirroredPartition {
   /** It must be aligned before it is fetched again. A failed partition stays failed until then. */
   interrupted(error: string | null): void {
     this.error = error;
-    if (this.current === 'MIRRORING') this.current = 'LOG_ALIGNMENT';
+    if (this.current === 'MIRRORING') this.enter('LOG_ALIGNMENT', null);
   }
 
-  /** Returns whether the reason is new. */
-  fail(reason: FailureReason, message: string, recoveryOffset = -1): boolean {
-    const isNew = this.lastFailure?.reason !== reason;
-    this.current = 'FAILED';
+  fail(reason: FailureReason, message: string, recoveryOffset = -1): void {
     this.error = null;
-    this.lastFailure = { partition: this.index, reason, message, endOffset: this.endOffset, recoveryOffset };
-    return isNew;
+    this.enter('FAILED', { partition: this.index, reason, message, endOffset: this.endOffset, recoveryOffset });
+  }
+
+  /** This broker no longer mirrors the partition in this leader epoch. */
+  release(): void {
+    this.isReleased = true;
+    this.topic.partitions.delete(this.index);
+    if (this.lastFailure !== null) this.topic.failed.get(this.lastFailure.reason)!.delete(this);
+  }
+
+  private enter(state: MirrorPartitionState, failure: PartitionFailure | null): void {
+    assert(!this.isReleased, 'mirror: a released partition changes its state');
+    assert(legalTransitions[this.current].includes(state), `mirror: a partition goes from ${this.current} to ${state}`);
+    const { failed } = this.topic;
+    if (this.lastFailure !== null) failed.get(this.lastFailure.reason)!.delete(this);
+    if (failure !== null)
+      failed.set(failure.reason, (failed.get(failure.reason) ?? new Set<MirroredPartition>()).add(this));
+    this.current = state;
+    this.lastFailure = failure;
+  }
+
+  /** Raising `delete.retention.ms` does not bring back the tombstones that have expired. */
+  private followTombstoneRetention(nowMs: number): void {
+    const known = this.tombstoneRetentionMs;
+    if (known === null || nowMs - this.caughtUpMs <= known) this.tombstoneRetentionMs = this.topic.tombstoneRetentionMs;
   }
 
   private caughtUp(atMs: number): void {
     this.caughtUpMs = Math.max(this.caughtUpMs, atMs);
-    if (this.endOffset > this.logStartOffset) this.isFirstCopy = false;
+    this.tombstoneRetentionMs = this.topic.tombstoneRetentionMs;
   }
 }

@@ -20,5 +20,6 @@ export function fetchedTopic(topic: MirroredTopic): FetchedTopic {
     tombstoneRetentionMs: tombstoneRetentionOf(topic),
     copiedBytes: 0,
     partitions: new Map(),
+    failed: new Map(),
   };
 }

@@ -1,5 +1,8 @@
 /** Which of the source's ACLs a mirror creates here, and which it deletes again. Pure. */
 import { aclKey } from '../../client/acls.ts';
+import { fields } from '../../engine/base/json-shapes.ts';
+import type { Selection } from '../../engine/base/mirror-selection.ts';
+import type { MirrorStore, MirrorTable } from '../../engine/base/mirror-store.ts';
 import {
   aclOperation,
   aclPattern,
@@ -9,21 +12,26 @@ import {
   wildcard,
 } from '../../engine/security/acl-codes.ts';
 import { type AclContent, aclProblem } from '../../engine/security/acl-filter.ts';
-import { isFence } from './fence.ts';
+import { deniesWrites, fenceAcls } from './fence.ts';
 import type { Findings } from './findings.ts';
-import type { Selection } from './selection.ts';
 
 /** The topics or groups of a mirror. */
 export interface MirroredNames {
   readonly isSelected: Selection;
   /** Those that exist, sorted. */
   readonly names: readonly string[];
+  /** This cluster's own, sorted. No copied ACL may apply to them. */
+  readonly outside: readonly string[];
+  /** The mirror selects every name with one of these prefixes, including those that do not exist yet. */
+  readonly prefixes: readonly string[];
 }
 
 export interface AclScope {
   readonly topics: MirroredNames;
   /** Null if the mirror copies no groups. */
   readonly groups: MirroredNames | null;
+  /** The mirror is of level 1, so it may have set fences without a mark. */
+  readonly mayHaveUnmarkedFences?: boolean;
 }
 
 export interface AclChanges {
@@ -47,29 +55,57 @@ function isForAllResources({ patternType, resourceName }: AclContent): boolean {
   return patternType === aclPattern.literal && resourceName === wildcard;
 }
 
-function hasNameWithPrefix(sorted: readonly string[], prefix: string): boolean {
+/** Null if the ACL is for a single resource. */
+function prefixOf(acl: AclContent): string | null {
+  if (isForAllResources(acl)) return '';
+  return acl.patternType === aclPattern.prefixed ? acl.resourceName : null;
+}
+
+/** Those of the names to which the ACL applies. */
+function matchedBy(acl: AclContent, sorted: readonly string[]): string[] {
+  const prefix = prefixOf(acl) ?? acl.resourceName;
   let [low, high] = [0, sorted.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (sorted[middle]! < prefix) low = middle + 1;
     else high = middle;
   }
-  return sorted[low]?.startsWith(prefix) ?? false;
+  if (prefixOf(acl) === null) return sorted[low] === prefix ? [prefix] : [];
+  while (sorted[high]?.startsWith(prefix)) high++;
+  return sorted.slice(low, high);
+}
+
+function namesFor({ resourceType }: AclContent, scope: AclScope): MirroredNames | null {
+  return { [aclResource.Topic]: scope.topics, [aclResource.Group]: scope.groups }[resourceType] ?? null;
 }
 
 export function concernsMirror(acl: AclContent, scope: AclScope): boolean {
-  const { resourceType, resourceName, patternType, operation } = acl;
+  const { resourceType, resourceName, operation } = acl;
   if (resourceType === aclResource.TransactionalId) return true;
   if (resourceType === aclResource.Cluster) return operation === aclOperation.IdempotentWrite;
-  const mirrored = { [aclResource.Topic]: scope.topics, [aclResource.Group]: scope.groups }[resourceType];
-  if (!mirrored || isFence(acl)) return false;
-  if (isForAllResources(acl) || mirrored.isSelected(resourceName)) return true;
-  return patternType === aclPattern.prefixed && hasNameWithPrefix(mirrored.names, resourceName);
+  const mirrored = namesFor(acl, scope);
+  if (mirrored === null) return false;
+  if (prefixOf(acl) === null) return mirrored.isSelected(resourceName) && matchedBy(acl, mirrored.outside).length === 0;
+  return isForAllResources(acl) || mirrored.isSelected(resourceName) || matchedBy(acl, mirrored.names).length > 0;
+}
+
+/**
+ * Whether the ACL could change somebody's access to what is not mirrored. With `allow.everyone.if.no.acl.found`, one for
+ * all groups or transactional IDs would lock out the applications of this cluster's own topics.
+ */
+function reachesOutside(acl: AclContent, scope: AclScope): boolean {
+  const [prefix, mirrored] = [prefixOf(acl), namesFor(acl, scope)];
+  if (prefix === '' && scope.topics.outside.length > 0) return true;
+  if (prefix === null || mirrored === null) return false;
+  return !mirrored.prefixes.some((each) => prefix.startsWith(each)) || matchedBy(acl, mirrored.outside).length > 0;
 }
 
 /** Why the ACL is not created, or null. Brokers that are not super users must keep their own permissions. */
-function exclusionOf(acl: AclContent, hasClusterAcls: boolean): string | null {
+function exclusionOf(acl: AclContent, scope: AclScope, hasClusterAcls: boolean): string | null {
   const { resourceType, permissionType, principal, operation } = acl;
+  if (scope.mayHaveUnmarkedFences && deniesWrites(acl)) return 'it may be the fence of a promotion';
+  if (resourceType === aclResource.TransactionalId && reachesOutside(acl, scope))
+    return "it would also apply to this cluster's own applications";
   if (resourceType === aclResource.Cluster && !hasClusterAcls) {
     return 'as the first ACL of the cluster resource it could lock out the brokers, and Write on a topic is enough here';
   }
@@ -78,37 +114,72 @@ function exclusionOf(acl: AclContent, hasClusterAcls: boolean): string | null {
   return aclProblem(acl);
 }
 
+/** The ACLs that this cluster should have, by key. */
+function wantedAcls(source: readonly AclContent[], local: readonly AclContent[], scope: AclScope, findings: Findings) {
+  const [localKeys, fences] = [new Set(local.map(aclKey)), new Set(fenceAcls(source))];
+  const hasClusterAcls = local.some(({ resourceType }) => resourceType === aclResource.Cluster);
+  const copiesOf = (acl: AclContent): AclContent[] => {
+    const isHere = localKeys.has(aclKey(acl));
+    if (fences.has(acl) || !concernsMirror(acl, scope)) {
+      const isOfCluster = acl.resourceType !== aclResource.Topic && acl.resourceType !== aclResource.Group;
+      if (isOfCluster && !isHere)
+        findings.skip(`${aclText(acl)} is not copied: it is not limited to what is mirrored.`);
+      return [];
+    }
+    if (isHere) return [acl];
+    const exclusion = exclusionOf(acl, scope, hasClusterAcls);
+    if (exclusion !== null) {
+      findings.skip(`${aclText(acl)} is not copied: ${exclusion}.`);
+      return [];
+    }
+    if (!reachesOutside(acl, scope)) return [acl];
+    findings.skip(`${aclText(acl)} is copied only for the names that are mirrored.`);
+    // A literal ACL for a group that is named `*` would be the wildcard again.
+    const names = matchedBy(acl, namesFor(acl, scope)!.names).filter((name) => name !== wildcard);
+    return names.map((resourceName) => ({ ...acl, resourceName, patternType: aclPattern.literal }));
+  };
+  return new Map(source.flatMap(copiesOf).map((acl) => [aclKey(acl), acl]));
+}
+
 /**
- * ACLs do not say who created them, so an ACL is deleted here only if this object has seen it at the source before.
- * Others that the source lacks are reported: they may be an operator's own, or revoked while no coordinator ran.
+ * ACLs do not say who created them, so an ACL is deleted here only if the mirror has created it, or seen it at the
+ * source. Others that the source lacks are reported, because they may be an operator's own.
  */
 export class AclPlanner {
-  private seen = new Set<string>();
-  private created = new Set<string>();
+  private readonly copied: MirrorTable<object>;
+
+  constructor(store: MirrorStore) {
+    this.copied = store.table('acls', fields<object>({}));
+  }
 
   plan(source: readonly AclContent[], local: readonly AclContent[], scope: AclScope, findings: Findings): AclChanges {
+    const { copied } = this;
     const [sourceKeys, localKeys] = [new Set(source.map(aclKey)), new Set(local.map(aclKey))];
-    const hasClusterAcls = local.some(({ resourceType }) => resourceType === aclResource.Cluster);
-    const mirrored = source.filter((acl) => {
-      if (!concernsMirror(acl, scope)) return false;
-      const exclusion = localKeys.has(aclKey(acl)) ? null : exclusionOf(acl, hasClusterAcls);
-      if (exclusion !== null) findings.skip(`${aclText(acl)} is not copied: ${exclusion}.`);
-      return exclusion === null;
-    });
+    const wanted = wantedAcls(source, local, scope, findings);
+    // A narrowed ACL stays as long as its original, even if the source no longer lists the topic or group.
+    const ruleOf = (acl: AclContent) => aclKey({ ...acl, resourceName: '', patternType: aclPattern.literal });
+    const broad = Map.groupBy(
+      source.filter((acl) => prefixOf(acl) !== null && !wanted.has(aclKey(acl))),
+      ruleOf,
+    );
+    const hasOriginal = (acl: AclContent) =>
+      prefixOf(acl) === null && broad.get(ruleOf(acl))?.some((each) => acl.resourceName.startsWith(prefixOf(each)!));
     const remove = local.filter((acl) => {
-      if (sourceKeys.has(aclKey(acl))) return false;
-      // Brokers may depend on an ACL for all resources, or on the only one of the cluster resource.
-      const mayBeNeeded = isForAllResources(acl) || acl.resourceType === aclResource.Cluster;
-      if ((mayBeNeeded ? this.created : this.seen).has(aclKey(acl))) return true;
-      if (concernsMirror(acl, scope)) findings.skip(`${aclText(acl)} exists here, but not at the source.`);
+      if (sourceKeys.has(aclKey(acl)) || hasOriginal(acl) || !concernsMirror(acl, scope)) return false;
+      const isShared = acl.resourceType === aclResource.Topic && matchedBy(acl, scope.topics.outside).length > 0;
+      if (copied.get(aclKey(acl)) !== undefined && !isShared) return true;
+      findings.skip(`${aclText(acl)} exists here, but not at the source.`);
       return false;
     });
-    const create = mirrored.filter((acl) => !localKeys.has(aclKey(acl)));
+    const create = [...wanted.values()].filter((acl) => !localKeys.has(aclKey(acl)));
     // An ACL is remembered until neither side has it, so a deletion that fails is repeated.
-    const existing = sourceKeys.union(localKeys);
-    this.seen = this.seen.intersection(existing).union(new Set(mirrored.map(aclKey)));
-    this.created = this.created.intersection(existing).union(new Set(create.map(aclKey)));
-    findings.count = mirrored.length;
+    for (const key of copied.keys()) if (!wanted.has(key) && !localKeys.has(key)) copied.delete(key);
+    for (const [key, acl] of wanted) {
+      // Brokers may depend on an existing ACL for all resources, or on the only one of the cluster resource.
+      const mayBeNeeded = isForAllResources(acl) || acl.resourceType === aclResource.Cluster;
+      if (!localKeys.has(key) || (sourceKeys.has(key) && !mayBeNeeded)) copied.set(key, {});
+    }
+    findings.count = wanted.size;
     // No step in between allows more than the source does. DENY has the lower code.
     return {
       create: create.sort((a, b) => a.permissionType - b.permissionType),

@@ -1,9 +1,12 @@
 /** The task that copies ACLs. */
 import { createAcls, deleteAcls, describeAcls } from '../../client/acls.ts';
+import { isBrokersTopic } from '../../engine/metadata/image/states.ts';
 import { inPieces } from '../../operations/in-pieces.ts';
+import { mirrorsOfTopics } from '../../operations/mirror/topics.ts';
 import type { AclPlanner, MirroredNames } from './acl-plan.ts';
 import type { Findings } from './findings.ts';
-import { groupSelection, topicSelection } from './selection.ts';
+import { CopiedOffsets } from './offset-plan.ts';
+import { groupSelection, schemasTopic, topicSelection } from './selection.ts';
 import { listSource } from './source-topics.ts';
 import { FatalSyncError, type SyncContext } from './sync-context.ts';
 
@@ -14,7 +17,11 @@ export async function syncAcls(context: SyncContext, planner: AclPlanner, findin
     findings.skip(`No ACLs are copied, because ${context.definition.bootstrapServers} has no authorizer.`);
     return;
   }
-  const scope = { topics, groups: await mirroredGroups(context) };
+  const scope = {
+    topics,
+    groups: await mirroredGroups(context),
+    mayHaveUnmarkedFences: context.definition.level === undefined,
+  };
   const local = await describeAcls(context.local);
   if (local === null) throw new FatalSyncError('this cluster has no authorizer');
   const { create, remove } = planner.plan(source, local, scope, findings);
@@ -22,16 +29,35 @@ export async function syncAcls(context: SyncContext, planner: AclPlanner, findin
   for (const some of inPieces(remove)) await deleteAcls(context.local, some);
 }
 
+/** The prefixes of patterns such as `orders-.*`. An exclusion could match any name, so then there are none. */
+function selectedPrefixes(include: readonly string[], exclude: readonly string[]): string[] {
+  if (exclude.length > 0) return [];
+  return include.flatMap((pattern) => /^((?:[\w-]|\\\.)*)\.\*$/.exec(pattern)?.[1]?.replaceAll('\\', '') ?? []);
+}
+
+/** A topic that was promoted is this cluster's own. */
 async function mirroredTopics(context: SyncContext): Promise<MirroredNames> {
+  const { definition, options } = context;
   const { topics } = await listSource(context, null);
-  const isSelected = topicSelection(context.definition);
-  return { isSelected, names: [...context.ownTopics().keys(), ...[...topics.keys()].filter(isSelected)].sort() };
+  const [isSelected, own] = [topicSelection(definition), context.ownTopics()];
+  const isOther = (name: string) =>
+    !own.has(name) && !isBrokersTopic(name) && (name !== schemasTopic || definition.schemaRegistryUrl === null);
+  const others = (await context.local.admin.topics()).filter(isOther);
+  // This thread may not know the topics yet that the mirror has just created.
+  const mirrors = await mirrorsOfTopics(context.local, others.filter(isSelected));
+  const outside = new Set(others.filter((name) => mirrors.get(name) !== options.name));
+  const names = new Set([...own.keys(), ...topics.keys().filter(isSelected)]).difference(outside);
+  const prefixes = selectedPrefixes(definition.topicsInclude, definition.topicsExclude);
+  return { isSelected, names: [...names].sort(), outside: [...outside].sort(), prefixes };
 }
 
 async function mirroredGroups(context: SyncContext): Promise<MirroredNames | null> {
-  if (context.definition.groupsInclude.length === 0) return null;
+  const { groupsInclude, groupsExclude } = context.definition;
+  if (groupsInclude.length === 0) return null;
   const isSelected = groupSelection(context.definition);
-  const groups = await context.fromSource((source) => source.admin.groups());
-  const names = groups.map(({ groupId }) => groupId).filter(isSelected);
-  return { isSelected, names: names.sort() };
+  const local = (await context.local.admin.groups()).map(({ groupId }) => groupId);
+  const listed = (await context.fromSource((source) => source.admin.groups())).map(({ groupId }) => groupId);
+  const names = new Set([...listed, ...new CopiedOffsets(context.options.store).groups().keys()].filter(isSelected));
+  const outside = local.filter((name) => !names.has(name)).sort();
+  return { isSelected, names: [...names].sort(), outside, prefixes: selectedPrefixes(groupsInclude, groupsExclude) };
 }

@@ -1,8 +1,13 @@
 /** Whether the source's logs stand still, and all their records are here. */
 import { isError, type Outcome, partitionName } from '../../client/ask-leaders.ts';
 import type { FoundOffset, OffsetRequest } from '../../client/list-offsets.ts';
+import { mirrorNameKey } from '../../engine/base/mirror.ts';
+import { hasOwnRetention } from '../../engine/base/mirror-selection.ts';
 import { countText } from '../../operations/count-text.ts';
-import type { Findings } from './findings.ts';
+import { wantedStarts } from '../../operations/mirror/log-starts.ts';
+import { Findings } from './findings.ts';
+import type { PromotionScope } from './promotion-scope.ts';
+import { topicSelection } from './selection.ts';
 import { isOriginal, listSource, partitionsOf } from './source-topics.ts';
 import type { SyncContext } from './sync-context.ts';
 
@@ -10,11 +15,8 @@ type End = Outcome<FoundOffset>;
 
 export class EndOffsets {
   private readonly context: SyncContext;
-  /** The source's high watermarks, by partition, and when they were first seen. */
-  private ends = new Map<string, number>();
-  private sinceMs = Number.POSITIVE_INFINITY;
-  /** A partition whose end differed from the one before; null if there was no earlier one. */
-  private moved: string | null = null;
+  /** The source's high watermarks by partition, when each was first seen, and whether it has replaced another. */
+  private readonly ends = new Map<string, { offset: number; sinceMs: number; hasMoved: boolean }>();
 
   constructor(context: SyncContext) {
     this.context = context;
@@ -22,20 +24,51 @@ export class EndOffsets {
 
   /** The quiet time starts again with the next check. */
   reset(): void {
-    this.sinceMs = Number.POSITIVE_INFINITY;
+    this.ends.clear();
   }
 
-  async check(quietMs: number, findings: Findings): Promise<void> {
+  /** Verifies that no log starts later than the source's. Ours are read first, because the source's only advance. */
+  async checkStarts(scope: PromotionScope, findings: Findings): Promise<void> {
     const { context } = this;
-    const requests = await this.endRequests(findings);
+    if (hasOwnRetention(context.definition)) return;
+    const own = context.ownTopics();
+    const partitions = (await this.endRequests(scope, findings)).filter(
+      ({ topic }) => own.has(topic) && !scope.waivedLogStarts.has(topic),
+    );
+    const local = await context.local.admin.tryOffsets(partitions.map((each) => ({ ...each, at: 'earliest' })));
+    const isCompacted = (topic: string) => own.get(topic)!.configs.get('cleanup.policy')?.includes('compact') === true;
+    const wanted = await context.fromSource((source) =>
+      wantedStarts(source, context.definition, partitions, isCompacted),
+    );
+    for (const [index, partition] of partitions.entries()) {
+      const [name, here, there] = [partitionName(partition), local[index]!, wanted[index]!];
+      if (isError(here) || isError(there))
+        findings.wait(`The log start offset of ${name} cannot be read: ${[here, there].find(isError)!.message}`);
+      else if (here.offset > there.offset) {
+        findings.refuse(
+          `Partition ${name} starts at offset ${here.offset} here, but at ${there.offset} at the source. ` +
+            `Delete the topic here to copy it again, or accept that with --waive-log-start ${partition.topic}.`,
+        );
+      }
+    }
+  }
+
+  async check(scope: PromotionScope, findings: Findings): Promise<void> {
+    const { quietMs } = scope;
+    const { context } = this;
+    const requests = await this.endRequests(scope, findings);
     const local = await context.local.admin.tryOffsets(requests);
     // The high watermarks come last, so that they show any write during this check.
     const stable = await context.fromSource((source) => source.admin.tryOffsets(requests, 'read_committed'));
     const startMs = performance.now();
     const source = await context.fromSource((source) => source.admin.tryOffsets(requests));
     this.observe(source);
-    if (requests.length > 0 && Math.max(0, startMs - this.sinceMs) < quietMs) {
-      const cause = this.moved === null ? '' : ` Partition ${this.moved} got new records.`;
+    const restless = requests
+      .map(partitionName)
+      .filter((name) => Math.max(0, startMs - (this.ends.get(name)?.sinceMs ?? startMs)) < quietMs);
+    if (restless.length > 0) {
+      const moved = restless.find((name) => this.ends.get(name)?.hasMoved);
+      const cause = moved === undefined ? '' : ` Partition ${moved} got new records.`;
       findings.wait(`The source's end offsets have not stood still for ${quietMs} ms yet.${cause}`);
     }
     for (const [index, partition] of requests.entries()) {
@@ -45,31 +78,48 @@ export class EndOffsets {
   }
 
   /** Verifies that the source's ends are still those of the last check. */
-  async confirm(findings: Findings): Promise<void> {
-    const requests = await this.endRequests(findings);
+  async confirm(scope: PromotionScope, findings: Findings): Promise<void> {
+    const requests = await this.endRequests(scope, findings);
     const source = await this.context.fromSource((source) => source.admin.tryOffsets(requests));
     if (this.observe(source)) findings.wait("The source's end offsets moved during the last copy.");
     const error = source.find(isError);
     if (error !== undefined) findings.wait(`An end offset cannot be read at the source: ${error.message}`);
   }
 
-  private async endRequests(findings: Findings): Promise<OffsetRequest[]> {
-    const own = this.context.ownTopics();
-    const { topics } = await listSource(this.context, [...own.keys()]);
-    const existing = [...own.values()].filter((topic) => isOriginal(topic, topics.get(topic.name), findings));
+  /** Selected topics that another mirror copies must be complete too. */
+  private async endRequests(scope: PromotionScope, findings: Findings): Promise<OffsetRequest[]> {
+    const { definition, options } = this.context;
+    const [own, isSelected] = [this.context.ownTopics(), topicSelection(definition)];
+    const ofOthers = options
+      .topics()
+      .values()
+      .filter(({ name, configs }) => configs.get(mirrorNameKey) !== options.name && isSelected(name));
+    const needed = [...own.values(), ...ofOthers].filter(({ name }) => scope.needs({ topic: name }));
+    const { topics } = await listSource(
+      this.context,
+      needed.map(({ name }) => name),
+    );
+    const existing = needed.filter((topic) =>
+      isOriginal(topic, topics.get(topic.name), own.has(topic.name) ? findings : new Findings()),
+    );
     return existing.flatMap(partitionsOf).map((partition) => ({ ...partition, at: 'latest' }));
   }
 
   /** Returns whether an end is new, or has moved. */
   private observe(source: readonly End[]): boolean {
-    const ends = new Map(source.flatMap((end) => (isError(end) ? [] : [[partitionName(end), end.offset]])));
-    const changed = [...ends.keys()].find((name) => this.ends.get(name) !== ends.get(name));
-    if (changed !== undefined || this.sinceMs === Number.POSITIVE_INFINITY) {
-      this.sinceMs = performance.now();
-      this.moved = changed !== undefined && this.ends.has(changed) ? changed : null;
+    let hasChanged = false;
+    for (const end of source) {
+      if (isError(end)) continue;
+      const known = this.ends.get(partitionName(end));
+      if (known?.offset === end.offset) continue;
+      this.ends.set(partitionName(end), {
+        offset: end.offset,
+        sinceMs: performance.now(),
+        hasMoved: known !== undefined,
+      });
+      hasChanged = true;
     }
-    this.ends = ends;
-    return changed !== undefined;
+    return hasChanged;
   }
 }
 

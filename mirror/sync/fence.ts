@@ -1,6 +1,12 @@
 /** The ACLs with which a promotion stops the source's producers. They do not stop super users. */
 import { aclKey, createAcls, deleteAcls, describeAcls } from '../../client/acls.ts';
+import { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
+import { fields } from '../../engine/base/json-shapes.ts';
+import type { ClientProperties, MirrorDefinition } from '../../engine/base/mirror.ts';
+import { anyOf } from '../../engine/base/mirror-selection.ts';
+import type { MirrorStore, MirrorTable } from '../../engine/base/mirror-store.ts';
+import type { PromotionCheck } from '../../engine/protocol/mirror-report.ts';
 import {
   aclOperation,
   aclPattern,
@@ -12,22 +18,41 @@ import {
 import type { AclContent } from '../../engine/security/acl-filter.ts';
 import { namesText } from '../../operations/balance/explain.ts';
 import { inPieces } from '../../operations/in-pieces.ts';
+import { listTopics } from './described-topics.ts';
+import { topicSelection } from './selection.ts';
+import { sourceSettings } from './source-connection.ts';
 import { FatalSyncError, type SyncContext } from './sync-context.ts';
 
-function fenceOf(topic: string): AclContent {
+/** An operator may deny writes to all users too, so a second ACL for this principal marks the fence as ours. */
+const markPrincipal = 'User:millrace-mirror-fence';
+
+function fenceOf(topic: string, principal = everyUser): AclContent {
   return {
     resourceType: aclResource.Topic,
     resourceName: topic,
     patternType: aclPattern.literal,
-    principal: everyUser,
+    principal,
     host: wildcard,
     operation: aclOperation.Write,
     permissionType: aclPermission.deny,
   };
 }
 
-export function isFence(acl: AclContent): boolean {
-  return acl.resourceName !== wildcard && aclKey(acl) === aclKey(fenceOf(acl.resourceName));
+/** Whether the ACL denies writes to one topic, as a fence does. */
+export function deniesWrites(acl: AclContent, principal = everyUser): boolean {
+  return acl.resourceName !== wildcard && aclKey(acl) === aclKey(fenceOf(acl.resourceName, principal));
+}
+
+/** The ACLs of marked fences. The marks come last, so that an interrupted removal can be repeated. */
+export function fenceAcls(acls: readonly AclContent[]): AclContent[] {
+  const marks = acls.filter((acl) => deniesWrites(acl, markPrincipal));
+  const topics = new Set(marks.map(({ resourceName }) => resourceName));
+  return [...acls.filter((acl) => topics.has(acl.resourceName) && deniesWrites(acl)), ...marks];
+}
+
+/** The topics that the mirror has fenced at its source. */
+export function fencesIn(store: MirrorStore): MirrorTable<object> {
+  return store.table('fences', fields<object>({}));
 }
 
 /** The topics to which no ACL applies. Either everyone may use them, or only super users, whom no fence stops. */
@@ -54,9 +79,11 @@ export async function fenceSource(context: SyncContext, topics: readonly string[
           'consumers and this mirror. Add ACLs that allow them, or stop the producers and promote without --fence',
       );
     }
-    const fenced = new Set(acls.filter(isFence).map(({ resourceName }) => resourceName));
-    const missing = topics.filter((topic) => !fenced.has(topic)).map(fenceOf);
-    for (const some of inPieces(missing)) await context.fromSource((source) => createAcls(source, some));
+    const fenced = new Set(acls.filter((acl) => deniesWrites(acl)).map(({ resourceName }) => resourceName));
+    const missing = topics.filter((topic) => !fenced.has(topic));
+    for (const topic of missing) fencesIn(context.options.store).set(topic, {});
+    const added = missing.flatMap((topic) => [fenceOf(topic, markPrincipal), fenceOf(topic)]);
+    for (const some of inPieces(added)) await context.fromSource((source) => createAcls(source, some));
     return missing.length > 0;
   } catch (error) {
     if (!(error instanceof KafkaError) || error.isRetriable) throw error;
@@ -64,9 +91,55 @@ export async function fenceSource(context: SyncContext, topics: readonly string[
   }
 }
 
-/** A failback adopts topics that an earlier promotion has fenced. They are read-only now, and must open with the next. */
+/** Also works for a mirror that has stopped. It never rejects. */
+export async function unfenceSource(
+  definition: MirrorDefinition,
+  properties: ClientProperties,
+  store: MirrorStore,
+  patterns: readonly string[] = ['.*'],
+): Promise<PromotionCheck> {
+  try {
+    await using source = Client.unconnected({
+      ...sourceSettings(definition.bootstrapServers, properties),
+      callTimeoutMs: 10_000,
+    });
+    const { clusterId } = await listTopics(source, []);
+    if (clusterId !== definition.sourceClusterId)
+      throw new Error(`the source's address belongs to cluster ${clusterId}`);
+    await store.refresh();
+    const [fences, isSelected, isWanted] = [fencesIn(store), topicSelection(definition), anyOf(patterns)];
+    const acls = ((await describeAcls(source)) ?? []).filter(
+      ({ resourceName: topic }) => isWanted(topic) && (isSelected(topic) || fences.get(topic) !== undefined),
+    );
+    // Brokers of level 1 did not mark their fences.
+    const unmarked = definition.level === undefined ? acls.filter((acl) => deniesWrites(acl)) : [];
+    const removed = [...new Set([...unmarked, ...fenceAcls(acls)])];
+    for (const some of inPieces(removed)) await deleteAcls(source, some);
+    for (const topic of fences.keys()) if (isWanted(topic)) fences.delete(topic);
+    const unfenced = [...new Set(removed.map(({ resourceName }) => resourceName))].sort();
+    return { blockers: [], isFatal: false, groupCount: 0, unfenced };
+  } catch (error) {
+    return { blockers: [(error as Error).message], isFatal: true, groupCount: 0 };
+  }
+}
+
+/**
+ * A failback adopts topics that an earlier promotion has fenced. They are read-only now, and must open with the next.
+ * An unmarked DENY may be the operator's own or a fence of level 1, so it stays only if the source has it too.
+ */
 export async function removeLocalFence(context: SyncContext, topics: ReadonlyMap<string, unknown>): Promise<void> {
-  const acls = (await describeAcls(context.local)) ?? [];
-  const fence = acls.filter((acl) => isFence(acl) && topics.has(acl.resourceName));
-  for (const some of inPieces(fence)) await deleteAcls(context.local, some);
+  const { name: mirror, logger } = context.options;
+  const acls = ((await describeAcls(context.local)) ?? []).filter(({ resourceName }) => topics.has(resourceName));
+  const marked = new Set(fenceAcls(acls));
+  const unmarked = acls.filter((acl) => deniesWrites(acl) && !marked.has(acl));
+  const ofSource = unmarked.length > 0 && context.definition.copiesAcls ? await context.fromSource(describeAcls) : [];
+  const sourceKeys = new Set(ofSource?.map(aclKey));
+  const removed = [...unmarked.filter((acl) => !sourceKeys.has(aclKey(acl))), ...marked];
+  for (const some of inPieces(removed)) {
+    await deleteAcls(context.local, some);
+    logger.info(
+      { mirror, topics: [...new Set(some.map(({ resourceName }) => resourceName))] },
+      'removed the fence of adopted topics',
+    );
+  }
 }

@@ -2,83 +2,100 @@ import { KafkaError } from '../../client/errors.ts';
 
 const maxSentences = 100;
 
-/** A bounded list, whose last sentence counts those that did not fit. */
-class Sentences {
-  private readonly kept: string[] = [];
-  private droppedCount = 0;
-
-  add(sentence: string): void {
-    if (this.kept.length < maxSentences - 1) this.kept.push(sentence);
-    else this.droppedCount++;
-  }
-
-  addAll(other: Sentences): void {
-    for (const sentence of other.kept) this.add(sentence);
-    this.droppedCount += other.droppedCount;
-  }
-
-  toArray(): string[] {
-    return this.droppedCount === 0 ? [...this.kept] : [...this.kept, `There are ${this.droppedCount} more.`];
-  }
+/** What a finding is about, so that a promotion can leave it out or waive it. */
+export interface FindingSubject {
+  readonly topic?: string;
+  readonly group?: string;
 }
 
-/** What one run of a task has mirrored and left out, and what that means for a promotion. Pure. */
+type Severity = 'skip' | 'wait' | 'block' | 'refuse';
+
+interface Entry extends FindingSubject {
+  readonly severity: Severity;
+  readonly sentence: string;
+}
+
+/** The last sentence counts those that did not fit. */
+function sentencesOf(entries: readonly Entry[]): string[] {
+  const all = [...new Set(entries.map(({ sentence }) => sentence))];
+  const keptCount = maxSentences - 1;
+  return all.length <= keptCount ? all : [...all.slice(0, keptCount), `There are ${all.length - keptCount} more.`];
+}
+
+/** What one run of a task has mirrored and left out. The same list decides a promotion, `status` and the alerts. Pure. */
 export class Findings {
   count = 0;
+  /** How many selected topics could not be added. */
+  missingCount = 0;
   /** A run failed as a whole, which is one of the blockers. */
   hasFailed = false;
   /** Something could not be copied in full, because its records are not here yet. */
   isEarly = false;
-  private readonly skips = new Sentences();
-  private readonly fatal = new Sentences();
-  private readonly temporary = new Sentences();
+  private entries: Entry[] = [];
+  private subject: FindingSubject = {};
+
+  /** A view whose findings are added to these, with this subject. */
+  about(subject: FindingSubject): Findings {
+    const view = new Findings();
+    view.entries = this.entries;
+    view.subject = subject;
+    return view;
+  }
 
   get skipped(): string[] {
-    return this.skips.toArray();
+    return sentencesOf(this.having('refuse', 'block', 'skip'));
   }
 
   /** Those that waiting cannot fix come first. */
   get blockers(): string[] {
-    const all = new Sentences();
-    all.addAll(this.fatal);
-    all.addAll(this.temporary);
-    return all.toArray();
+    return sentencesOf(this.having('refuse', 'block', 'wait'));
+  }
+
+  /** The blockers that a healthy mirror does not have, even while applications use its source. */
+  get failures(): string[] {
+    return sentencesOf(this.having('refuse', 'block'));
+  }
+
+  get failedTopics(): Set<string> {
+    return new Set(this.having('refuse', 'block').flatMap(({ topic }) => topic ?? []));
   }
 
   get isBlocked(): boolean {
-    return this.blockers.length > 0;
+    return this.entries.some(({ severity }) => severity !== 'skip');
   }
 
   get isFatal(): boolean {
-    return this.fatal.toArray().length > 0;
+    return this.entries.some(({ severity }) => severity === 'refuse');
   }
 
   /** Something is left out, and a promotion does not need it. */
   skip(sentence: string): void {
-    this.skips.add(sentence);
+    this.add('skip', sentence);
   }
 
   /** Nothing is wrong, but a promotion must wait. */
   wait(sentence: string): void {
-    this.temporary.add(sentence);
+    this.add('wait', sentence);
   }
 
   /** Something is left out that a promotion needs. */
   block(sentence: string): void {
-    this.skip(sentence);
-    this.wait(sentence);
+    this.add('block', sentence);
   }
 
   /** The same, and only an operator can fix it. */
   refuse(sentence: string): void {
-    this.skip(sentence);
-    this.fatal.add(sentence);
+    this.add('refuse', sentence);
   }
 
-  addBlockersOf(other: Findings): void {
+  addBlockersOf(other: Findings, counts: (subject: FindingSubject) => boolean): void {
     this.hasFailed ||= other.hasFailed;
-    this.fatal.addAll(other.fatal);
-    this.temporary.addAll(other.temporary);
+    for (const entry of other.entries) if (entry.severity !== 'skip' && counts(entry)) this.entries.push(entry);
+  }
+
+  /** For blockers that another task reports. */
+  waitFor(other: Findings): void {
+    for (const entry of other.entries) if (entry.severity !== 'skip') this.entries.push({ ...entry, severity: 'wait' });
   }
 
   /** Does work for a single topic or group. If a broker refuses it, that is a blocker, and the task continues. */
@@ -89,5 +106,13 @@ export class Findings {
       if (!(error instanceof KafkaError)) throw error;
       this.block(`${failure}: ${error.message}`);
     }
+  }
+
+  private add(severity: Severity, sentence: string): void {
+    this.entries.push({ ...this.subject, severity, sentence });
+  }
+
+  private having(...severities: readonly Severity[]): Entry[] {
+    return severities.flatMap((wanted) => this.entries.filter(({ severity }) => severity === wanted));
   }
 }

@@ -79,9 +79,9 @@ export class GroupConfigs {
     for (const key of changed) {
       const error = await alter([key]);
       if (error === null) continue;
-      findings[error.isRetriable ? 'block' : 'skip'](
-        `The config ${key} of group ${group} is not copied: ${error.text}`,
-      );
+      findings
+        .about({ group })
+        [error.isRetriable ? 'block' : 'skip'](`The config ${key} of group ${group} is not copied: ${error.text}`);
     }
   }
 }

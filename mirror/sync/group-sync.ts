@@ -1,14 +1,26 @@
 /** The task that copies the offsets and configs of groups. */
 import { isError, partitionName } from '../../client/ask-leaders.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
+import { KafkaError } from '../../client/errors.ts';
+import { anyOf } from '../../engine/base/mirror-selection.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
 import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
 import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
 import { inParallel, requestsAtOnce } from '../../operations/backup/in-parallel.ts';
 import { countText } from '../../operations/count-text.ts';
+import {
+  countFinished,
+  hasMembers,
+  isShareGroup,
+  type PartitionPosition,
+  readPositions,
+  writePositions,
+} from '../../operations/mirror/group-positions.ts';
 import { Findings } from './findings.ts';
 import { GroupConfigs } from './group-configs.ts';
-import { countFinished, hasMembers, isShareGroup, readPositions, writePositions } from './group-positions.ts';
-import { CopiedOffsets, clamped, type LogBounds, type PartitionPosition, type WriteRule } from './offset-plan.ts';
+import { OffsetActivity } from './offset-activity.ts';
+import { CopiedOffsets, clamped, type LogBounds, type WriteRule } from './offset-plan.ts';
+import type { PromotionScope } from './promotion-scope.ts';
 import { groupSelection } from './selection.ts';
 import { listSource, withOriginals } from './source-topics.ts';
 import type { SyncContext } from './sync-context.ts';
@@ -19,20 +31,23 @@ const renewalIntervalMs = 3_600_000;
 const offsetsTopic = '__consumer_offsets';
 
 type Topics = ReadonlyMap<string, MirroredTopic>;
+type Groups = ReadonlyMap<string, ListedGroup>;
 type PositionsByGroup = Map<ListedGroup, readonly PartitionPosition[]>;
 
 export class GroupSync {
-  readonly copied = new CopiedOffsets();
+  readonly copied: CopiedOffsets;
+  private readonly activity = new OffsetActivity();
   private readonly context: SyncContext;
   private readonly configs: GroupConfigs;
   private renewedAtMs = performance.now();
 
   constructor(context: SyncContext) {
     this.context = context;
+    this.copied = new CopiedOffsets(context.options.store);
     this.configs = new GroupConfigs(context);
   }
 
-  async run(findings: Findings, kind: RunKind): Promise<void> {
+  async run(findings: Findings, kind: RunKind, scope?: PromotionScope): Promise<void> {
     const { context } = this;
     const { topics } = await listSource(context, [offsetsTopic]);
     if (topics.get(offsetsTopic)?.hasOfflinePartitions) {
@@ -42,40 +57,94 @@ export class GroupSync {
     const listed = await context.fromSource((source) => source.admin.groups());
     // While a coordinator moves, two brokers may list a group.
     const groups = new Map(listed.filter(({ groupId }) => isSelected(groupId)).map((each) => [each.groupId, each]));
-    this.copied.keepOnly(new Set(groups.keys()));
+    this.activity.keepOnly(groups);
     const own = context.ownTopics();
-    const positions = await this.readSource([...groups.values()], own, findings, kind);
+    const positions = await this.readSource([...groups.values()], own, findings, scope);
+    const copied = this.copied.groups();
+    const localGroups = positions.size + copied.size === 0 ? [] : await context.local.admin.groups();
+    const here = new Map(localGroups.map((group) => [group.groupId, group]));
+    for (const { groupId } of positions.keys()) copied.delete(groupId);
+    await this.checkFormer(copied, here, own, findings);
+    findings.count = [...positions].filter(([{ groupId: group }, all]) =>
+      all.some(({ topic }) => scope?.needs({ topic, group }) ?? true),
+    ).length;
     const isRenewal = kind === 'periodic' && performance.now() - this.renewedAtMs > renewalIntervalMs;
     const rule = kind === 'final' ? 'differences' : isRenewal ? 'renewal' : 'changes';
     if (rule === 'changes') {
       // The logs of idle groups need not be looked at.
       for (const [group, all] of positions) positions.set(group, this.copied.changedIn(group.groupId, all));
     }
-    await this.write(await this.clamp(positions, own, findings), rule, findings);
+    await this.write(await this.clamp(positions, own, findings), here, rule, findings);
     if (isRenewal) this.renewedAtMs = performance.now();
     await this.configs.copy([...groups.values()], findings);
   }
 
   /** Only groups with offsets in the mirror's topics. */
-  private async readSource(groups: readonly ListedGroup[], own: Topics, findings: Findings, kind: RunKind) {
+  private async readSource(groups: readonly ListedGroup[], own: Topics, all: Findings, scope?: PromotionScope) {
     const found: PositionsByGroup = new Map();
     await inParallel(groups, requestsAtOnce, (group) => {
       const { groupId } = group;
+      const findings = all.about({ group: groupId });
       return findings.attempt(`The offsets of group ${groupId} cannot be read at the source`, async () => {
         // This comes first, because a member commits when it leaves.
-        const isActive = kind !== 'periodic' && (await this.context.fromSource((source) => hasMembers(source, group)));
-        const { positions, hasPendingOffsets } = await this.context.fromSource((source) =>
+        const isActive = scope !== undefined && (await this.context.fromSource((source) => hasMembers(source, group)));
+        const { positions, pendingTopics } = await this.context.fromSource((source) =>
           readPositions(source, group, (topic) => own.has(topic)),
         );
-        if (hasPendingOffsets) findings.wait(`Group ${groupId} has offsets in an open transaction at the source.`);
-        if (positions.length === 0) return;
-        if (isActive) findings.wait(`Group ${groupId} still has members at the source.`);
-        found.set(group, positions);
-        const isEmpty = kind === 'periodic' ? group.groupState === 'Empty' : !isActive;
-        if (isShareGroup(group) && isEmpty) await this.checkRepeats(groupId, positions, findings);
+        const isNeeded = (topic: string) => scope?.needs({ topic }) ?? true;
+        if (pendingTopics.some(isNeeded))
+          findings.wait(`Group ${groupId} has offsets in an open transaction at the source.`);
+        if (positions.length > 0) found.set(group, positions);
+        this.activity.observe(groupId, positions, performance.now());
+        const needed = positions.filter(({ topic }) => isNeeded(topic));
+        if (needed.length === 0) return;
+        const blocker = isActive
+          ? `Group ${groupId} still has members at the source.`
+          : this.activity.blocker(group, needed, scope?.quietMs ?? 0, performance.now());
+        if (blocker !== null) findings.wait(blocker);
+        const isEmpty = scope === undefined ? group.groupState === 'Empty' : !isActive;
+        if (isShareGroup(group) && isEmpty) await this.checkRepeats(groupId, needed, findings);
       });
     });
     return found;
+  }
+
+  /** Groups that were copied before, but not now. A list omits hidden groups, so each is requested by its name. */
+  private async checkFormer(
+    former: ReadonlyMap<string, ReadonlySet<string>>,
+    here: Groups,
+    own: Topics,
+    all: Findings,
+  ) {
+    const { context } = this;
+    const [isSelected, isExcluded] = [groupSelection(context.definition), anyOf(context.definition.groupsExclude)];
+    const gone = new Set(former.keys().filter((group) => !here.has(group) || isExcluded(group)));
+    if (gone.size > 0) this.copied.forgetGroups(gone);
+    await inParallel(former, requestsAtOnce, async ([group, copiedTopics]) => {
+      if (gone.has(group) || !copiedTopics.values().some((topic) => own.has(topic))) return;
+      const findings = all.about({ group });
+      if (!isSelected(group))
+        return findings.refuse(
+          `Group ${group} is no longer copied, because the mirror's patterns do not match it. Exclude it, or delete it here.`,
+        );
+      await findings.attempt(`The offsets of group ${group} cannot be read at the source`, async () => {
+        if (await this.hasSourceOffsets(here.get(group)!, own))
+          findings.block(`The source has offsets of group ${group}, but does not list it.`);
+        else findings.skip(`Group ${group} no longer has offsets at the source, and keeps its last ones here.`);
+      });
+    });
+  }
+
+  private async hasSourceOffsets(group: ListedGroup, own: Topics): Promise<boolean> {
+    try {
+      const { positions } = await this.context.fromSource((source) =>
+        readPositions(source, group, (topic) => own.has(topic)),
+      );
+      return positions.length > 0;
+    } catch (error) {
+      if (error instanceof KafkaError && error.code === errorCode.GROUP_ID_NOT_FOUND) return false;
+      throw error;
+    }
   }
 
   /** A promotion repeats nothing, but the state of single records cannot be read from the source. */
@@ -84,7 +153,7 @@ export class GroupSync {
     if (count === 0) return;
     findings.block(
       `Share group ${group} would get ${countText(count, 'finished record')} again, because only its start offsets are copied. ` +
-        'Let it finish the earlier records at the source, or accept that with `millrace mirror failover`.',
+        'Let it finish the earlier records at the source, or accept that with --waive-groups.',
     );
   }
 
@@ -95,7 +164,7 @@ export class GroupSync {
     // The topics task reports deleted and recreated topics.
     const aboutTopics = new Findings();
     const originals = await withOriginals(this.context, used, aboutTopics);
-    findings.addBlockersOf(aboutTopics);
+    findings.waitFor(aboutTopics);
     const exists = ({ topic, partition }: TopicPartition) =>
       originals.has(topic) && partition < own.get(topic)!.partitionCount;
     const bounds = await this.readBounds([...partitions.values()].filter(exists), findings);
@@ -116,33 +185,50 @@ export class GroupSync {
       const [name, start, end] = [partitionName(partition), starts[index]!, ends[index]!];
       if (isError(start) || isError(end)) {
         findings.isEarly = true;
-        findings.block(`Offsets in partition ${name} are not copied: ${[start, end].find(isError)!.message}`);
+        findings
+          .about({ topic: partition.topic })
+          .block(`Offsets in partition ${name} are not copied: ${[start, end].find(isError)!.message}`);
       } else bounds.set(name, { logStartOffset: start.offset, highWatermark: end.offset });
     }
     return bounds;
   }
 
-  private async write(byGroup: PositionsByGroup, rule: WriteRule, findings: Findings): Promise<void> {
+  private async write(
+    byGroup: PositionsByGroup,
+    localGroups: Groups,
+    rule: WriteRule,
+    findings: Findings,
+  ): Promise<void> {
     const { context, copied } = this;
-    if (byGroup.size === 0) return;
-    const localGroups = new Map((await context.local.admin.groups()).map((group) => [group.groupId, group]));
     await inParallel(byGroup, requestsAtOnce, async ([group, wanted]) => {
       const { groupId } = group;
-      await findings.attempt(`The offsets of group ${groupId} are not copied`, async () => {
+      if (wanted.length === 0) return;
+      await findings.about({ group: groupId }).attempt(`The offsets of group ${groupId} are not copied`, async () => {
         const here = localGroups.get(groupId);
-        if (here !== undefined && (await hasMembers(context.local, here))) {
-          findings.skip(`The offsets of group ${groupId} are not copied, because it has members here.`);
-        } else {
-          // Share groups do not lose their start offsets, and setting one forgets its deliveries.
-          const ownRule = rule === 'renewal' && isShareGroup(group) ? 'changes' : rule;
-          const needsLocal = here !== undefined && copied.needsLocal(groupId, wanted, ownRule);
-          const local = needsLocal ? (await readPositions(context.local, group, () => true)).positions : [];
-          const changed = copied.toWrite(groupId, wanted, local, ownRule);
-          if (changed.length > 0) await writePositions(context.local, group, changed);
-          findings.count++;
+        const isActive = here !== undefined && (await hasMembers(context.local, here));
+        // The offsets of share groups and active groups do not expire, and setting a start offset forgets its deliveries.
+        const ownRule = rule === 'renewal' && (isActive || isShareGroup(group)) ? 'changes' : rule;
+        const local =
+          here === undefined && isShareGroup(group)
+            ? []
+            : (await readPositions(context.local, group, () => true)).positions;
+        // Start offsets have no metadata that would tell a truncation from a replay.
+        const { write, kept } = copied.plan(groupId, wanted, local, ownRule, !isShareGroup(group));
+        if (kept.length > 0) findings.skip(`Group ${groupId} keeps the offsets that it has committed here.`);
+        const unwritten = new Set(isActive ? write : []);
+        for (const { topic } of unwritten) {
+          findings
+            .about({ group: groupId, topic })
+            .block(
+              `The offsets of group ${groupId} are not copied, because it has members here, and the source has newer ones.`,
+            );
         }
-        // Also for a group with members, which must not be set back when it restarts.
-        copied.remember(groupId, wanted);
+        if (write.length > 0 && !isActive) await writePositions(context.local, group, write);
+        copied.remember(
+          groupId,
+          wanted.filter((position) => !unwritten.has(position)),
+          kept,
+        );
       });
     });
   }

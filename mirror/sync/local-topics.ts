@@ -1,8 +1,16 @@
 /** The changes that a mirror makes to the topics of this cluster. Each throws KafkaError if the controller refuses it. */
+
+import type { Client } from '../../client/client.ts';
 import { refuseError } from '../../client/errors.ts';
 import { backOff } from '../../client/with-retries.ts';
 import { zeroUuid } from '../../engine/base/brands.ts';
-import { mirrorEpochLead, mirrorNameKey, mirrorStartKey, sourceTopicIdKey } from '../../engine/base/mirror.ts';
+import {
+  type MirrorDefinition,
+  mirrorEpochLead,
+  mirrorNameKey,
+  mirrorStartKey,
+  sourceTopicIdKey,
+} from '../../engine/base/mirror.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { ListedTopic } from './described-topics.ts';
@@ -25,10 +33,24 @@ export function mirrorConfigs({ options }: SyncContext, source: ListedTopic): Ma
 }
 
 /** Includes fenced brokers, so that a topic that is created during a restart gets all its replicas. */
-export async function countBrokers({ local }: SyncContext): Promise<number> {
+export async function countBrokers(local: Client): Promise<number> {
   const response = await local.call(apiKey.DescribeCluster, { includeFencedBrokers: true });
   refuseError(response.errorCode, 'DescribeCluster', response.errorMessage);
   return response.brokers.length;
+}
+
+/** Compacted topics stay on the local disks, because their remote segments would never be compacted. */
+function tierConfigs(
+  { localRetentionBytes = null }: MirrorDefinition,
+  copied: ReadonlyMap<string, string>,
+): [string, string][] {
+  if (localRetentionBytes === null || copied.get('cleanup.policy')?.includes('compact')) return [];
+  const retentionBytes = Number(copied.get('retention.bytes') ?? -1);
+  const localBytes = retentionBytes < 0 ? localRetentionBytes : Math.min(localRetentionBytes, retentionBytes);
+  return [
+    ['remote.storage.enable', 'true'],
+    ['local.retention.bytes', String(localBytes)],
+  ];
 }
 
 /** Returns false if a topic of that name exists. */
@@ -39,13 +61,18 @@ export async function createTopic(
   { brokerCount, nextProducerId }: NewTopicSettings,
 ): Promise<boolean> {
   const started = [mirrorStartKey, String(Date.now())] as const;
+  const tiering = tierConfigs(context.definition, configs);
   const topic = {
     name: source.name,
     numPartitions: Math.min(source.partitionCount, partitionsPerRequest),
     replicationFactor: context.definition.replicationFactor ?? Math.min(source.replicationFactor, brokerCount),
-    configs: [...configs, ...mirrorConfigs(context, source), started].map(([name, value]) => ({ name, value })),
+    configs: [...configs, ...tiering, ...mirrorConfigs(context, source), started].map(([name, value]) => ({
+      name,
+      value,
+    })),
     restoredTopic: {
-      topicId: source.id ?? zeroUuid,
+      // Remote segments are stored under the topic's ID, and must not mix with the source's or an earlier copy's.
+      topicId: tiering.length > 0 ? zeroUuid : (source.id ?? zeroUuid),
       leaderEpoch: source.maxLeaderEpoch + mirrorEpochLead,
       nextProducerId,
     },

@@ -8,6 +8,7 @@ import type { SchemaSync } from './schema-sync.ts';
 import { SyncContext, type SyncOptions } from './sync-context.ts';
 import { SyncRunner, type TaskWork } from './sync-runner.ts';
 import { syncTopics } from './topic-sync.ts';
+import { AbsentTopics } from './unfollowed-topics.ts';
 
 export class MirrorSync {
   private readonly context: SyncContext;
@@ -19,10 +20,11 @@ export class MirrorSync {
   constructor(options: SyncOptions) {
     const context = new SyncContext(options);
     const { groupsInclude, copiesAcls, schemaRegistryUrl } = options.definition;
-    const [groups, acls] = [new GroupSync(context), new AclPlanner()];
+    const [groups, acls] = [new GroupSync(context), new AclPlanner(options.store)];
     const add = (task: SyncTask, work: TaskWork) => this.tasks.set(task, new SyncRunner(context, task, work));
-    add('topics', (findings) => syncTopics(context, findings, (topic) => groups.copied.forgetTopic(topic)));
-    if (groupsInclude.length > 0) add('groups', (findings, kind) => groups.run(findings, kind));
+    const absent = new AbsentTopics(options.definition);
+    add('topics', (findings) => syncTopics(context, findings, absent, (topics) => groups.copied.forgetTopics(topics)));
+    if (groupsInclude.length > 0) add('groups', (findings, kind, scope) => groups.run(findings, kind, scope));
     if (copiesAcls) add('acls', (findings) => syncAcls(context, acls, findings));
     if (schemaRegistryUrl !== null) {
       add('schemas', async (findings) => {
@@ -37,8 +39,8 @@ export class MirrorSync {
   /** Runs each task at once, and again `refreshIntervalMs` after each run. */
   start(): void {
     this.loops = [...this.tasks].map(async ([name, task]) => {
-      // Offsets can be committed only in topics that exist.
-      if (name === 'groups') await this.tasks.get('topics')!.idle();
+      // Offsets and ACLs are copied only for the topics of the mirror.
+      if (name === 'groups' || name === 'acls') await this.tasks.get('topics')!.idle();
       await task.runPeriodically();
     });
   }

@@ -1,12 +1,10 @@
 /** Which of a group's offsets are written here, and with what values. Pure. */
 import { partitionName } from '../../client/ask-leaders.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
-
-/** A committed offset, or the start offset of a share group. */
-export interface PartitionPosition extends TopicPartition {
-  readonly offset: number;
-  readonly metadata: string;
-}
+import * as shape from '../../engine/base/json-shapes.ts';
+import { truncatedOffsetMetadata } from '../../engine/base/mirror.ts';
+import type { MirrorStore, MirrorTable } from '../../engine/base/mirror-store.ts';
+import type { PartitionPosition } from '../../operations/mirror/group-positions.ts';
 
 export interface LogBounds {
   readonly logStartOffset: number;
@@ -16,7 +14,7 @@ export interface LogBounds {
 /**
  * - `changes`: what has changed since it was last copied, so that offsets that were deleted here do not come back.
  * - `renewal`: also what is still equal here. A group without members loses offsets that are not committed again.
- * - `differences`: all that is different here.
+ * - `differences`: also what is missing here.
  */
 export type WriteRule = 'changes' | 'renewal' | 'differences';
 
@@ -26,54 +24,85 @@ export function clamped(position: PartitionPosition, { logStartOffset, highWater
 
 const textOf = ({ offset, metadata }: PartitionPosition): string => `${offset} ${metadata}`;
 
-/** The clamped offsets that were last copied. */
+export interface OffsetChanges {
+  readonly write: readonly PartitionPosition[];
+  /** The source's offsets that are not written, because a consumer or an operator has committed others here. */
+  readonly kept: readonly PartitionPosition[];
+}
+
+interface LastCopy {
+  /** The source's clamped offset and metadata, when they were last handled. */
+  readonly value: string;
+  /** The group had committed another offset here. */
+  readonly isKept: boolean;
+}
+
+const lastCopyShape = shape.fields<LastCopy>({ value: shape.text, isKept: shape.flag });
+
+/** Only the name of a group can contain a slash. */
+const keyOf = (group: string, { topic, partition }: TopicPartition): string => `${topic}/${partition}/${group}`;
+
+function partsOf(key: string): { topic: string; group: string } {
+  const [topic = '', , ...group] = key.split('/');
+  return { topic, group: group.join('/') };
+}
+
+/** The offsets that were last copied. An offset here is lowered only if it is known to be such a copy. */
 export class CopiedOffsets {
-  /** By group, topic and partition. */
-  private readonly values = new Map<string, Map<string, Map<number, string>>>();
+  private readonly table: MirrorTable<LastCopy>;
 
-  /** Those of the source's offsets that have changed since they were copied, or were clamped then. */
+  constructor(store: MirrorStore) {
+    this.table = store.table('offsets', lastCopyShape);
+  }
+
+  /** The groups that were ever copied, with their topics. */
+  groups(): Map<string, Set<string>> {
+    const groups = new Map<string, Set<string>>();
+    for (const { topic, group } of Array.from(this.table.keys(), partsOf))
+      groups.set(group, (groups.get(group) ?? new Set<string>()).add(topic));
+    return groups;
+  }
+
+  /** Those of the source's offsets that have changed since they were copied, or were clamped or not written then. */
   changedIn(group: string, positions: readonly PartitionPosition[]): PartitionPosition[] {
-    return positions.filter((position) => this.last(group, position) !== textOf(position));
+    return positions.filter((position) => {
+      const last = this.table.get(keyOf(group, position));
+      return last?.value !== textOf(position) || last.isKept;
+    });
   }
 
-  /** Whether `toWrite` needs the group's local offsets. */
-  needsLocal(group: string, wanted: readonly PartitionPosition[], rule: WriteRule): boolean {
-    return rule !== 'changes' || wanted.some((position) => this.last(group, position) === undefined);
-  }
-
-  toWrite(
+  /** `allowsReplay`: a lower offset here stays until the source's changes, because somebody has chosen it. */
+  plan(
     group: string,
     wanted: readonly PartitionPosition[],
     local: readonly PartitionPosition[],
     rule: WriteRule,
-  ): PartitionPosition[] {
-    const localValues = new Map(local.map((position) => [partitionName(position), textOf(position)]));
-    return wanted.filter((position) => {
-      const isEqualHere = localValues.get(partitionName(position)) === textOf(position);
-      if (rule === 'renewal' && isEqualHere) return true;
-      const last = rule === 'differences' ? undefined : this.last(group, position);
-      return last === undefined ? !isEqualHere : last !== textOf(position);
+    allowsReplay = true,
+  ): OffsetChanges {
+    const localByName = new Map(local.map((position) => [partitionName(position), position]));
+    const { write = [], kept = [] } = Object.groupBy(wanted, (position) => {
+      const [here, last] = [localByName.get(partitionName(position)), this.table.get(keyOf(group, position))];
+      const hasChanged = last?.value !== textOf(position);
+      if (here === undefined) return hasChanged || rule === 'differences' ? 'write' : 'done';
+      if (textOf(here) === textOf(position)) return rule === 'renewal' ? 'write' : 'done';
+      if (last?.value === textOf(here) && !last.isKept) return 'write';
+      const mayAdvance = hasChanged || !allowsReplay || here.metadata === truncatedOffsetMetadata;
+      return here.offset < position.offset && mayAdvance ? 'write' : 'kept';
     });
+    return { write, kept };
   }
 
-  remember(group: string, positions: readonly PartitionPosition[]): void {
-    const topics = this.values.get(group) ?? new Map<string, Map<number, string>>();
-    this.values.set(group, topics);
-    for (const position of positions) {
-      const partitions = topics.get(position.topic) ?? new Map<number, string>();
-      topics.set(position.topic, partitions.set(position.partition, textOf(position)));
-    }
+  remember(group: string, positions: readonly PartitionPosition[], kept: readonly PartitionPosition[] = []): void {
+    const keptOnes = new Set(kept);
+    for (const position of positions)
+      this.table.set(keyOf(group, position), { value: textOf(position), isKept: keptOnes.has(position) });
   }
 
-  forgetTopic(topic: string): void {
-    for (const topics of this.values.values()) topics.delete(topic);
+  forgetTopics(topics: ReadonlySet<string>): void {
+    for (const key of this.table.keys()) if (topics.has(partsOf(key).topic)) this.table.delete(key);
   }
 
-  keepOnly(groups: ReadonlySet<string>): void {
-    for (const group of this.values.keys()) if (!groups.has(group)) this.values.delete(group);
-  }
-
-  private last(group: string, { topic, partition }: TopicPartition): string | undefined {
-    return this.values.get(group)?.get(topic)?.get(partition);
+  forgetGroups(groups: ReadonlySet<string>): void {
+    for (const key of this.table.keys()) if (groups.has(partsOf(key).group)) this.table.delete(key);
   }
 }

@@ -4,6 +4,7 @@ import { pause } from '../../operations/pause.ts';
 import { EndOffsets } from './end-offsets.ts';
 import { fenceSource } from './fence.ts';
 import { Findings } from './findings.ts';
+import { PromotionScope } from './promotion-scope.ts';
 import type { SyncContext } from './sync-context.ts';
 import { addFailure, type RunKind, type SyncRunner } from './sync-runner.ts';
 
@@ -32,7 +33,7 @@ export class Promotion {
   async prepare(request: PromotionRequest): Promise<PromotionCheck> {
     this.running ??= { request, check: this.check(request).finally(() => (this.running = null)) };
     const { request: other, check } = this.running;
-    if (other.quietMs !== request.quietMs || other.fencesProducers !== request.fencesProducers) return unfinished;
+    if (JSON.stringify(other) !== JSON.stringify(request)) return unfinished;
     const timer = new AbortController();
     try {
       return await Promise.race([check, pause(maxWaitMs, timer.signal).then(() => unfinished)]);
@@ -49,36 +50,41 @@ export class Promotion {
   private async check(request: PromotionRequest): Promise<PromotionCheck> {
     const findings = new Findings();
     try {
-      await this.verify(request, findings);
-      if (!findings.isBlocked) await this.finish(findings);
+      const scope = new PromotionScope(request);
+      await this.verify(request.fencesProducers, scope, findings);
+      if (!findings.isBlocked) await this.finish(scope, findings);
     } catch (error) {
       addFailure(findings, 'The promotion cannot be prepared', error);
     }
-    // Several steps find the same about a topic.
-    return { blockers: [...new Set(findings.blockers)], isFatal: findings.isFatal, groupCount: findings.count };
+    return { blockers: findings.blockers, isFatal: findings.isFatal, groupCount: findings.count };
   }
 
-  private async verify({ fencesProducers, quietMs }: PromotionRequest, findings: Findings): Promise<void> {
-    await this.run('topics', 'check', findings);
+  private async verify(fencesProducers: boolean, scope: PromotionScope, findings: Findings): Promise<void> {
+    await this.run('topics', 'check', scope, findings);
     for (const task of ['acls', 'schemas'] as const) {
-      if (this.tasks.get(task)?.isHealthy === false) await this.run(task, 'check', findings);
+      if (this.tasks.get(task)?.isHealthy === false) await this.run(task, 'check', scope, findings);
     }
-    // Producers are not stopped for a promotion that cannot succeed.
-    if (findings.isFatal || findings.hasFailed || (fencesProducers && findings.isBlocked)) return;
-    if (fencesProducers && (await fenceSource(this.context, [...this.context.ownTopics().keys()]))) this.ends.reset();
-    await this.ends.check(quietMs, findings);
-    await this.run('groups', 'check', findings);
+    if (findings.isFatal || findings.hasFailed) return;
+    await this.run('groups', 'check', scope, findings);
+    await this.ends.checkStarts(scope, findings);
+    if (fencesProducers) {
+      // Producers are stopped only when nothing else prevents the promotion.
+      if (findings.isBlocked) return;
+      if (await fenceSource(this.context, [...this.context.ownTopics().keys()].filter(scope.includes)))
+        this.ends.reset();
+    }
+    await this.ends.check(scope, findings);
   }
 
-  private async finish(findings: Findings): Promise<void> {
-    for (const task of ['schemas', 'acls', 'groups', 'topics'] as const) await this.run(task, 'final', findings);
-    await this.ends.confirm(findings);
+  private async finish(scope: PromotionScope, findings: Findings): Promise<void> {
+    for (const task of ['schemas', 'acls', 'groups', 'topics'] as const) await this.run(task, 'final', scope, findings);
+    await this.ends.confirm(scope, findings);
   }
 
-  private async run(task: SyncTask, kind: RunKind, findings: Findings): Promise<void> {
-    const found = await this.tasks.get(task)?.run(kind);
+  private async run(task: SyncTask, kind: RunKind, scope: PromotionScope, findings: Findings): Promise<void> {
+    const found = await this.tasks.get(task)?.run(kind, scope);
     if (found === undefined) return;
-    findings.addBlockersOf(found);
+    findings.addBlockersOf(found, scope.needs);
     if (task === 'groups') findings.count = found.count;
   }
 }

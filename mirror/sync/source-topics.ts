@@ -26,10 +26,11 @@ export function partitionsOf({ name: topic, partitionCount }: MirroredTopic): To
 }
 
 /** Whether `source` is still the topic that `topic` mirrors, by its metadata. If not, the findings say why. Pure. */
-export function isOriginal(topic: MirroredTopic, source: ListedTopic | undefined, findings: Findings): boolean {
+export function isOriginal(topic: MirroredTopic, source: ListedTopic | undefined, all: Findings): boolean {
   const { name, configs, partitionCount } = topic;
+  const findings = all.about({ topic: name });
   if (source === undefined || source.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-    findings.skip(`Topic ${name} was deleted at the source, and is kept here.`);
+    findings.wait(`The source does not list topic ${name}.`);
   } else if (source.errorCode === errorCode.TOPIC_AUTHORIZATION_FAILED) {
     findings.block(
       `The source denies access to topic ${name}. Allow the mirror's user Read and DescribeConfigs on it: ` +
@@ -73,9 +74,9 @@ export async function withOriginals(
   for (const [index, { topic }] of ends.entries()) {
     const [here, there] = [localEnds[index]!, sourceEnds[index]!];
     if (isError(here) || isError(there)) {
-      if (names.delete(topic)) findings.block(`The end offsets of topic ${topic} cannot be read.`);
+      if (names.delete(topic)) findings.about({ topic }).block(`The end offsets of topic ${topic} cannot be read.`);
     } else if (there.offset < here.offset && names.delete(topic)) {
-      findings.block(`Topic ${topic} has lost records at the source, or was created again there.`);
+      findings.about({ topic }).block(`Topic ${topic} has lost records at the source, or was created again there.`);
     }
   }
   return names;

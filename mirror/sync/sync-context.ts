@@ -1,8 +1,12 @@
 /** What the coordinator's tasks share. */
+
+import { isError } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { Logger } from '../../engine/base/logger.ts';
 import { type ClientProperties, type MirrorDefinition, mirrorNameKey } from '../../engine/base/mirror.ts';
+import type { MirrorStore } from '../../engine/base/mirror-store.ts';
 import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
+import type { Findings } from './findings.ts';
 import { topicSelection } from './selection.ts';
 
 export interface SyncOptions {
@@ -14,6 +18,8 @@ export interface SyncOptions {
   /** All mirrored topics of this cluster, of any mirror. */
   readonly topics: () => ReadonlyMap<string, MirroredTopic>;
   readonly logger: Logger;
+  readonly store: MirrorStore;
+  readonly defaultReplicationFactor: number;
 }
 
 /** A task cannot succeed until an operator has done something. */
@@ -26,7 +32,8 @@ export class SyncContext {
   readonly options: Omit<SyncOptions, 'source' | 'local'>;
   private readonly clients: Pick<SyncOptions, 'source' | 'local'>;
   private readonly abort = new AbortController();
-  private readonly waitingForSource = new Set<(reason: unknown) => void>();
+  private isStoreRead = false;
+  private readonly waiting = new Set<(reason: unknown) => void>();
 
   constructor({ source, local, ...options }: SyncOptions) {
     this.options = options;
@@ -46,15 +53,19 @@ export class SyncContext {
     return this.clients.local;
   }
 
-  async fromSource<T>(request: (source: Client) => Promise<T>): Promise<T> {
+  fromSource<T>(request: (source: Client) => Promise<T>): Promise<T> {
+    return this.unlessClosed(() => request(this.clients.source));
+  }
+
+  private async unlessClosed<T>(request: () => Promise<T>): Promise<T> {
     this.signal.throwIfAborted();
     const { promise, resolve, reject } = Promise.withResolvers<T>();
-    this.waitingForSource.add(reject);
+    this.waiting.add(reject);
     try {
-      request(this.clients.source).then(resolve, reject);
+      request().then(resolve, reject);
       return await promise;
     } finally {
-      this.waitingForSource.delete(reject);
+      this.waiting.delete(reject);
     }
   }
 
@@ -62,13 +73,28 @@ export class SyncContext {
   ownTopics(): Map<string, MirroredTopic> {
     const { name, topics } = this.options;
     const isSelected = topicSelection(this.definition);
+    const stopped = new Set(this.definition.stoppedTopics);
     return new Map(
-      [...topics()].filter(([topic, { configs }]) => configs.get(mirrorNameKey) === name && isSelected(topic)),
+      [...topics()].filter(
+        ([topic, { configs }]) => configs.get(mirrorNameKey) === name && isSelected(topic) && !stopped.has(topic),
+      ),
     );
+  }
+
+  /** Reads what earlier coordinators have stored. Until that succeeds, tasks continue, but a promotion waits. */
+  async readStore(findings: Findings): Promise<void> {
+    if (this.isStoreRead) return;
+    try {
+      await this.unlessClosed(() => this.options.store.refresh());
+      this.isStoreRead = true;
+    } catch (error) {
+      if (!isError(error)) throw error;
+      findings.block(`The stored state of the mirror cannot be read: ${error.message}`);
+    }
   }
 
   close(): void {
     this.abort.abort(new Error("the mirror's coordinator has stopped or moved"));
-    for (const reject of this.waitingForSource) reject(this.signal.reason);
+    for (const reject of this.waiting) reject(this.signal.reason);
   }
 }

@@ -1,13 +1,17 @@
+import { fields, number } from '../../engine/base/json-shapes.ts';
+import type { MirrorTable } from '../../engine/base/mirror-store.ts';
 import { Semaphore } from '../../engine/base/semaphore.ts';
 import type { SyncReport, SyncTask } from '../../engine/protocol/mirror-report.ts';
 import { pause } from '../../operations/pause.ts';
 import { Findings } from './findings.ts';
+import type { PromotionScope } from './promotion-scope.ts';
 import { FatalSyncError, type SyncContext } from './sync-context.ts';
 
 /** `check`: a promotion asks what blocks it. `final`: nothing does, and this is the last run before it. */
 export type RunKind = 'periodic' | 'check' | 'final';
 
-export type TaskWork = (findings: Findings, kind: RunKind) => Promise<void>;
+/** A periodic run has no scope. */
+export type TaskWork = (findings: Findings, kind: RunKind, scope?: PromotionScope) => Promise<void>;
 
 const firstEarlyPauseMs = 100;
 
@@ -17,16 +21,18 @@ export class SyncRunner {
   private readonly work: TaskWork;
   private readonly turns = new Semaphore(() => 1);
   private last: SyncReport;
+  private readonly successes: MirrorTable<{ atMs: number }>;
   private wasBlocked = true;
 
   constructor(context: SyncContext, task: SyncTask, work: TaskWork) {
     this.context = context;
     this.work = work;
+    this.successes = context.options.store.table('tasks', fields<{ atMs: number }>({ atMs: number }));
     this.last = { task, succeededAtMs: null, count: 0, error: null, skipped: [] };
   }
 
   get report(): SyncReport {
-    return this.last;
+    return { ...this.last, storedSuccessMs: this.successes.get(this.last.task)?.atMs };
   }
 
   /** Whether the last run would have allowed a promotion. */
@@ -50,11 +56,12 @@ export class SyncRunner {
   }
 
   /** Never rejects: a failure is one of the blockers. */
-  run(kind: RunKind): Promise<Findings> {
+  run(kind: RunKind, scope?: PromotionScope): Promise<Findings> {
     return this.turns.run(async () => {
       const [findings, startMs] = [new Findings(), Date.now()];
       try {
-        await this.work(findings, kind);
+        await this.context.readStore(findings);
+        await this.work(findings, kind, scope);
         this.succeeded(findings, startMs);
       } catch (error) {
         addFailure(findings, `The mirror cannot copy ${this.last.task}`, error);
@@ -65,13 +72,14 @@ export class SyncRunner {
     });
   }
 
-  private succeeded({ count, skipped }: Findings, startMs: number): void {
+  private succeeded({ count, missingCount, skipped, failures: blockers }: Findings, startMs: number): void {
     const { name: mirror, logger } = this.context.options;
     const { task, error, skipped: before } = this.last;
     if (error !== null) logger.info({ mirror, task }, 'a mirror task succeeds again');
     const added = skipped.filter((sentence) => !before.includes(sentence));
     if (added.length > 0) logger.info({ mirror, task, skipped: added }, 'a mirror task leaves something out');
-    this.last = { task, succeededAtMs: startMs, count, error: null, skipped };
+    this.last = { task, succeededAtMs: startMs, count, missingCount, error: null, skipped, blockers };
+    this.successes.set(task, { atMs: startMs });
   }
 
   private failed(error: string): void {

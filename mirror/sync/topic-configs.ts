@@ -1,9 +1,9 @@
 /** The configs of a mirrored topic, from those of the source's. Pure. */
 import { configSource } from '../../client/describe-configs.ts';
+import { type ConfigExclusions, configExclusion, copiesConfig } from '../../engine/base/mirror-selection.ts';
 import { topicKeys } from '../../engine/metadata/config/definitions.ts';
 import { ConfigError } from '../../engine/metadata/config/types.ts';
 import { parseValue } from '../../engine/metadata/config/values.ts';
-import { type ConfigExclusions, configExclusion, copiesConfig } from './selection.ts';
 
 /** An entry of a DescribeConfigs response. */
 export interface DescribedValue {
@@ -34,11 +34,32 @@ export interface ConfigUpdate {
 /** Copied even if they are defaults, so that a different default here never deletes what the source keeps. */
 const retentionKeys = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'delete.retention.ms'];
 
+const timestampLimits = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms'];
+const oldTimestampLimit = 'message.timestamp.difference.max.ms';
+
+/** Defaults that are copied if they are not ours. Kafka also reports a `segment.ms` from `log.roll.hours` as a default. */
+function isOtherDefault(key: string, value: string): boolean {
+  return ['segment.ms', ...timestampLimits].includes(key) && value !== String(topicKeys.get(key)!.defaultValue);
+}
+
+/** Before Kafka 4.0, one config limits timestamps in both directions, unless the newer ones are set. */
+function withCurrentLimits(described: readonly DescribedValue[]): readonly DescribedValue[] {
+  const old = described.find(({ name }) => name === oldTimestampLimit);
+  if (old === undefined) return described;
+  const isSet = (name: string) =>
+    described.some((each) => each.name === name && each.configSource !== configSource.default);
+  const unset = timestampLimits.filter((name) => !isSet(name));
+  return [
+    ...described.filter((each) => each !== old && !unset.includes(each.name)),
+    ...unset.map((name) => ({ ...old, name })),
+  ];
+}
+
 export function copiedConfigs(definition: ConfigExclusions, described: readonly DescribedValue[]): CopiedConfigs {
   const copied: CopiedConfigs = { configs: new Map(), leftOut: [] };
-  for (const { name: key, value, configSource: source } of described) {
+  for (const { name: key, value, configSource: source } of withCurrentLimits(described)) {
     const isDefault = source === configSource.default;
-    if (value === null || (isDefault && !retentionKeys.includes(key))) continue;
+    if (value === null || (isDefault && !retentionKeys.includes(key) && !isOtherDefault(key, value))) continue;
     const exclusion = configExclusion(definition, key);
     const reason = exclusion ?? whyUnsupported(key, value);
     if (reason === null) copied.configs.set(key, value);

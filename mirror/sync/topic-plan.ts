@@ -1,5 +1,5 @@
 /** What a mirror does about a source topic that matches its patterns, and is not one of its topics yet. Pure. */
-import { mirrorNameKey, sourceTopicIdKey } from '../../engine/base/mirror.ts';
+import { type MirrorDefinition, mirrorNameKey, mirrorStartKey, sourceTopicIdKey } from '../../engine/base/mirror.ts';
 import { restoreKey } from '../../engine/base/restore.ts';
 import { configValue, type ListedTopic } from './described-topics.ts';
 import type { DescribedValue } from './topic-configs.ts';
@@ -8,21 +8,26 @@ export interface TopicWithConfigs extends ListedTopic {
   readonly configs: readonly DescribedValue[];
 }
 
-export interface PlanningMirror {
+export interface PlanningMirror extends Pick<MirrorDefinition, 'isReverse' | 'stoppedTopics' | 'resumedTopics'> {
   readonly name: string;
-  readonly isReverse: boolean;
   /** The names of the source's mirrors that copy from this cluster; null if the source does not tell. */
   readonly opposingMirrors: ReadonlySet<string> | null;
 }
 
-/** The actions with a reason are the methods of `Findings`. */
+/** The actions with a reason are the methods of `Findings`. A `promoted` topic must be compared with the source's. */
 export type TopicPlan =
-  | { readonly action: 'create' | 'adopt' }
+  | { readonly action: 'create' | 'adopt' | 'promoted' }
   | { readonly action: 'skip' | 'wait' | 'block' | 'refuse'; readonly reason: string };
 
 /** Whether `copy` was mirrored or restored from `original`. */
 function isCopyOf(copy: TopicWithConfigs, original: TopicWithConfigs): boolean {
   return original.id !== null && [copy.id, configValue(copy.configs, sourceTopicIdKey)].includes(original.id);
+}
+
+/** Without topic IDs, only the alignment can show that an earlier mirror has copied another topic of this name. */
+function wasMirroredFrom({ configs }: TopicWithConfigs, source: TopicWithConfigs): boolean {
+  if (configValue(configs, sourceTopicIdKey) !== source.id) return false;
+  return source.id !== null || Number(configValue(configs, mirrorStartKey) ?? -1) >= 0;
 }
 
 /** `local` is the topic of the same name in this cluster. */
@@ -31,6 +36,8 @@ export function planTopic(mirror: PlanningMirror, source: TopicWithConfigs, loca
     return { action, reason: `Topic ${source.name} is not mirrored, because ${why}.` };
   };
   const owner = local && configValue(local.configs, mirrorNameKey);
+  const isStopped = mirror.stoppedTopics?.includes(source.name) === true;
+  if (owner === mirror.name && isStopped) return { action: 'promoted' };
   if (owner === mirror.name) return { action: 'wait', reason: `Topic ${source.name} was added just now.` };
   if (owner !== null) {
     const copiedId = configValue(local!.configs, sourceTopicIdKey);
@@ -48,21 +55,23 @@ export function planTopic(mirror: PlanningMirror, source: TopicWithConfigs, loca
       return leaveOut('block', "the source mirrors it too, and the mirror's user may not describe from where");
     }
   }
+  if (local === null && isStopped)
+    return leaveOut('refuse', 'it was deleted here after its cutover. Exclude it, or resume it');
   if (local === null) return { action: 'create' };
 
   if (configValue(local.configs, restoreKey) !== null) return leaveOut('block', 'it is being restored here');
-  if (mirror.isReverse && isCopyOf(source, local)) {
+  const mayAdopt = !isStopped && (mirror.isReverse || mirror.resumedTopics?.includes(source.name));
+  if (mayAdopt && (isCopyOf(source, local) || wasMirroredFrom(local, source))) {
     if (local.partitionCount <= source.partitionCount) return { action: 'adopt' };
     return leaveOut(
       'refuse',
       `it has ${local.partitionCount} partitions here, and only ${source.partitionCount} there`,
     );
   }
-  if (source.id !== null && configValue(local.configs, sourceTopicIdKey) === source.id) {
-    return leaveOut('skip', 'an earlier mirror has promoted it');
-  }
-  const advice = isCopyOf(source, local)
-    ? 'Only a reverse mirror adopts it'
-    : 'Delete it, or exclude it from the mirror';
+  if (wasMirroredFrom(local, source) && (source.id !== null || isStopped)) return { action: 'promoted' };
+  const advice =
+    isCopyOf(source, local) || wasMirroredFrom(local, source)
+      ? 'Only a reverse mirror adopts it'
+      : 'Delete it, or exclude it from the mirror';
   return leaveOut('refuse', `this cluster has a topic of that name. ${advice}`);
 }

@@ -3,7 +3,7 @@ import { alterConfigs } from '../../client/alter-configs.ts';
 import { resourceType } from '../../client/describe-configs.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { describeMirrors } from '../../client/mirrors.ts';
-import { mirrorNameKey } from '../../engine/base/mirror.ts';
+import { mirrorEpochLead, mirrorNameKey, sourceEpochKey, sourceTopicIdKey } from '../../engine/base/mirror.ts';
 import { restoreKey } from '../../engine/base/restore.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
@@ -22,17 +22,20 @@ import {
 import { removeLocalFence } from './fence.ts';
 import type { Findings } from './findings.ts';
 import { addPartitions, countBrokers, createTopic, mirrorConfigs, untilKnown } from './local-topics.ts';
+import { checkPartitions, epochTolerance } from './partition-checks.ts';
 import { schemasTopic, topicSelection } from './selection.ts';
 import { isOriginal, listSource, withOriginals } from './source-topics.ts';
 import type { SyncContext } from './sync-context.ts';
 import { type ConfigUpdate, type CopiedConfigs, configChanges, copiedConfigs } from './topic-configs.ts';
 import { planTopic, type TopicWithConfigs } from './topic-plan.ts';
+import { type AbsentTopics, checkPromoted, reportUnselected } from './unfollowed-topics.ts';
 
-/** `onCreated` is called with the name of each topic that is created or adopted. */
+/** `onAdded` gets the names of topics that are about to be created or adopted. */
 export async function syncTopics(
   context: SyncContext,
   findings: Findings,
-  onCreated: (topic: string) => void,
+  absent: AbsentTopics,
+  onAdded: (topics: ReadonlySet<string>) => void,
 ): Promise<void> {
   const own = context.ownTopics();
   const { topics, brokerIds } = await listSource(context, null);
@@ -45,18 +48,21 @@ export async function syncTopics(
   });
   const isSelected = topicSelection(context.definition);
   const added = [...topics.values()].filter(({ name }) => !own.has(name) && isSelected(name));
-  for (const { name, configs } of context.options.topics().values()) {
-    if (configs.get(mirrorNameKey) !== context.options.name || isSelected(name)) continue;
-    findings.skip(`Topic ${name} is no longer copied, because the mirror's patterns do not match it. It is read-only.`);
-  }
+  const deleted = unlisted.filter((name) => named.get(name)?.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  absent.report(deleted, topics.size, performance.now(), findings);
+  reportUnselected(context, [...topics.keys()], findings);
+  const { error } = context.options.store;
+  if (error !== null) findings.skip(`Progress and failures are not stored, so a restart would lose them: ${error}`);
 
   findings.count = own.size;
   // Always the same broker, because the values of topic configs depend on its own configs.
-  const run = new TopicRun(context, findings, brokerIds[0]!, onCreated);
+  const run = new TopicRun(context, findings, brokerIds[0]!, onAdded);
   for (const some of inPieces(added, resourcesPerRequest)) await run.add(some);
   for (const some of inPieces(followed, resourcesPerRequest)) await run.follow(some, own);
   run.reportUnsupportedConfigs();
+  findings.missingCount = findings.failedTopics.intersection(new Set(added.map(({ name }) => name))).size;
   await untilKnown(context, run.partitionCounts);
+  await checkPartitions(context, [...topics.values()], findings);
   if (context.definition.isReverse) await removeLocalFence(context, context.ownTopics());
 }
 
@@ -66,17 +72,22 @@ class TopicRun {
   private readonly context: SyncContext;
   private readonly findings: Findings;
   private readonly sourceBroker: number;
-  private readonly onCreated: (topic: string) => void;
+  private readonly onAdded: (topics: ReadonlySet<string>) => void;
   private readonly nextProducerId = firstProducerId(0n, Date.now());
   private hasSkippedProducerIds = false;
   /** By key: the first reason, and the number of topics. */
   private readonly unsupportedConfigs = new Map<string, { reason: string; topicCount: number }>();
 
-  constructor(context: SyncContext, findings: Findings, sourceBroker: number, onCreated: (topic: string) => void) {
+  constructor(
+    context: SyncContext,
+    findings: Findings,
+    sourceBroker: number,
+    onAdded: (topics: ReadonlySet<string>) => void,
+  ) {
     this.context = context;
     this.findings = findings;
     this.sourceBroker = sourceBroker;
-    this.onCreated = onCreated;
+    this.onAdded = onAdded;
   }
 
   /** Creates or adopts topics that are not this mirror's yet. */
@@ -85,28 +96,37 @@ class TopicRun {
     const sources = await this.describeAtSource(listed.filter((topic) => !this.isLeftToSchemaTask(topic)));
     const locals = await this.describeHere(sources.map(({ name }) => name));
     const opposingMirrors = await this.opposingMirrors(sources);
-    const mirror = { name: context.options.name, isReverse: context.definition.isReverse, opposingMirrors };
-    const chosen = { create: [] as TopicWithConfigs[], adopt: [] as TopicWithConfigs[] };
+    const mirror = { name: context.options.name, ...context.definition, opposingMirrors };
+    const chosen = {
+      create: [] as TopicWithConfigs[],
+      adopt: [] as TopicWithConfigs[],
+      promoted: [] as TopicWithConfigs[],
+    };
     for (const source of sources) {
       const local = locals.get(source.name) ?? null;
       if (local instanceof KafkaError) {
-        findings.block(`Topic ${source.name} cannot be described here: ${local.message}`);
+        findings.about({ topic: source.name }).block(`Topic ${source.name} cannot be described here: ${local.message}`);
         continue;
       }
       const plan = planTopic(mirror, source, local);
-      if ('reason' in plan) findings[plan.action](plan.reason);
+      if ('reason' in plan) findings.about({ topic: source.name })[plan.action](plan.reason);
       else chosen[plan.action].push(source);
     }
+    await checkPromoted(context, chosen.promoted, findings);
     if (chosen.create.length > 0) {
-      const settings = { brokerCount: await countBrokers(context), nextProducerId: this.nextProducerId };
+      const settings = { brokerCount: await countBrokers(context.local), nextProducerId: this.nextProducerId };
       await this.addEach(chosen.create, (source) => createTopic(context, source, this.copy(source).configs, settings));
     }
     if (chosen.adopt.length > 0) await this.skipProducerIds();
     await this.addEach(chosen.adopt, async (source) => {
       // The first fetch must already know whether the topic is compacted.
       const set = new Map([...this.copy(source).configs, ...mirrorConfigs(context, source)]);
+      const local = locals.get(source.name) as TopicWithConfigs;
+      // Controllers of level 1 do not know this config, so it is set only if their fixed step would be too small.
+      if (source.maxLeaderEpoch - local.maxLeaderEpoch > mirrorEpochLead + epochTolerance)
+        set.set(sourceEpochKey, String(source.maxLeaderEpoch));
       await this.alter(source.name, { set, remove: [] });
-      await addPartitions(context, source, (locals.get(source.name) as TopicWithConfigs).partitionCount);
+      await addPartitions(context, source, local.partitionCount);
       return true;
     });
   }
@@ -126,15 +146,23 @@ class TopicRun {
     const originals = await withOriginals(context, changed, findings);
     await inParallel(grown, requestsAtOnce, async (source) => {
       if (!originals.has(source.name)) return;
-      await findings.attempt(`The new partitions of topic ${source.name} are not mirrored`, async () => {
-        await addPartitions(context, source, own.get(source.name)!.partitionCount);
-        this.partitionCounts.set(source.name, source.partitionCount);
-        findings.wait(`Topic ${source.name} got new partitions just now.`);
-      });
+      await findings
+        .about({ topic: source.name })
+        .attempt(`The new partitions of topic ${source.name} are not mirrored`, async () => {
+          await addPartitions(context, source, own.get(source.name)!.partitionCount);
+          this.partitionCounts.set(source.name, source.partitionCount);
+          findings.about({ topic: source.name }).wait(`Topic ${source.name} got new partitions just now.`);
+        });
     });
     await inParallel(changes, requestsAtOnce, async ([name, change]) => {
       if (!originals.has(name)) return;
-      await findings.attempt(`The configs of topic ${name} are not copied`, () => this.alter(name, change));
+      // The controller recognizes the mirror's own changes by this config, which keeps its value.
+      const sourceId = own.get(name)!.configs.get(sourceTopicIdKey);
+      if (sourceId === undefined) change.remove.push(sourceTopicIdKey);
+      else change.set.set(sourceTopicIdKey, sourceId);
+      await findings
+        .about({ topic: name })
+        .attempt(`The configs of topic ${name} are not copied`, () => this.alter(name, change));
     });
   }
 
@@ -145,11 +173,11 @@ class TopicRun {
   }
 
   private addEach(topics: readonly TopicWithConfigs[], add: (source: TopicWithConfigs) => Promise<boolean>) {
+    if (topics.length > 0) this.onAdded(new Set(topics.map(({ name }) => name)));
     return inParallel(topics, requestsAtOnce, (source) =>
-      this.findings.attempt(`Topic ${source.name} is not mirrored`, async () => {
+      this.findings.about({ topic: source.name }).attempt(`Topic ${source.name} is not mirrored`, async () => {
         const isAdded = await add(source);
-        this.onCreated(source.name);
-        this.findings.wait(`Topic ${source.name} was added just now.`);
+        this.findings.about({ topic: source.name }).wait(`Topic ${source.name} was added just now.`);
         if (!isAdded) return;
         this.partitionCounts.set(source.name, source.partitionCount);
         this.findings.count++;
@@ -193,7 +221,9 @@ class TopicRun {
     return topics.flatMap((topic) => {
       const described = withConfigs(topic, configs.get(topic.name));
       if (!(described instanceof KafkaError)) return [described];
-      this.findings.block(`Topic ${topic.name} cannot be described at the source: ${described.message}`);
+      this.findings
+        .about({ topic: topic.name })
+        .block(`Topic ${topic.name} cannot be described at the source: ${described.message}`);
       return [];
     });
   }

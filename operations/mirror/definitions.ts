@@ -10,13 +10,17 @@ import {
   clientPrefix,
   definitionPrefix,
   type MirrorDefinition,
+  mirrorLevel,
 } from '../../engine/base/mirror.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { CommandError } from '../command-error.ts';
 import { definitionIn, definitionsIn, lacksMirroring, surveyBrokers, untilApplied } from './brokers.ts';
 
 /** What a user chooses. */
-export type MirrorOptions = Omit<MirrorDefinition, 'version' | 'state' | 'sourceClusterId'>;
+export type MirrorOptions = Omit<
+  MirrorDefinition,
+  'version' | 'state' | 'sourceClusterId' | 'level' | 'stoppedTopics' | 'resumedTopics' | 'stoppedBy'
+>;
 
 export interface StoredMirror {
   readonly definition: MirrorDefinition;
@@ -60,6 +64,29 @@ export function firstDefinition(options: MirrorOptions, sourceClusterId: string)
   return { ...options, version: 1, state: 'MIRRORING', sourceClusterId };
 }
 
+/** Whether the controller and the brokers that respond support `mirrorLevel`. `sample` is any valid definition. */
+async function hasCurrentLevel(client: Client, sample: MirrorDefinition): Promise<boolean> {
+  const brokers = await surveyBrokers(client);
+  if (brokers.some(({ error, level = 1 }) => error === null && level < mirrorLevel)) return false;
+  // A controller of level 1 ignores the field, so it accepts this invalid value.
+  return (await store(client, randomUUID(), { ...sample, version: 1, level: 0 }, {}, true)) !== null;
+}
+
+/** Throws CommandError if some node would ignore what `feature` names. */
+export async function requireCurrentLevel(client: Client, sample: MirrorDefinition, feature: string): Promise<void> {
+  if (await hasCurrentLevel(client, sample)) return;
+  throw new CommandError(`Nothing was changed: ${feature} needs a newer release on all brokers and controllers`);
+}
+
+async function checkOptions(
+  client: Client,
+  sample: MirrorDefinition,
+  { startTimeMs, localRetentionBytes }: Partial<MirrorOptions>,
+) {
+  if (startTimeMs) await requireCurrentLevel(client, sample, '--start-time');
+  if (localRetentionBytes) await requireCurrentLevel(client, sample, '--local-retention');
+}
+
 /** Throws CommandError unless this cluster would accept the new mirror. Nothing is stored. */
 export async function checkNewMirror(client: Client, name: string, definition: MirrorDefinition): Promise<void> {
   const brokers = await surveyBrokers(client);
@@ -74,6 +101,7 @@ export async function checkNewMirror(client: Client, name: string, definition: M
   if ((await store(client, randomUUID(), { ...definition, version: 2 }, {}, true)) === null) {
     throw new CommandError('The controller is Apache Kafka, or a release of Millrace without mirroring');
   }
+  await checkOptions(client, definition, definition);
   const reason = await store(client, name, definition, {}, true);
   if (reason !== null) throw new CommandError(`Mirror ${name} cannot be created: ${reason}`);
 }
@@ -82,9 +110,10 @@ export async function checkNewMirror(client: Client, name: string, definition: M
 export async function createMirror(
   client: Client,
   name: string,
-  definition: MirrorDefinition,
+  first: MirrorDefinition,
   properties: ClientProperties,
 ): Promise<StoredMirror> {
+  const definition = (await hasCurrentLevel(client, first)) ? { ...first, level: mirrorLevel } : first;
   const reason = await store(client, name, definition, properties);
   if (reason !== null) throw new CommandError(`Mirror ${name} was not created: ${reason}`);
   return { definition, unconfirmed: await untilApplied(client, name, definition.version) };
@@ -104,6 +133,7 @@ export async function changeMirror(
   for (;;) {
     const changes = await change(current);
     if (changes !== null) refuseStopped(name, current);
+    await checkOptions(client, current, changes ?? {});
     const definition = changes === null ? current : { ...current, ...changes, version: current.version + 1 };
     const reason = changes === null ? null : await store(client, name, definition, properties);
     if (reason === null) return { definition, unconfirmed: await untilApplied(client, name, definition.version) };

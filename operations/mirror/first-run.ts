@@ -2,7 +2,8 @@
 import type { Client } from '../../client/client.ts';
 import { backOff } from '../../client/with-retries.ts';
 import type { SyncTask } from '../../engine/protocol/mirror-report.ts';
-import { type MirrorStatus, readMirrorStatus } from './status.ts';
+import { countText } from '../count-text.ts';
+import { type MirrorStatus, readMirrorStatus, sum } from './status.ts';
 
 /** Errors such as a leader that is not elected yet pass within this time. */
 const errorGraceMs = 5000;
@@ -51,4 +52,12 @@ export function startFailure({ status: { name, definition, topics, sync }, isSyn
   if (isSynced && !hasErrors) return null;
   const state = hasErrors ? 'has errors, and brokers keep trying' : 'has not finished its first sync yet';
   return `Mirror ${name} is stored, but ${state}. See \`millrace mirror status ${name}\`.`;
+}
+
+/** A new mirror has also failed if it cannot copy a topic that it selects. */
+export function creationFailure(started: StartedMirror): string | null {
+  const { name, sync } = started.status;
+  const missingCount = sum(sync ?? [], 'missingCount');
+  if (missingCount === 0) return startFailure(started);
+  return `Mirror ${name} is stored, but cannot copy ${countText(missingCount, 'selected topic')}. See \`millrace mirror status ${name}\`.`;
 }

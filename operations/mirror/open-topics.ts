@@ -1,4 +1,4 @@
-/** The last step of a promotion or a failover: the topics of a STOPPED mirror become writable. It can be repeated. */
+/** The last step of a promotion or a failover: stopped topics become writable. It can be repeated. */
 import { isError } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { KnownTopic } from '../../client/cluster.ts';
@@ -6,6 +6,7 @@ import { resourceType } from '../../client/describe-configs.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { backOff } from '../../client/with-retries.ts';
 import { mirrorNameKey } from '../../engine/base/mirror.ts';
+import type { Selection } from '../../engine/base/mirror-selection.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { mirrorAction } from '../../engine/protocol/mirror-actions.ts';
@@ -41,8 +42,13 @@ export interface Waiting {
 const confirmTimeoutMs = 30_000;
 
 /** A topic is opened as soon as all its partitions have stopped, whatever becomes of the other topics. */
-export async function openTopics(client: Client, mirror: string, waiting: Waiting): Promise<OpenedTopics> {
-  const opener = new TopicOpener(client, mirror);
+export async function openTopics(
+  client: Client,
+  mirror: string,
+  waiting: Waiting,
+  isWanted: Selection,
+): Promise<OpenedTopics> {
+  const opener = new TopicOpener(client, mirror, isWanted);
   const deadlineMs = performance.now() + waiting.timeoutMs;
   for (let attempt = 0; ; attempt++) {
     await opener.attempt();
@@ -70,8 +76,10 @@ class TopicOpener {
   private readonly stopped = new Map<string, Set<number>>();
   private readonly client: Client;
   private readonly mirror: string;
+  private readonly isWanted: Selection;
 
-  constructor(client: Client, mirror: string) {
+  constructor(client: Client, mirror: string, isWanted: Selection) {
+    this.isWanted = isWanted;
     this.client = client;
     this.mirror = mirror;
   }
@@ -79,7 +87,9 @@ class TopicOpener {
   /** The topics are listed each time, because leaders change, and another command may open or delete topics. */
   async attempt(): Promise<void> {
     const { client, mirror } = this;
-    const topics = (await readOnlyTopics(client, mirror)).filter(({ name }) => !this.opened.has(name));
+    const topics = (await readOnlyTopics(client, mirror)).filter(
+      ({ name }) => this.isWanted(name) && !this.opened.has(name),
+    );
     this.obstacles.clear();
     await this.open(topics.filter((topic) => this.hasStopped(topic)));
     const changes = topics.flatMap((topic) =>

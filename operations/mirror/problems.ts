@@ -1,4 +1,6 @@
 /** What is wrong with a mirror, and what an operator does about it. Pure. */
+
+import { isTopicStopped } from '../../engine/base/mirror.ts';
 import type { FailureReason } from '../../engine/protocol/mirror-report.ts';
 import { namesText } from '../balance/explain.ts';
 import { countText } from '../count-text.ts';
@@ -24,8 +26,38 @@ export function mirrorProblems(status: MirrorStatus): MirrorProblem[] {
     what: `Broker ${broker} does not report on mirror ${name}: ${reason}.`,
     advice: 'The lag of its partitions is unknown. Check the log of that broker.',
   }));
-  if (definition.state === 'PAUSED') return unresponsive;
-  return [...failedPartitions(status), ...retriedErrors(status), ...offlinePartitions(status), ...unresponsive];
+  const lasting = [...failedPartitions(status), ...unfinishedCutovers(status)];
+  if (definition.state === 'PAUSED') return [...lasting, ...unresponsive];
+  return [...lasting, ...retriedErrors(status), ...incomplete(status), ...offlinePartitions(status), ...unresponsive];
+}
+
+function unfinishedCutovers({ name, definition, topics }: MirrorStatus): MirrorProblem[] {
+  const names = topics.map(({ topic }) => topic).filter((topic) => isTopicStopped(definition, topic));
+  if (names.length === 0) return [];
+  const what = `Mirror ${name} has stopped copying these topics, but they are still read-only: ${namesText(names)}.`;
+  return [
+    {
+      what,
+      advice: `If no cutover is running, \`millrace mirror promote ${name} --topics\` with their names finishes it.`,
+    },
+  ];
+}
+
+/** Whatever would block a promotion even after all applications have left the source. */
+function incomplete({ name, topics, sync }: MirrorStatus): MirrorProblem[] {
+  const problems = (sync ?? [])
+    .flatMap(({ blockers = [] }) => blockers)
+    .map((blocker) => ({
+      what: `Mirror ${name} is incomplete. ${blocker}`,
+      advice: 'This blocks a promotion until it is fixed, or its topic or group is waived.',
+    }));
+  const late = topics.filter(({ startingLate }) => startingLate > 0).map(({ topic }) => topic);
+  if (late.length === 0) return problems;
+  const what = `Mirror ${name} lacks the oldest records that the source has in ${namesText(late)}.`;
+  return [
+    ...problems,
+    { what, advice: 'Delete such a topic here to copy it again, or promote with --waive-log-start.' },
+  ];
 }
 
 function failedPartitions({ name, topics }: MirrorStatus): MirrorProblem[] {
@@ -44,7 +76,7 @@ function failedPartitions({ name, topics }: MirrorStatus): MirrorProblem[] {
 }
 
 export function recoveryAdvice(mirror: string, reason: FailureReason): string {
-  if (reason === 'deleted') return 'The topic is kept here, and a promotion opens it. Delete it if it is not needed.';
+  if (reason === 'deleted') return 'The topic is kept here. Delete it, or let a promotion open it with --waive-topics.';
   if (reason === 'rejected') return `Fix the cause, and then let \`millrace mirror recover ${mirror}\` try again.`;
   return `\`millrace mirror recover ${mirror}\` shows what would be lost, and continues after confirmation.`;
 }

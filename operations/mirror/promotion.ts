@@ -4,6 +4,7 @@ import type { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { alterMirroredLogs, preparePromotion } from '../../client/mirrors.ts';
 import { isRetriable } from '../../client/with-retries.ts';
+import { anyOf } from '../../engine/base/mirror-selection.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { mirrorAction } from '../../engine/protocol/mirror-actions.ts';
 import type { PromotionCheck, PromotionRequest } from '../../engine/protocol/mirror-report.ts';
@@ -15,7 +16,7 @@ import { pause } from '../pause.ts';
 import { brokerTimeoutMs } from './brokers.ts';
 import { removeMirrorConfig, type Waiting } from './open-topics.ts';
 import { recoveryAdvice } from './problems.ts';
-import { type MirrorStatus, readMirrorStatus, skippedIn, sum } from './status.ts';
+import { gapsIn, type MirrorStatus, readMirrorStatus, skippedIn, sum } from './status.ts';
 import { mirrorsOfTopics } from './topics.ts';
 
 const pollMs = 100;
@@ -51,8 +52,9 @@ export function localBlockers({ name, definition, topics, unresponsive }: Mirror
   if (definition.state === 'PAUSED')
     return fatal([`The mirror is paused; \`millrace mirror resume ${name}\` resumes it.`]);
   const failures = topics.flatMap(({ topic, failures }) =>
-    failures.flatMap(({ partition, reason, message }) =>
-      reason === 'deleted' ? [] : `${topic}-${partition} has failed: ${message} ${recoveryAdvice(name, reason)}`,
+    failures.map(
+      ({ partition, reason, message }) =>
+        `${topic}-${partition} has failed: ${message} ${recoveryAdvice(name, reason)}`,
     ),
   );
   if (failures.length > 0) return fatal(failures);
@@ -89,6 +91,8 @@ export function fenceBlockers(status: MirrorStatus): readonly string[] {
 export interface VerifiedPromotion extends PromotionCheck {
   /** What the coordinator leaves out. Missing if it was not asked. */
   readonly skipped?: readonly string[];
+  /** The read-only topics that were to be promoted when the check began, including waived ones. */
+  readonly topics?: readonly string[];
 }
 
 /**
@@ -110,21 +114,39 @@ export async function verifyPromotion(
   }
 }
 
+/** The status of the topics that match. Without patterns, that is all of them. Pure. */
+export function limitedTo(status: MirrorStatus, patterns: readonly string[] | undefined): MirrorStatus {
+  if (patterns === undefined) return status;
+  const isWanted = anyOf(patterns);
+  return { ...status, topics: status.topics.filter(({ topic }) => isWanted(topic)) };
+}
+
 async function checkOnce(client: Client, request: PromotionRequest): Promise<VerifiedPromotion | null> {
   try {
-    const status = await readMirrorStatus(client, request.mirror);
+    const read = async () => limitedTo(await readMirrorStatus(client, request.mirror), request.topics);
+    const unwaived = (status: MirrorStatus) => ({
+      ...status,
+      topics: status.topics.filter(({ topic }) => !request.waived?.topics.includes(topic)),
+    });
+    const status = await read();
     if (status.definition.state === 'STOPPED') return null;
     // Producers are not fenced for a promotion that cannot succeed.
-    const before = localBlockers(status);
+    const before = localBlockers(unwaived(status));
     if (before.isFatal) return before;
-    const lagging = request.fencesProducers ? fenceBlockers(status) : [];
+    const lagging = request.fencesProducers ? fenceBlockers(unwaived(status)) : [];
     if (lagging.length > 0) return { ...before, blockers: lagging };
     const ofSource = await preparePromotion(client, status.coordinator, request);
-    const latest = await readMirrorStatus(client, request.mirror);
+    const latest = await read();
     if (latest.definition.state === 'STOPPED') return null;
-    const after = localBlockers(latest);
+    const after = localBlockers(unwaived(latest));
     if (after.isFatal) return after;
-    return { ...ofSource, blockers: [...ofSource.blockers, ...after.blockers], skipped: skippedIn(latest.sync) };
+    const topics = status.topics.map(({ topic }) => topic);
+    const changed =
+      latest.topics.map(({ topic }) => topic).join() === topics.join()
+        ? []
+        : ["The mirror's topics have just changed."];
+    const skipped = [...skippedIn(latest.sync), ...gapsIn(latest.topics)];
+    return { ...ofSource, blockers: [...ofSource.blockers, ...after.blockers, ...changed], skipped, topics };
   } catch (error) {
     if (!isError(error) || !isRetriable(error)) throw error;
     return { blockers: [error.message], isFatal: false, groupCount: 0 };

@@ -11,6 +11,7 @@ import { alterLogs } from './logs.ts';
 import { recoveryAdvice } from './problems.ts';
 import { mirrorStatus, sum } from './status.ts';
 import { deleteTopics, readOnlyTopics } from './topics.ts';
+import { lowerOffsets } from './truncated-offsets.ts';
 
 export interface Recovery extends PartitionFailure {
   readonly topic: KnownTopic;
@@ -47,7 +48,7 @@ async function readPlan(client: Client, mirror: string, isSelected: (topic: stri
   const status = mirrorStatus(mirror, await surveyBrokers(client), known);
   refuseStopped(mirror, status.definition);
   if (status.definition.state === 'PAUSED') {
-    throw new CommandError(`Failures of a paused mirror are unknown; \`millrace mirror resume ${mirror}\` resumes it`);
+    throw new CommandError(`A paused mirror cannot be recovered; \`millrace mirror resume ${mirror}\` resumes it`);
   }
   const byName = new Map(known.map((topic) => [topic.name, topic]));
   const selected = status.topics.filter(({ topic }) => isSelected(topic));
@@ -67,7 +68,7 @@ async function readPlan(client: Client, mirror: string, isSelected: (topic: stri
 export function lossText(mirror: string, { action, reason, topic, endOffset, recoveryOffset }: Recovery): string {
   switch (action) {
     case 'truncate':
-      return `Truncates the log to offset ${recoveryOffset}. Its records from there up to offset ${endOffset - 1} exist only here, and are lost.`;
+      return `Truncates the log to offset ${recoveryOffset}. Its records from there up to offset ${endOffset - 1} exist only here, and are lost. Committed offsets beyond it are lowered.`;
     case 'skip':
       return `Deletes the log, which ends at offset ${endOffset}, and continues at ${recoveryOffset}. The source no longer has the earlier records, so they are lost.`;
     case 'recopy':
@@ -94,12 +95,47 @@ export async function executeRecovery(
     client,
     [...recopied].filter(({ id }) => readOnly.has(id)),
   );
-  for (const action of ['truncate', 'skip'] as const) {
-    await moveLogEnds(client, mirror, action, byAction.get(action) ?? [], errors);
-  }
+  const truncations = byAction.get('truncate') ?? [];
+  const nameOf = ({ topic, partition }: Recovery): string => `${topic.name}-${partition}`;
+  const ends = truncations
+    .filter(({ topic }) => readOnly.has(topic.id))
+    .map((each) => [nameOf(each), each.recoveryOffset] as const);
+  const unlowered = await lowerOffsets(client, new Map(ends));
+  for (const each of truncations) if (unlowered.has(nameOf(each))) errors.set(each, unlowered.get(nameOf(each))!);
+  await moveLogEnds(
+    client,
+    mirror,
+    'truncate',
+    truncations.filter((each) => !errors.has(each)),
+    errors,
+  );
+  await moveLogEnds(client, mirror, 'skip', byAction.get('skip') ?? [], errors);
   // With a new version, brokers check their failed partitions again at once.
   await changeMirror(client, mirror, () => ({}));
+  // Until then they report the stored failures.
+  await untilAligned(
+    client,
+    mirror,
+    recoveries.filter((each) => each.action !== 'none' && !errors.has(each)),
+  );
   return errors;
+}
+
+async function untilAligned(client: Client, mirror: string, recovered: readonly Recovery[]): Promise<void> {
+  const keyOf = (topic: string, { partition, reason, endOffset }: PartitionFailure) =>
+    `${topic} ${partition} ${reason} ${endOffset}`;
+  const keys = new Set(recovered.map((each) => keyOf(each.topic.name, each)));
+  const deadlineMs = performance.now() + alignmentTimeoutMs;
+  for (let attempt = 0; performance.now() < deadlineMs; attempt++) {
+    const { topics } = mirrorStatus(mirror, await surveyBrokers(client), []);
+    if (
+      topics.every(
+        ({ topic, aligning, failures }) => aligning === 0 && failures.every((each) => !keys.has(keyOf(topic, each))),
+      )
+    )
+      return;
+    await backOff(attempt);
+  }
 }
 
 async function moveLogEnds(

@@ -1,7 +1,9 @@
 /** The status of mirrors, added up over all brokers. What no broker reports is unknown, never zero. */
 import type { Client } from '../../client/client.ts';
-import type { MirrorDefinition, MirrorState } from '../../engine/base/mirror.ts';
+import { isTopicStopped, type MirrorDefinition, type MirrorState } from '../../engine/base/mirror.ts';
+import { matchesTopics } from '../../engine/base/mirror-selection.ts';
 import type { MirroredTopicReport, PartitionFailure, SyncReport } from '../../engine/protocol/mirror-report.ts';
+import { countText } from '../count-text.ts';
 import { type BrokerMirrors, definitionIn, definitionsIn, reportOf, surveyBrokers } from './brokers.ts';
 import { type ReadOnlyTopic, readOnlyTopics } from './topics.ts';
 
@@ -19,16 +21,22 @@ export interface Lag {
 
 export interface TopicStatus extends Lag {
   readonly topic: string;
-  /** `STOPPED`: the mirror has stopped, but the topic is still read-only. */
+  /** `STOPPED`: the topic is no longer copied, but is still read-only. */
   readonly state: MirroredState;
   readonly partitions: number;
-  /** Numbers of partitions. All are 0 unless the mirror's state is MIRRORING. */
+  /** Numbers of partitions. While the mirror is paused, only failed ones count. */
   readonly aligning: number;
   readonly mirroring: number;
   readonly failed: number;
   readonly unknown: number;
   /** The number of partitions without a leader here. */
   readonly offline: number;
+  /** The number of partitions whose lag is not in `lastKnownLagRecords`, because nobody knows it. */
+  readonly unmeasured: number;
+  /** The number of partitions that lack the source's oldest records. */
+  readonly startingLate: number;
+  /** Offsets that the source deleted before they were copied. */
+  readonly skippedOffsets: number;
   readonly copiedBytes: number;
   /** Shorter than `failed` if the reports were full. */
   readonly failures: readonly PartitionFailure[];
@@ -44,6 +52,8 @@ export interface MirrorStatus extends Lag {
   /** The topics that are read-only, sorted by name. */
   readonly topics: readonly TopicStatus[];
   readonly coordinator: number;
+  /** The topics that a promotion has fenced at the source. */
+  readonly fencedTopics: readonly string[];
   /** Null if the coordinator does not report on the mirror. */
   readonly sync: readonly SyncReport[] | null;
   /** Live brokers that did not respond, or whose mirror thread did not. */
@@ -71,27 +81,41 @@ export function mirrorStatus(
 ): MirrorStatus {
   const definition = definitionIn(brokers, name);
   const isRunning = definition.state === 'MIRRORING';
-  const reported = isRunning ? brokers.flatMap((broker) => reportOf(broker, name)?.topics ?? []) : [];
+  const reported =
+    definition.state !== 'STOPPED' ? brokers.flatMap((broker) => reportOf(broker, name)?.topics ?? []) : [];
   const reports = Map.groupBy(reported, ({ topic }) => topic);
   const known = new Map(readOnly.map((topic) => [topic.name, topic]));
+  const isSelected = matchesTopics(definition);
+  const isCopied = (topic: string): boolean => !isTopicStopped(definition, topic) && isSelected(topic);
   const topics = [...new Set([...known.keys(), ...reports.keys()])]
     .sort()
-    .map((topic) => topicStatus(topic, definition.state, known.get(topic), reports.get(topic) ?? []));
+    .map((topic) =>
+      topicStatus(topic, isCopied(topic) ? definition.state : 'STOPPED', known.get(topic), reports.get(topic) ?? []),
+    );
   const unresponsive = brokers
     .filter(({ reports }) => reports === null)
     .map(({ node, error }) => ({ broker: node, reason: error?.message ?? 'its mirror thread does not respond' }));
-  const isKnown = (key: keyof Lag): boolean => isRunning && topics.every((topic) => topic[key] !== null);
+  const { sync = null, fencedTopics = [] } = reportOf(brokers[0]!, name) ?? {};
+  const ofTopics = sync?.find(({ task }) => task === 'topics');
+  // Nobody measures the lag of a selected topic that is not mirrored.
+  const isWhole = !ofTopics?.missingCount && (topics.length > 0 || !ofTopics?.error);
+  const isKnown = (key: keyof Lag): boolean =>
+    isRunning && isWhole && topics.every((topic) => topic[key] !== null || topic.state === 'STOPPED');
   const lastKnownLagRecords = sum(topics, 'lastKnownLagRecords');
   return {
     name,
-    state: severeStates.find((state) => topics.some((topic) => topic.state === state)) ?? definition.state,
+    state:
+      isRunning && ofTopics?.missingCount
+        ? 'FAILED'
+        : (severeStates.find((state) => topics.some((topic) => topic.state === state)) ?? definition.state),
     definition,
     lagRecords: isKnown('lagRecords') ? lastKnownLagRecords : null,
     lagSeconds: isKnown('lagSeconds') ? maxLagSeconds(topics) : null,
     lastKnownLagRecords,
     topics,
     coordinator: brokers[0]!.node,
-    sync: reportOf(brokers[0]!, name)?.sync ?? null,
+    sync,
+    fencedTopics,
     unresponsive,
   };
 }
@@ -109,16 +133,23 @@ function topicStatus(
   const partitions = known?.partitions.length ?? aligning + mirroring + failed;
   // While leadership moves, two brokers may report the same partition.
   const unknown = state === 'MIRRORING' ? Math.max(0, partitions - aligning - mirroring - failed) : 0;
-  const isReported = state === 'MIRRORING' && unknown === 0;
+  const unmeasured = reports.length === 0 ? partitions : unknown + sum(reports, 'unmeasured');
+  const isReported = state === 'MIRRORING' && unmeasured === 0;
   const lastKnownLagRecords = sum(reports, 'lagRecords');
   return {
     topic,
-    state: severeStates[[failed, unknown, aligning].findIndex((count) => count > 0)] ?? state,
+    state:
+      state !== 'MIRRORING'
+        ? state
+        : (severeStates[[failed, unknown, aligning].findIndex((count) => count > 0)] ?? state),
     partitions,
     aligning,
     mirroring,
     failed,
     unknown,
+    unmeasured,
+    startingLate: sum(reports, 'startingLate'),
+    skippedOffsets: sum(reports, 'skippedOffsets'),
     offline: known?.partitions.filter(({ leader }) => leader < 0).length ?? 0,
     lagRecords: isReported && aligning + failed === 0 ? lastKnownLagRecords : null,
     lagSeconds: isReported ? maxLagSeconds(reports) : null,
@@ -133,8 +164,20 @@ export function skippedIn(sync: MirrorStatus['sync']): string[] {
   return sync?.flatMap(({ skipped }) => skipped) ?? [];
 }
 
-export function sum<Key extends string>(items: readonly Readonly<Record<Key, number>>[], key: Key): number {
-  return items.reduce((total, item) => total + item[key], 0);
+export function gapsIn(topics: readonly TopicStatus[]): string[] {
+  return topics
+    .filter(({ skippedOffsets }) => skippedOffsets > 0)
+    .map(
+      ({ topic, skippedOffsets }) =>
+        `The source deleted ${countText(skippedOffsets, 'offset')} of topic ${topic} before the mirror could copy them.`,
+    );
+}
+
+export function sum<Key extends string>(
+  items: readonly { readonly [Each in Key]?: number | undefined }[],
+  key: Key,
+): number {
+  return items.reduce((total, item) => total + (item[key] ?? 0), 0);
 }
 
 function maxLagSeconds(items: readonly { readonly lagSeconds: number | null }[]): number {

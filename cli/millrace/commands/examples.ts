@@ -90,8 +90,16 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   'millrace mirror status': ['millrace mirror status', 'millrace mirror status old --format json'],
   'millrace mirror pause': ['millrace mirror pause old'],
-  'millrace mirror resume': ['millrace mirror resume old'],
-  'millrace mirror promote': ['millrace mirror promote old', 'millrace mirror promote old --fence --timeout 10m'],
+  'millrace mirror resume': ['millrace mirror resume old', 'millrace mirror resume old --topics orders'],
+  'millrace mirror verify': [
+    'millrace mirror verify old --source-config old.properties',
+    'millrace mirror verify old --groups billing --no-records',
+  ],
+  'millrace mirror unfence': ['millrace mirror unfence old --topics orders'],
+  'millrace mirror promote': [
+    'millrace mirror promote old',
+    'millrace mirror promote old --topics orders --fence --timeout 10m',
+  ],
   'millrace mirror failover': ['millrace mirror failover primary'],
   'millrace mirror recover': ['millrace mirror recover old --dry-run', 'millrace mirror recover old --topics orders'],
   'millrace mirror delete': ['millrace mirror delete old', 'millrace mirror delete drill --delete-topics'],

@@ -1,7 +1,15 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { mirrorNamePattern } from '../../../engine/base/mirror.ts';
 import { type Context, wholeNumber } from '../context.ts';
-import { parsePatterns, parseRefreshInterval, parseServers, spanParser } from '../mirror/options.ts';
+import {
+  parseNames,
+  parsePatterns,
+  parseRefreshInterval,
+  parseServers,
+  parseSomePatterns,
+  parseStartTime,
+  spanParser,
+} from '../mirror/options.ts';
 import { parseRate } from './balance.ts';
 
 function parseName(text: string): string {
@@ -29,6 +37,12 @@ function withOptions(command: Command, isNew: boolean): Command {
     .option('--schemas <url>', "copy the schemas of the source's schema registry")
     .option('--throttle <bytes>', 'the maximum fetch rate per second of each broker, such as 50MB', parseRate)
     .option('--replication-factor <count>', `of new topics${defaultText("the source's")}`, wholeNumber(1, 0x7fff))
+    .option('--start-time <time>', 'copy only records from this time on, such as 2026-12-24T09:15Z', parseStartTime)
+    .option(
+      '--local-retention <bytes>',
+      'tier new topics here, and keep this much of each partition on disk',
+      parseRate,
+    )
     .option(
       '--refresh-interval <span>',
       `how often topics, configs, offsets, ACLs and schemas are copied${defaultText('10s')}`,
@@ -51,6 +65,7 @@ export function addMirror(program: Command, context: Context): void {
     add(name, description).argument('<name>', 'the name of the mirror', parseName);
   const reverse = ['--reverse', 'a failback: continue the existing topics that the source was promoted from'] as const;
   const timeout = ['--timeout <span>', 'how long to wait (default: 5m)', spanParser(0, 86_400_000)] as const;
+  const topics = ['--topics <patterns>', 'only these topics', parseSomePatterns] as const;
   const yes = ['-y, --yes', 'do not ask for confirmation'] as const;
 
   const check = add('check', 'show what a mirror would copy and what it would not, without changing anything');
@@ -61,23 +76,44 @@ export function addMirror(program: Command, context: Context): void {
   withOptions(addNamed('alter', 'change options of a mirror, or replace its client properties'), false)
     .option('--no-acls', 'stop copying ACLs')
     .option('--no-schemas', 'stop copying schemas')
+    .option('--no-start-time', 'require all records of the source')
+    .option('--no-local-retention', 'do not tier new topics')
     .option('--no-throttle', 'remove the throttle')
     .option('--no-replication-factor', "give new topics the source's replication factor")
     .option(...timeout);
   add('status', 'show the states, lag and failures of mirrors').argument('[name]', 'only this mirror', parseName);
   addNamed('pause', 'stop copying until the mirror is resumed');
-  addNamed('resume', 'continue a paused mirror');
+  addNamed('resume', 'continue a paused mirror, or undo the cutover of some topics')
+    .option('--topics <patterns>', 'make these promoted topics read-only, and mirror them again', parseSomePatterns)
+    .option(...yes)
+    .option(...timeout);
+  addNamed('verify', "compare the records and offsets here with the source's, and name the first difference")
+    .option('--source-config <file>', 'client properties for the source')
+    .option(...topics)
+    .option('--groups <patterns>', 'only these groups', parseSomePatterns)
+    .option('--no-records', 'compare only the offsets of groups')
+    .option(
+      '--timeout <span>',
+      'how long to wait for the mirror to catch up (default: 30s)',
+      spanParser(0, 86_400_000),
+    );
   addNamed('promote', 'planned cutover: wait until everything is copied, then make the topics writable')
+    .option(...topics)
+    .option('--waive-topics <names>', 'topics that need not be complete', parseNames)
+    .option('--waive-groups <names>', 'groups whose offsets need not be final', parseNames)
+    .option('--waive-log-start <names>', 'topics that may lack their oldest records', parseNames)
     .option('--fence', "first deny writes to the source's topics with ACLs")
     .option(
       '--quiet-period <span>',
-      "how long the source's end offsets must not have changed (default: 2s)",
+      "how long the source's end offsets and committed offsets must not have changed (default: 2s)",
       spanParser(0, 600_000),
     )
     .option(...timeout);
   addNamed('failover', 'the source is lost: abort open transactions, and make the topics writable')
+    .option(...topics)
     .option(...yes)
     .option(...timeout);
+  addNamed('unfence', 'remove the ACLs with which a promotion has fenced the source').option(...topics);
   addNamed('recover', 'continue failed partitions, after showing which records are lost')
     .option('--topics <patterns>', 'only these topics', parsePatterns)
     .option('--dry-run', 'show what would be lost, without changing anything')

@@ -158,7 +158,8 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceMirrorFailed',
     severity: 'critical',
-    expression: 'max by (job, mirror) (millrace_mirror_partitions{state="FAILED"} or millrace_mirror_sync_failing) > 0',
+    expression:
+      'max by (job, mirror) (millrace_mirror_partitions{state="FAILED"} or millrace_mirror_sync_failing or millrace_mirror_incomplete_partitions) > 0',
     forMinutes: 5,
     summary: 'The mirror {{ $labels.mirror }} has stopped copying some records, offsets, ACLs or schemas.',
     action: 'Run `millrace mirror status` to see the cause, and the command that recovers.',

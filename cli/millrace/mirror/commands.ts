@@ -2,7 +2,9 @@
 
 export { check } from './check/command.ts';
 export { alter, create } from './create.ts';
-export { failover, promote } from './cutover.ts';
-export { pause, remove, resume } from './lifecycle.ts';
+export { failover } from './failover.ts';
+export { pause, remove, resume, unfence } from './lifecycle.ts';
+export { promote } from './promote.ts';
 export { recover } from './recover.ts';
 export { status } from './status.ts';
+export { verify } from './verify.ts';

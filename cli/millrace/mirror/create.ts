@@ -10,7 +10,7 @@ import {
   firstDefinition,
   refuseStopped,
 } from '../../../operations/mirror/definitions.ts';
-import { startFailure, untilStarted } from '../../../operations/mirror/first-run.ts';
+import { creationFailure, startFailure, untilStarted } from '../../../operations/mirror/first-run.ts';
 import { mirrorProblems } from '../../../operations/mirror/problems.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Context } from '../context.ts';
@@ -30,7 +30,7 @@ export async function create(command: Command, context: Context): Promise<void> 
     await checkNewMirror(client, name, definition);
     report.unconfirmed((await createMirror(client, name, definition, mirror.properties)).unconfirmed);
     report.say(`Created mirror ${name} of cluster ${definition.sourceClusterId}.`);
-    await showStart(client, name, report);
+    await showStart(client, name, report, creationFailure);
   });
 }
 
@@ -71,7 +71,12 @@ async function replacedProperties(flags: MirrorFlags): Promise<ClientProperties 
   );
 }
 
-async function showStart(client: Client, name: string, report: MirrorOutput): Promise<void> {
+export async function showStart(
+  client: Client,
+  name: string,
+  report: MirrorOutput,
+  failureOf = startFailure,
+): Promise<void> {
   const started = await untilStarted(client, name, report.timeoutMs);
   const { status } = started;
   const problems = mirrorProblems(status);
@@ -79,7 +84,7 @@ async function showStart(client: Client, name: string, report: MirrorOutput): Pr
   if (status.definition.state !== 'MIRRORING') return;
   showSync(status.sync ?? [], report);
   report.problems(problems);
-  const failure = startFailure(started);
+  const failure = failureOf(started);
   if (failure !== null) throw new CommandError(failure);
   if (status.topics.length === 0) report.say('No topic is mirrored yet.');
   else if (problems.length === 0) report.say(`\`millrace mirror status ${name}\` shows the lag.`);

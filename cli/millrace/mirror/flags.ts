@@ -24,6 +24,8 @@ export interface MirrorFlags extends CommonOptions {
   readonly replicationFactor?: number | false;
   readonly refreshInterval?: number;
   readonly reverse?: true;
+  readonly startTime?: number | false;
+  readonly localRetention?: number | false;
 }
 
 /** Only the options that were given. Throws CommandError. */
@@ -43,6 +45,8 @@ export function givenOptions(flags: MirrorFlags): Partial<MirrorOptions> {
     replicationFactor: orNull(flags.replicationFactor),
     refreshIntervalMs: flags.refreshInterval,
     isReverse: flags.reverse,
+    startTimeMs: orNull(flags.startTime),
+    localRetentionBytes: orNull(flags.localRetention),
   };
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
 }

@@ -1,16 +1,76 @@
-/** `millrace mirror pause`, `resume` and `delete` */
+/** `millrace mirror pause`, `resume`, `unfence` and `delete` */
 import type { Command } from 'commander';
+import { preparePromotion } from '../../../client/mirrors.ts';
+import { isTopicStopped, type MirrorDefinition } from '../../../engine/base/mirror.ts';
+import { topicSelection } from '../../../mirror/sync/selection.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
 import { countText } from '../../../operations/count-text.ts';
-import { removeMirror, setMirrorState } from '../../../operations/mirror/definitions.ts';
+import {
+  changeMirror,
+  refuseStopped,
+  removeMirror,
+  requireCurrentLevel,
+  setMirrorState,
+} from '../../../operations/mirror/definitions.ts';
+import { startFailure } from '../../../operations/mirror/first-run.ts';
 import { readMirrorStatus } from '../../../operations/mirror/status.ts';
+import { matchingTopics, resumingTopics } from '../../../operations/mirror/stopping.ts';
 import { checkDeleteAccess, deleteTopics, readOnlyTopics } from '../../../operations/mirror/topics.ts';
 import { CommandError } from '../../kit/command-error.ts';
-import type { Context } from '../context.ts';
+import { type Context, printable } from '../context.ts';
+import { showStart } from './create.ts';
 import { MirrorOutput } from './report.ts';
 
 export const pause = (command: Command, context: Context) => setState(command, context, 'PAUSED');
-export const resume = (command: Command, context: Context) => setState(command, context, 'MIRRORING');
+
+export function resume(command: Command, context: Context): Promise<void> {
+  const { topics } = command.opts<{ topics?: string[] }>();
+  return topics === undefined ? setState(command, context, 'MIRRORING') : resumeTopics(command, context, topics);
+}
+
+async function resumeTopics(command: Command, context: Context, patterns: readonly string[]): Promise<void> {
+  const report = new MirrorOutput(command, context);
+  const name = command.args[0]!;
+  await context.withClient(command, async (client) => {
+    const { definition } = await readMirrorStatus(client, name);
+    refuseStopped(name, definition);
+    if (definition.state === 'PAUSED')
+      throw new CommandError(`Mirror ${name} is paused; resume it without --topics first`);
+    await requireCurrentLevel(client, definition, '--topics');
+    const known = [...(await client.admin.topics()), ...(definition.stoppedTopics ?? [])];
+    const names = matchingTopics(name, patterns, known.filter(topicSelection(definition)));
+    await report.confirm(
+      `Make ${countText(names.length, 'topic')} read-only, and mirror them again (${namesText(names)})?`,
+    );
+    report.unconfirmed((await changeMirror(client, name, (current) => resumingTopics(current, names))).unconfirmed);
+    await showStart(client, name, report, (started) => {
+      const missing = new Set(names).difference(new Set(started.status.topics.map(({ topic }) => topic)));
+      return (
+        startFailure(started) ??
+        (missing.size === 0 ? null : `Mirror ${name} cannot continue ${namesText([...missing])}.`)
+      );
+    });
+  });
+}
+
+export async function unfence(command: Command, context: Context): Promise<void> {
+  const report = new MirrorOutput(command, context);
+  const name = command.args[0]!;
+  const { topics } = command.opts<{ topics?: string[] }>();
+  await context.withClient(command, async (client) => {
+    const { definition, coordinator } = await readMirrorStatus(client, name);
+    await requireCurrentLevel(client, definition, 'unfence');
+    const request = { mirror: name, fencesProducers: false, quietMs: 0, topics, removesFence: true };
+    const { unfenced, blockers } = await preparePromotion(client, coordinator, request);
+    if (unfenced === undefined) throw new CommandError(`The fence was not removed: ${printable(blockers.join(' '))}`);
+    report.result({ name, unfenced });
+    report.say(
+      unfenced.length === 0
+        ? 'The source has no fence on these topics.'
+        : `Removed the fence of ${namesText(unfenced)} at the source.`,
+    );
+  });
+}
 
 async function setState(command: Command, context: Context, state: 'PAUSED' | 'MIRRORING'): Promise<void> {
   const report = new MirrorOutput(command, context);
@@ -31,13 +91,26 @@ export async function remove(command: Command, context: Context): Promise<void> 
     throw new CommandError(`Mirror ${name} has read-only topics (${namesText(topics)}). ${ways}.`);
   };
   await context.withClient(command, async (client) => {
-    const shown = (await readMirrorStatus(client, name)).topics.map(({ topic }) => topic);
+    const status = await readMirrorStatus(client, name);
+    const shown = status.topics.map(({ topic }) => topic);
     if (!deletesTopics) refuseReadOnly(shown);
     else if (shown.length > 0) {
       await checkDeleteAccess(client, shown);
       await report.confirm(`Delete ${countText(shown.length, 'topic')} with all records (${namesText(shown)})?`);
     }
-    report.unconfirmed((await setMirrorState(client, name, 'STOPPED')).unconfirmed);
+    const stop = (current: MirrorDefinition) => {
+      // Only one of a cutover and a deletion can stop a topic, and the other then leaves it alone.
+      const opening = shown.filter((topic) => isTopicStopped(current, topic));
+      const isCutover =
+        current.stoppedBy !== 'delete' && (current.stoppedBy !== undefined || current.state !== 'STOPPED');
+      if (isCutover && opening.length > 0) {
+        throw new CommandError(
+          `Nothing was deleted, because a cutover of ${namesText(opening)} has begun. Finish it, or use \`millrace topic delete\``,
+        );
+      }
+      return current.state === 'STOPPED' ? null : ({ state: 'STOPPED', stoppedBy: 'delete' } as const);
+    };
+    report.unconfirmed((await changeMirror(client, name, stop)).unconfirmed);
     // The coordinator may have created more topics until it stopped.
     const topics = await readOnlyTopics(client, name);
     const deletedTopics = topics.map((topic) => topic.name);
@@ -46,5 +119,9 @@ export async function remove(command: Command, context: Context): Promise<void> 
     await removeMirror(client, name);
     report.result({ name, deletedTopics });
     report.say(`Deleted mirror ${name}${topics.length === 0 ? '' : ` and ${countText(topics.length, 'topic')}`}.`);
+    report.say(
+      'Its client properties stay in old segments of the metadata log, so revoke its credentials at the source.',
+    );
+    if (status.fencedTopics.length > 0) report.say(`The source stays fenced: ${namesText(status.fencedTopics)}.`);
   });
 }

@@ -4,6 +4,8 @@ import { addressText, parseAddresses } from '../../../client/addresses.ts';
 import { JavaPattern } from '../../../engine/base/java-pattern/java-pattern.ts';
 import { PatternError } from '../../../engine/base/java-pattern/nodes.ts';
 import type { MirrorOptions } from '../../../operations/mirror/definitions.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import { readTime } from '../restore/time.ts';
 
 export const defaultOptions: Omit<MirrorOptions, 'bootstrapServers' | 'topicsInclude'> = {
   topicsExclude: [],
@@ -16,6 +18,8 @@ export const defaultOptions: Omit<MirrorOptions, 'bootstrapServers' | 'topicsInc
   replicationFactor: null,
   refreshIntervalMs: 10_000,
   isReverse: false,
+  startTimeMs: null,
+  localRetentionBytes: null,
 };
 
 /** Commas separate patterns, except in `{1,3}`, in `[a,b]` and after a backslash. */
@@ -34,6 +38,30 @@ export function checkedPattern(text: string): string {
     const hint = text.startsWith('*') ? ' Write .* for any characters.' : '';
     throw new InvalidArgumentError(`"${text}" is not a regular expression: ${error.message.split('\n')[0]}.${hint}`);
   }
+}
+
+/** Exact names, separated by commas. A backslash makes a comma part of a group's name. */
+export function parseNames(text: string, earlier: readonly string[] = []): string[] {
+  const names = text.split(/(?<!\\),/).map((name) => name.replaceAll('\\,', ',').trim());
+  if (names.includes('')) throw new InvalidArgumentError('A name is missing.');
+  return [...new Set([...earlier, ...names])];
+}
+
+/** Like `parsePatterns`, for commands that would take an empty list for the whole mirror. */
+export function parseSomePatterns(text: string, earlier: readonly string[] = []): string[] {
+  const patterns = parsePatterns(text, earlier);
+  if (patterns.length === 0) throw new InvalidArgumentError('A pattern is missing.');
+  return patterns;
+}
+
+export function parseStartTime(text: string): number {
+  try {
+    const { timeMs } = readTime(text, 'The start time');
+    if (timeMs > 0 && timeMs <= Date.now()) return timeMs;
+  } catch (error) {
+    throw error instanceof CommandError ? new InvalidArgumentError(`${error.message}.`) : error;
+  }
+  throw new InvalidArgumentError('The start time must lie between 1970 and now.');
 }
 
 export function parseServers(text: string): string {

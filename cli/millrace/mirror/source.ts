@@ -65,7 +65,9 @@ export async function connectSource(
       clientSoftwareVersion: '1',
     });
     if (maxVersionOf(versions, apiKey.Fetch) < minFetchVersion) {
-      throw new CommandError(`The source at ${servers} is older than Kafka 2.1, and cannot be mirrored`);
+      throw new CommandError(
+        `The source at ${servers} is older than Kafka 2.1, or like Azure Event Hubs lacks version ${minFetchVersion} of Fetch, and cannot be mirrored`,
+      );
     }
     const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
     if (clusterId === null)
@@ -89,6 +91,10 @@ export async function connectSource(
 /** Throws CommandError unless these properties reach the cluster that the mirror has copied so far. */
 export async function checkSameSource(client: Client, next: MirrorDefinition, properties: ClientProperties) {
   await using source = await connectSource(client, next.bootstrapServers, properties);
+  refuseOtherSource(source, next);
+}
+
+export function refuseOtherSource(source: SourceCluster, next: MirrorDefinition): void {
   if (source.clusterId === next.sourceClusterId) return;
   const found = `${next.bootstrapServers} is cluster ${source.clusterId}`;
   throw new CommandError(`${found}, but the source of the mirror is cluster ${next.sourceClusterId}`);

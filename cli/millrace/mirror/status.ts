@@ -1,9 +1,11 @@
 /** `millrace mirror status` */
 import type { Command } from 'commander';
 import type { SyncReport } from '../../../engine/protocol/mirror-report.ts';
+import { namesText } from '../../../operations/balance/explain.ts';
 import { countText } from '../../../operations/count-text.ts';
 import { mirrorProblems } from '../../../operations/mirror/problems.ts';
 import {
+  gapsIn,
   type Lag,
   type MirrorStatus,
   readMirrorStatus,
@@ -38,11 +40,17 @@ function show(status: MirrorStatus, report: MirrorOutput): void {
   const isRunning = definition.state === 'MIRRORING';
   const throttle = throttledRate === null ? '' : `, throttled to ${sizeText(throttledRate)}/s`;
   report.say(`Mirror ${name} from ${bootstrapServers}: ${state}${isRunning ? `, ${lagText(status)}${throttle}` : ''}`);
+  if (status.fencedTopics.length > 0)
+    report.say(
+      `Fenced at the source: ${namesText(status.fencedTopics)}. \`millrace mirror unfence ${name}\` removes the fence.`,
+    );
+  if (definition.startTimeMs) report.say(`Records are copied from ${timeText(definition.startTimeMs)} on.`);
   if (state === 'STOPPED' && topics.length === 0) {
     report.say(`No topic is read-only. \`millrace mirror delete ${name}\` removes the mirror and its credentials.`);
   }
   if (topics.length > 0) report.say('');
   report.table(topics.map(topicRow));
+  report.list(gapsIn(topics));
   if (!isRunning) return;
   report.say('');
   if (sync === null || sync.length === 0) report.say('The coordinator has not reported a sync yet.');

@@ -1,5 +1,6 @@
 import { type TopicRow, zeroUuid } from '../../base/brands.ts';
 import { limits } from '../../base/limits.ts';
+import { mirrorStateTopic } from '../../base/mirror.ts';
 import { internalTopics, isBrokersTopic } from '../../metadata/image/states.ts';
 import { topicNameProblem } from '../../metadata/topic-names.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -252,7 +253,8 @@ class TopicDescriber {
       errorCode: errorCode.NONE,
       name,
       topicId: topics.idOf(row),
-      isInternal: topics.isInternal(row),
+      // Brokers write the state of mirrors as clients, but subscriptions by pattern must not get it.
+      isInternal: topics.isInternal(row) || name === mirrorStateTopic,
       partitions:
         count <= limits.describedAtOnce
           ? this.partitions(row, 0, count, reachability)

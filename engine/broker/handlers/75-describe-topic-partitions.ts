@@ -1,5 +1,6 @@
 import { zeroUuid } from '../../base/brands.ts';
 import { limits } from '../../base/limits.ts';
+import { mirrorStateTopic } from '../../base/mirror.ts';
 import { partitionColumn } from '../../metadata/columns/layout.ts';
 import type { TopicDirectory } from '../../metadata/columns/topic-directory.ts';
 import { internalTopics } from '../../metadata/image/states.ts';
@@ -132,7 +133,7 @@ function describe(
       errorCode: errorCode.NONE,
       name,
       topicId: services.topics.idOf(row),
-      isInternal: services.topics.isInternal(row),
+      isInternal: services.topics.isInternal(row) || name === mirrorStateTopic,
       partitions,
       topicAuthorizedOperations: operationBits(context.access, 'Topic', name),
     });

@@ -1,5 +1,5 @@
 /** The private APIs of cluster mirroring (docs/decisions/0054). */
-import { mirrorsIn } from '../../base/mirror.ts';
+import { mirrorLevel, mirrorsIn } from '../../base/mirror.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { MirroredLog } from '../../protocol/generated/write-txn-markers-response.js';
 import { mirroredLogError } from '../../protocol/mirror-actions.ts';
@@ -35,9 +35,9 @@ export const handleDescribeMirrors: HandlerOf<'DescribeLogDirs'> = (_request, _c
     name,
     definition,
   }));
-  if (mirrors.length === 0) respond({ mirrors: { mirrors, reports: [] } });
-  else if (mirrorThread === undefined) respond({ mirrors: { mirrors, reports: null } });
-  else mirrorThread.reports((reports) => respond({ mirrors: { mirrors, reports } }));
+  if (mirrors.length === 0) respond({ mirrors: { mirrors, level: mirrorLevel, reports: [] } });
+  else if (mirrorThread === undefined) respond({ mirrors: { mirrors, level: mirrorLevel, reports: null } });
+  else mirrorThread.reports((reports) => respond({ mirrors: { mirrors, level: mirrorLevel, reports } }));
 };
 
 export const handlePreparePromotion: HandlerOf<'DescribeLogDirs'> = (request, _context, services, respond) => {

@@ -1,4 +1,5 @@
 import type { DirectoryId, NodeId, Offset, TopicId, Uuid } from '../../base/brands.ts';
+import { mirrorStateTopic } from '../../base/mirror.ts';
 import type { PartitionBlock } from './partition-block.ts';
 
 export interface TopicState {
@@ -104,5 +105,5 @@ export const noRetention: ReadonlyMap<string, string> = new Map([
 
 /** Whether brokers create the topic and keep their own state in it. */
 export function isBrokersTopic(name: string): boolean {
-  return internalTopics.has(name) || name === remoteMetadataTopic;
+  return name === mirrorStateTopic || internalTopics.has(name) || name === remoteMetadataTopic;
 }

@@ -1,4 +1,4 @@
-import { isMirrorConfig, mirrorNameKey } from '../../base/mirror.ts';
+import { isMirrorConfig, mirrorNameKey, sourceEpochKey } from '../../base/mirror.ts';
 import { configResourceType } from '../../metadata/config/codes.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import type { AlterReplicaLogDirsRequest } from '../../protocol/generated/alter-replica-log-dirs-request.js';
@@ -134,7 +134,7 @@ function alterError(access: Access, resource: AlteredResource) {
   if (code !== 0) return { errorCode: code, errorMessage: alterErrorMessage(code) };
   // Brokers create topics and ACLs for a mirror with their own permissions.
   const isOfMirror = ({ name, value }: ConfigEntry): boolean =>
-    isMirrorConfig(name) || (name === mirrorNameKey && Boolean(value));
+    isMirrorConfig(name) || ((name === mirrorNameKey || name === sourceEpochKey) && Boolean(value));
   if (configs.some(isOfMirror) && !access.allows('Alter', 'Cluster', clusterName)) {
     return { errorCode: clusterRefused, errorMessage: 'A mirror needs Alter on the cluster.' };
   }

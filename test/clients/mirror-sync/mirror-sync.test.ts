@@ -30,6 +30,7 @@ import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { acl } from '../../support/samples/acl-text.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
+import { MemoryMirrorStore } from '../../support/worlds/memory-mirror-store.ts';
 import { password, Site, writeRecords } from './sites.ts';
 import './zookeeper-sources.ts';
 
@@ -75,9 +76,17 @@ function register(gateway: Gateway, subject: string, schema: unknown, more = {})
   return registry(gateway, `/subjects/${subject}/versions`, 'POST', { schema: JSON.stringify(schema), ...more });
 }
 
+const waivedTopics: string[] = [];
+
 async function prepare(request: Partial<PromotionRequest> = {}): Promise<PromotionCheck> {
   const [node] = await west.client.admin.nodes();
-  return preparePromotion(west.client, node, { mirror: 'move', fencesProducers: false, quietMs: 0, ...request });
+  return preparePromotion(west.client, node, {
+    mirror: 'move',
+    fencesProducers: false,
+    quietMs: 0,
+    waived: { topics: waivedTopics, groups: [], logStarts: [] },
+    ...request,
+  });
 }
 
 /** Repeats the request until there are only blockers that match, or with null, none. */
@@ -106,7 +115,7 @@ test('topics get the IDs, partitions and retention of the source, and follow its
   await writeRecords(east.client, 'orders', 10);
   const schemas = `--schemas http://127.0.0.1:${eastGateway.ports[0]}`;
   const selection = '--topics order.*,_schemas --exclude-groups private --exclude-configs flush.ms';
-  await west.millrace.run(`mirror create move ${east.asSource} ${selection} --acls ${schemas}`);
+  await west.millrace.run(`mirror create move ${east.asSource} ${selection} --acls ${schemas}`, 1);
 
   const { id, partitions } = await west.client.admin.topic('orders');
   assert.deepEqual([id, partitions.length], [await idOf(east, 'orders'), 3]);
@@ -176,7 +185,7 @@ test('offsets follow within the log, except those of groups that are active or d
   await member.leave();
   await west.synced('move', 'groups');
   const offsets = await Promise.all(['billing', 'ahead', 'private'].map((group) => offsetsOf(west, group)));
-  assert.deepEqual(offsets, [['orders-0@4'], [], []]);
+  assert.deepEqual(offsets, [['orders-0@5'], [], []]);
 });
 
 test('the configs of groups follow, also before the group exists', async () => {
@@ -192,10 +201,12 @@ test('ACLs of mirrored resources are copied, and revoked again', async () => {
   const [revoked, kept] = ['allow User:app Write Topic ord…', 'allow User:app Read Group billing'];
   const unrelated = ['allow User:app Read Topic other', 'allow User:app Alter Cluster kafka-cluster'];
   await createAcls(east.client, [revoked, kept, ...unrelated].map(acl));
-  await until(() => hasAcl(west, revoked));
+  const narrowed = 'allow User:app Write Topic orders';
+  await until(() => hasAcl(west, narrowed));
+  assert.equal(await hasAcl(west, revoked), false);
   await deleteAcls(east.client, [acl(revoked)]);
   await becomes(
-    () => Promise.all([revoked, kept, ...unrelated].map((each) => hasAcl(west, each))),
+    () => Promise.all([narrowed, kept, ...unrelated].map((each) => hasAcl(west, each))),
     [false, true, false, false],
   );
 });
@@ -237,7 +248,7 @@ test('a conflict is fatal for a promotion, which then fences nothing', async () 
   await blockedBy(null);
 });
 
-test('a recreated topic keeps its configs and offsets and is fatal, while a deleted one is no blocker', async () => {
+test('a recreated topic keeps its configs and offsets and is fatal, while a deleted one must be waived', async () => {
   await writeRecords(east.client, 'order-notes', 3);
   await commit(east, 'readers', 'order-notes', 2);
   await becomes(() => offsetsOf(west, 'readers'), ['order-notes-0@2']);
@@ -249,11 +260,15 @@ test('a recreated topic keeps its configs and offsets and is fatal, while a dele
   assert.equal((await west.configs('topic', 'order-notes'))['retention.ms'], '604800000');
   assert.deepEqual(await offsetsOf(west, 'readers'), ['order-notes-0@2']);
   await east.client.admin.deleteTopic('order-notes');
+  await until(async () =>
+    /order-notes was deleted at the source/.test((await blockedBy(/order-notes/)).blockers.join()),
+  );
+  waivedTopics.push('order-notes');
   await blockedBy(null);
 });
 
 test('a promotion waits for quiet ends, transactions, pending offsets and members', async () => {
-  await blockedBy(/have not stood still for 600000 ms/, { quietMs: 600_000 });
+  await blockedBy(/have not stood still for (600000|1800000) ms/, { quietMs: 600_000 });
   const transaction = { transactionalId: 'app', ...(await openTransaction(east.client, 'app', 'orders')) };
   await blockedBy(/orders-0 has an open transaction at the source, since offset 15/);
   const toCoordinator = { coordinatorOf: { transaction: 'app' }, newestVersion: 3 };
@@ -282,7 +297,7 @@ test('the fence needs Alter at the source and is not copied, and a failback adop
   const fence = 'deny User:* Write Topic orders';
   assert.ok((await blockedBy(/refuses the ACLs that fence/, { fencesProducers: true })).isFatal);
   await createAcls(east.client, [acl('allow User:mirror Alter Cluster kafka-cluster')]);
-  await west.millrace.run('mirror promote move --fence --quiet-period 100ms');
+  await west.millrace.run('mirror promote move --waive-topics order-notes --fence --quiet-period 100ms');
   assert.deepEqual([await hasAcl(east, fence), await hasAcl(west, fence)], [true, false]);
   await writeRecords(west.client, 'orders', 2);
 
@@ -299,7 +314,14 @@ test('the fence needs Alter at the source and is not copied, and a failback adop
 test('another cluster is fatal and logged once, and closing does not wait for a source that hangs', async (t) => {
   const { mirrors } = await describeMirrors(east.client, (await east.client.admin.nodes())[0]);
   const logger = new MemoryLogger();
-  const options = { ...mirrors.find(({ name }) => name === 'back')!, properties: {}, topics: () => new Map(), logger };
+  const options = {
+    ...mirrors.find(({ name }) => name === 'back')!,
+    properties: {},
+    topics: () => new Map(),
+    logger,
+    store: new MemoryMirrorStore(),
+    defaultReplicationFactor: 1,
+  };
   const request = { mirror: 'back', fencesProducers: true, quietMs: 0 };
   const misdirected = new MirrorSync({ ...options, source: east.client, local: east.client });
   for (let round = 0; round < 2; round++) {

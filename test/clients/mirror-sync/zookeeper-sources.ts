@@ -60,12 +60,12 @@ for (const release of ['2.1', '3.9'] as const) {
     await using reader = source.reader({ group: 'g', topics: ['orders'], autoCommitMs: null });
     await reader.read();
     assert.match(
-      await west.millrace.run('mirror promote old --quiet-period 0s --timeout 2s', 1),
+      await west.millrace.run('mirror promote old --waive-topics notes --quiet-period 0s --timeout 2s', 1),
       /g still has members/,
     );
     await reader.close();
     await commit('orders', 9);
-    await west.millrace.run('mirror promote old --fence --quiet-period 100ms');
+    await west.millrace.run('mirror promote old --waive-topics notes --fence --quiet-period 100ms');
     assert.equal(await offsets(), '7,9');
   });
 }

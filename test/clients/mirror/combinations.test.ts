@@ -122,7 +122,9 @@ test('a group with members here keeps its configs, and a promotion says what it 
   await atEast.run('config group namesake --set consumer.session.timeout.ms=50000');
   const member = await ConsumerMember.join(local, { group: 'namesake', memberId: 'here', topics: ['shared'] });
   await atWest.run(`mirror create shared ${often} --topics shared`);
-  const printed = await promote('shared');
+  assert.match(await promote('shared', '--timeout 0s', 1), /offsets of group namesake are not copied/);
+  const printed = await promote('shared', '--waive-groups namesake');
+  assert.match(printed, /except for:\n +waived groups: namesake/);
   assert.match(
     printed,
     /^Skipped:\n.*offsets of group namesake are not copied.*\n.*configs of group namesake are not/m,
@@ -287,7 +289,7 @@ longTest(
     await restored.produce('saved', [{ value: 'b', partition: 0 }]);
     assert.deepEqual(await valuesIn(restored, 'saved', { committed: true }), ['a', 'b']);
     // The restored topic lacks what the source got later, so a new mirror must not take it for a promoted one.
-    await atRestored.run(`mirror create saved ${often} --topics saved`);
+    await atRestored.run(`mirror create saved ${often} --topics saved`, 1);
     assert.match(
       await atRestored.run('mirror promote saved --quiet-period 0s', 1),
       /this cluster has a topic of that name/,
@@ -317,7 +319,7 @@ longTest('overlapping mirrors of one source share its topics, and those of two s
   for (const topic of ['lap-both', 'lap-one', 'lap-two']) await filled(topic);
   const names = ['one', 'two'];
   await Promise.all(names.map((name) => atWest.run(`mirror create ${name} ${often} --topics lap-both,lap-${name}`)));
-  await atWest.run(`mirror create north --from ${north.address} --topics lap-both`);
+  await atWest.run(`mirror create north --from ${north.address} --topics lap-both`, 1);
   assert.match(await promote('north', '', 1), /copies another topic of that name/);
   await Promise.all(names.map((name) => promote(name)));
   for (const topic of ['lap-both', 'lap-one', 'lap-two']) {

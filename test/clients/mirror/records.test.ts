@@ -231,7 +231,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     assert.deepEqual(await valuesIn('later', { count: 4 }), ['now', 'soon', 'next', 'tomorrow']);
   });
 
-  test('reads a tiered source, refuses tiering here, and can be backed up and restored', async (t) => {
+  test('reads a tiered source, refuses tiering without a tier here, and can be backed up and restored', async (t) => {
     await source.admin.createTopic({ name: 'old', partitions: 1, configs: { ...tieredAtOnce, 'retention.ms': '-1' } });
     const topic = new TieredTopic(source, 'old', tier);
     await topic.write(50);

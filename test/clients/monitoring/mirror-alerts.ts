@@ -10,7 +10,7 @@ import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { phaseMinutes, replay } from './replay.ts';
 
 const gauge = (name: string, labels: string, value: number): string =>
-  `# TYPE millrace_mirror_${name} gauge\nmillrace_mirror_${name}{mirror="east",${labels}} ${value}\n`;
+  `# TYPE millrace_mirror_${name} gauge\nmillrace_mirror_${name}{mirror="east"${labels && `,${labels}`}} ${value}\n`;
 
 test('the alerts for mirrors fire while one lags, has a failed partition, or cannot copy offsets', async (t) => {
   if (findProgram('promtool') === null) return void skipForWant(t, 'promtool');
@@ -22,11 +22,13 @@ test('the alerts for mirrors fire while one lags, has a failed partition, or can
     { lag: 0, failed: 2, failing: 0, alerts: ['MillraceMirrorFailed'] },
     { lag: 0, failed: 0, failing: 0, alerts: [] },
     { lag: 0, failed: 0, failing: 1, alerts: ['MillraceMirrorFailed'] },
+    { lag: 0, failed: 0, failing: 0, incomplete: 1, alerts: ['MillraceMirrorFailed'] },
   ];
-  const phases = scenario.map(({ lag, failed, failing }) => ({
+  const phases = scenario.map(({ lag, failed, failing, incomplete = 0 }) => ({
     1: new Scrape(
       gauge('lag_seconds', 'topic="orders"', lag) +
         gauge('partitions', 'state="FAILED"', failed) +
+        gauge('incomplete_partitions', '', incomplete) +
         gauge('sync_failing', 'task="groups"', failing),
     ),
   }));

@@ -2,6 +2,7 @@
 import { NoResponse, refuseError } from '../../../client/errors.ts';
 import { readerId } from '../../../engine/base/fetch-reader.ts';
 import { type MirrorDefinition, mirrorsIn } from '../../../engine/base/mirror.ts';
+import type { MirrorStore } from '../../../engine/base/mirror-store.ts';
 import { mirroredTopicIn } from '../../../engine/coordinator/mirrored-topics.ts';
 import { configResourceType } from '../../../engine/metadata/config/codes.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
@@ -44,12 +45,14 @@ export class MirrorPart {
   readonly #cluster: Cluster;
   readonly #node: SimulatedNode;
   readonly #source: SourceCluster;
+  readonly #store: MirrorStore;
   readonly #clock: NodeClock;
   readonly #connections: ProcessConnections;
   #fetchers: MirrorFetchers | undefined;
   #version = 0;
 
-  constructor(cluster: Cluster, node: SimulatedNode, source: SourceCluster) {
+  constructor(cluster: Cluster, node: SimulatedNode, source: SourceCluster, store: MirrorStore) {
+    this.#store = store;
     this.#cluster = cluster;
     this.#node = node;
     this.#source = source;
@@ -80,7 +83,14 @@ export class MirrorPart {
   #start(definition: MirrorDefinition): MirrorFetchers {
     const clock = this.#clock;
     const logger = this.#cluster.world.logger(this.#node.id);
-    const environment = { source: this.#source.seenBy(clock), destination: this.#destination(), clock, logger };
+    const environment = {
+      source: this.#source.seenBy(clock),
+      destination: this.#destination(),
+      store: this.#store,
+      maxRequestBytes: 100 << 20,
+      clock,
+      logger,
+    };
     return new MirrorFetchers({ name: mirrorName, definition, followsLogStart: true, environment });
   }
 

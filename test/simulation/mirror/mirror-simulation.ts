@@ -17,6 +17,7 @@ import { failureRecoveries, type PartitionFailure } from '../../../engine/protoc
 import { emptyBytes } from '../../../engine/protocol/types.ts';
 import { randomUuid } from '../../../engine/protocol/uuid.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { MemoryMirrorStore } from '../../support/worlds/memory-mirror-store.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 import { drawSetup } from '../cluster/setup.ts';
@@ -76,6 +77,7 @@ export class MirrorSimulation {
   /** The source topic that each attempt to create the topic here was made for, by the attempt's `flush.ms`. */
   readonly #originals: SourceTopic[] = [];
   #model: MirrorModel | undefined;
+  readonly #progress = new MemoryMirrorStore();
   #isFailedOver = false;
 
   constructor(world: World, options: { readonly without?: ReadonlySet<number>; readonly withHandoffs?: boolean }) {
@@ -156,7 +158,7 @@ export class MirrorSimulation {
     this.cluster.look();
     for (const node of this.cluster.brokers) {
       if (node.data !== null && this.#parts.get(node)?.life !== node.life)
-        this.#parts.set(node, new MirrorPart(this.cluster, node, this.#source));
+        this.#parts.set(node, new MirrorPart(this.cluster, node, this.#source, this.#progress));
     }
     const image = this.cluster.leadersImage?.committed;
     const id = image?.topicByName(mirroredTopic)?.id;

@@ -3,7 +3,15 @@ import { InvalidArgumentError } from 'commander';
 import { mirrorNamePattern } from '../../../../engine/base/mirror.ts';
 import type { MirrorOptions } from '../../../../operations/mirror/definitions.ts';
 import { parseRate } from '../../commands/balance.ts';
-import { checkedPattern, defaultOptions, parseRefreshInterval, parseServers, spanText } from '../../mirror/options.ts';
+import {
+  checkedPattern,
+  defaultOptions,
+  parsePatterns,
+  parseRefreshInterval,
+  parseServers,
+  parseStartTime,
+  spanText,
+} from '../../mirror/options.ts';
 import { splitRegistryUrl } from '../../mirror/source.ts';
 import type { Declared } from '../declared.ts';
 import type { Field } from '../field.ts';
@@ -22,20 +30,25 @@ const fieldNames = {
   replicationFactor: 'replication-factor',
   refreshIntervalMs: 'refresh-interval',
   isReverse: 'reverse',
+  startTimeMs: 'start-time',
+  localRetentionBytes: 'local-retention',
 } as const satisfies Record<keyof MirrorOptions, string>;
 
 export function readMirror(mirror: Field, declared: Declared): void {
   if (!mirrorNamePattern.test(mirror.name)) mirror.refuse('must be a name of at most 64 letters, digits, - and _');
   const fields = mirror.only(...Object.values(fieldNames), 'source-config');
-  const patterns = (field: Field): string[] => field.list().map((each) => parsed(each, checkedPattern));
+  const patterns = (field: Field): string[] => field.list().flatMap((each) => parsed(each, parsePatterns));
+  // Unlike the name of a topic, that of a group can contain a comma, so the items of a list stay whole.
+  const groupPatterns = (field: Field): string[] =>
+    Array.isArray(field.value) ? field.list().map((each) => parsed(each, checkedPattern)) : patterns(field);
   const optional = <T>(field: Field, parse: (text: string) => T) => (field.isAbsent ? null : parsed(field, parse));
-  if (fields.topics.list().length === 0) fields.topics.refuse('is missing');
+  if (patterns(fields.topics).length === 0) fields.topics.refuse('is missing');
   const options: MirrorOptions = {
     bootstrapServers: parsed(fields.from, parseServers),
     topicsInclude: patterns(fields.topics),
     topicsExclude: patterns(fields['exclude-topics']),
-    groupsInclude: fields.groups.isAbsent ? defaultOptions.groupsInclude : patterns(fields.groups),
-    groupsExclude: patterns(fields['exclude-groups']),
+    groupsInclude: fields.groups.isAbsent ? defaultOptions.groupsInclude : groupPatterns(fields.groups),
+    groupsExclude: groupPatterns(fields['exclude-groups']),
     topicPropertiesExclude: patterns(fields['exclude-configs']),
     copiesAcls: fields.acls.isTrue(),
     schemaRegistryUrl: optional(fields.schemas, registryWithoutCredentials),
@@ -43,6 +56,8 @@ export function readMirror(mirror: Field, declared: Declared): void {
     replicationFactor: fields['replication-factor'].wholeNumber(1, 0x7fff) ?? null,
     refreshIntervalMs: optional(fields['refresh-interval'], parseRefreshInterval) ?? defaultOptions.refreshIntervalMs,
     isReverse: fields.reverse.isTrue(),
+    startTimeMs: optional(fields['start-time'], parseStartTime),
+    localRetentionBytes: optional(fields['local-retention'], parseRate),
   };
   const sourceConfig = fields['source-config'].isAbsent ? undefined : secretOf(fields['source-config']);
   declared.mirrors.declare(mirror.name, { options, sourceConfig }, mirror);
@@ -70,7 +85,12 @@ export function mirrorFields(options: MirrorOptions): Map<string, unknown> {
   const keys = Object.keys(fieldNames) as (keyof MirrorOptions)[];
   return new Map(
     keys
-      .filter((key) => JSON.stringify(options[key]) !== JSON.stringify(defaults[key]))
-      .map((key) => [fieldNames[key], key === 'refreshIntervalMs' ? spanText(options[key]) : options[key]]),
+      .filter((key) => JSON.stringify(options[key] ?? null) !== JSON.stringify(defaults[key]))
+      .map((key) => [fieldNames[key], fieldValue(options, key)]),
   );
+}
+
+function fieldValue(options: MirrorOptions, key: keyof MirrorOptions): unknown {
+  if (key === 'startTimeMs') return new Date(options[key]!).toISOString();
+  return key === 'refreshIntervalMs' ? spanText(options[key]) : options[key];
 }

@@ -8,7 +8,13 @@ import {
   resourceType,
 } from '../../../../client/describe-configs.ts';
 import { refuseError } from '../../../../client/errors.ts';
-import { isMirrorConfig, mirrorNameKey, mirrorStartKey, sourceTopicIdKey } from '../../../../engine/base/mirror.ts';
+import {
+  isMirrorConfig,
+  mirrorNameKey,
+  mirrorStartKey,
+  sourceEpochKey,
+  sourceTopicIdKey,
+} from '../../../../engine/base/mirror.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import type { DescribeConfigsResourceResult as Setting } from '../../../../engine/protocol/generated/describe-configs-response.js';
 import { CommandError } from '../../../kit/command-error.ts';
@@ -141,7 +147,7 @@ function declarable(own: readonly Setting[]): Setting[] {
 }
 
 function isOfMirror(key: string): boolean {
-  return [mirrorNameKey, mirrorStartKey, sourceTopicIdKey].includes(key) || isMirrorConfig(key);
+  return [mirrorNameKey, mirrorStartKey, sourceTopicIdKey, sourceEpochKey].includes(key) || isMirrorConfig(key);
 }
 
 /** The steps that give the resources of `present` the wanted settings, and no others. */

@@ -18,7 +18,7 @@ import {
   removeMirror,
   setMirrorState,
 } from '../../../../operations/mirror/definitions.ts';
-import { startFailure, untilStarted } from '../../../../operations/mirror/first-run.ts';
+import { creationFailure, startFailure, untilStarted } from '../../../../operations/mirror/first-run.ts';
 import { mirrorProblems } from '../../../../operations/mirror/problems.ts';
 import { readMirrorStatus, skippedIn } from '../../../../operations/mirror/status.ts';
 import { CommandError } from '../../../kit/command-error.ts';
@@ -88,7 +88,7 @@ function creationStep(name: string, mirror: DeclaredMirror, planning: Planning):
   const execute = async (): Promise<void> => {
     const { definition, properties } = await prepare();
     await createMirror(client, name, definition, properties);
-    await awaitStart(name, planning);
+    await awaitStart(name, planning, creationFailure);
   };
   const details = Array.from(mirrorFields(options), ([key, value]) => `${key}: ${valueText(value)}`);
   return { changes: [{ action: 'add', kind: 'mirror', name, details }], check, execute };
@@ -117,11 +117,11 @@ function changeSteps(name: string, mirror: DeclaredMirror, current: MirrorDefini
   return [{ changes: [{ action: 'change', kind: 'mirror', name, details }], check, execute }];
 }
 
-async function awaitStart(name: string, { client, note }: Planning): Promise<void> {
+async function awaitStart(name: string, { client, note }: Planning, failureOf = startFailure): Promise<void> {
   const started = await untilStarted(client, name, startTimeoutMs);
   for (const { what, advice } of mirrorProblems(started.status)) note(`${what} ${advice}`);
   for (const skipped of skippedIn(started.status.sync)) note(skipped);
-  const failure = startFailure(started);
+  const failure = failureOf(started);
   if (failure !== null) throw new CommandError(failure);
 }
 

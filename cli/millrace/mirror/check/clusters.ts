@@ -1,12 +1,15 @@
 /** The versions of both clusters. */
 import { randomUUID } from 'node:crypto';
+import { describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
+import { isTrue } from '../../../../engine/metadata/config/types.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import type { ApiVersionsResponse } from '../../../../engine/protocol/generated/api-versions-response.js';
+import { configValue } from '../../../../mirror/sync/described-topics.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { checkNewMirror, firstDefinition } from '../../../../operations/mirror/definitions.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import { maxVersionOf } from '../source.ts';
-import { about, type DryRun, finding } from './findings.ts';
+import { about, type DryRun, factorOf, finding } from './findings.ts';
 
 /** Only brokers with ZooKeeper serve it. */
 const leaderAndIsrKey = 4;
@@ -52,7 +55,8 @@ export async function* checkSource({ source: { client, clusterId, versions } }: 
   }
 }
 
-export async function* checkDestination({ own, ownBrokers, source, options }: DryRun) {
+export async function* checkDestination(dryRun: DryRun) {
+  const { own, ownBrokers, source, options, topics } = dryRun;
   try {
     await checkNewMirror(own, randomUUID(), firstDefinition(options, source.clusterId));
     yield finding('ok', `The controller and ${countText(ownBrokers.length, 'broker')} support mirroring.`);
@@ -63,4 +67,16 @@ export async function* checkDestination({ own, ownBrokers, source, options }: Dr
   if ((options.replicationFactor ?? 0) > ownBrokers.length) {
     yield finding('blocker', `--replication-factor ${options.replicationFactor} needs more brokers.`);
   }
+  const [configs = []] = await describeConfigs(own, [{ type: resourceType.broker, name: String(ownBrokers[0]) }]);
+  if (options.localRetentionBytes && !isTrue(configValue(configs, 'remote.log.storage.system.enable') ?? undefined)) {
+    yield finding('blocker', '--local-retention needs tiered storage, which this cluster does not have.');
+  }
+  if (options.replicationFactor !== null) return;
+  const usual = Number(configValue(configs, 'default.replication.factor'));
+  const fragile = topics.filter((topic) => factorOf(topic, dryRun) < usual).map(({ name }) => name);
+  yield* about(
+    fragile,
+    'warning',
+    `Without --replication-factor, topics get fewer replicas than the default of ${usual}`,
+  );
 }

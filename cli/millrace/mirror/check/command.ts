@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { isError } from '../../../../client/ask-leaders.ts';
 import { KafkaError } from '../../../../client/errors.ts';
+import { mirrorLevel } from '../../../../engine/base/mirror.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { topicSelection } from '../../../../mirror/sync/selection.ts';
 import { countText } from '../../../../operations/count-text.ts';
@@ -37,7 +38,7 @@ export async function check(command: Command, context: Context): Promise<void> {
   const { options, properties } = await newMirrorOf(command, context);
   await context.withClient(command, async (own, { format }) => {
     await using source = await connectSource(own, options.bootstrapServers, properties);
-    const isSelected = topicSelection(options);
+    const isSelected = topicSelection({ ...options, level: mirrorLevel });
     const topics = (await source.client.admin.allTopics()).filter(({ name }) => isSelected(name));
     const dryRun = { own, ownBrokers: await own.admin.nodes(), source, options, properties, topics };
     const findings: (CheckFinding & { subject: string })[] = [];
@@ -53,6 +54,9 @@ export async function check(command: Command, context: Context): Promise<void> {
     const blockerCount = findings.filter(({ level }) => level === 'blocker').length;
     report.say('');
     report.say('Transactional IDs, delegation tokens, and broker configs are never copied.');
+    report.say(
+      'Producers must restart at the cutover: one that is redirected by DNS or a proxy can write a batch twice.',
+    );
     report.say(blockerCount === 0 ? 'No blocker was found.' : `Found ${countText(blockerCount, 'blocker')}.`);
     if (blockerCount > 0) context.status = 1;
   });

@@ -81,7 +81,12 @@ export async function* checkSize(dryRun: DryRun) {
   const roomBytes = disks.reduce((sum, disk) => sum + disk.roomBytes, 0);
   const need = `The topics have ${sizeText(totalBytes)}, and need ${sizeText(neededBytes)} here with their replicas`;
   if (!Number.isFinite(roomBytes)) yield finding('unknown', `${need}. The brokers do not report their free space.`);
-  else yield finding(neededBytes > roomBytes ? 'blocker' : 'ok', `${need}; ${sizeText(roomBytes)} are free.`);
+  else if (neededBytes > roomBytes && (dryRun.options.startTimeMs || dryRun.options.localRetentionBytes)) {
+    yield finding(
+      'warning',
+      `${need}; ${sizeText(roomBytes)} are free, so the start time or tiering must save the rest.`,
+    );
+  } else yield finding(neededBytes > roomBytes ? 'blocker' : 'ok', `${need}; ${sizeText(roomBytes)} are free.`);
   yield* checkTime(dryRun, measured.filter(({ bytes }) => bytes > 0).slice(0, sample.maxPartitions), totalBytes);
 }
 

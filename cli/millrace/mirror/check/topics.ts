@@ -18,6 +18,7 @@ import { planTopic, type TopicWithConfigs } from '../../../../mirror/sync/topic-
 import { countText } from '../../../../operations/count-text.ts';
 import { inPieces } from '../../../../operations/in-pieces.ts';
 import { definitionsIn, surveyBrokers } from '../../../../operations/mirror/brokers.ts';
+import { recordsAfterCutover } from '../../../../operations/mirror/cutover-offsets.ts';
 import { about, type CheckFinding, type DryRun, factorOf, finding, type Level, sourceFactorOf } from './findings.ts';
 
 type Remark = readonly [level: Level, text: string];
@@ -50,6 +51,7 @@ async function* checkEach(dryRun: DryRun, names: readonly string[]): AsyncIterab
     const isMirrored = (each: TopicWithConfigs | KafkaError) =>
       'configs' in each && configValue(each.configs, mirrorNameKey);
     const opposingMirrors = new Set(theirs.values().some(isMirrored) ? await mirrorsOfThisCluster(dryRun) : []);
+    const promoted: TopicWithConfigs[] = [];
     const remarksOn = (topic: TopicWithConfigs | KafkaError, local?: TopicWithConfigs | KafkaError): Remark[] => {
       if (topic instanceof KafkaError) return [['blocker', `The source refuses DescribeConfigs (${topic.text})`]];
       if (local instanceof KafkaError) return [['unknown', `This cluster refuses DescribeConfigs (${local.text})`]];
@@ -58,16 +60,28 @@ async function* checkEach(dryRun: DryRun, names: readonly string[]): AsyncIterab
         const text = plan.reason.replace(`Topic ${topic.name} is not`, 'Not').replace(/\.$/, '');
         return [[plan.action === 'skip' ? 'warning' : 'blocker', text]];
       }
+      if (plan.action === 'promoted') {
+        promoted.push(topic);
+        return [];
+      }
       const adoption: Remark[] = plan.action === 'adopt' ? [['warning', 'Existing topics become read-only']] : [];
       return [...adoption, ...configRemarks(dryRun, topic)];
     };
-    for (const [name, topic] of theirs) {
-      for (const [level, text] of remarksOn(topic, ours.get(name))) {
-        if (found.get(text)?.names.push(name) === undefined) found.set(text, { level, names: [name] });
-      }
-    }
+    const add = (name: string, [level, text]: Remark): void => {
+      if (found.get(text)?.names.push(name) === undefined) found.set(text, { level, names: [name] });
+    };
+    for (const [name, topic] of theirs) for (const remark of remarksOn(topic, ours.get(name))) add(name, remark);
+    const newer = await recordsAfterCutover(own, source.client, promoted);
+    for (const { name } of promoted) add(name, promotedRemark(newer.get(name)));
   }
   for (const [text, { level, names }] of found) yield finding(level, text, names.sort());
+}
+
+function promotedRemark(newer: string | Error | undefined): Remark {
+  const text = 'Not mirrored, because an earlier mirror has promoted it';
+  if (newer === undefined) return ['warning', text];
+  if (newer instanceof Error) return ['unknown', `${text}. The source may have newer records (${newer.message})`];
+  return ['blocker', `${text}, but the source has newer records. With --reverse, it is continued`];
 }
 
 /** Has no entry for a topic that does not exist. */
@@ -101,8 +115,11 @@ function configRemarks({ options }: DryRun, { configs }: TopicWithConfigs): Rema
       `${key} is not copied, because ${reason}`,
     ];
   });
-  if (isTrue(configValue(configs, 'remote.storage.enable') ?? undefined)) {
-    remarks.push(['warning', 'Tiered data stays on local disks until the cutover, and is missing from the size below']);
+  if (!options.localRetentionBytes && isTrue(configValue(configs, 'remote.storage.enable') ?? undefined)) {
+    remarks.push([
+      'warning',
+      'Tiered data stays on local disks without --local-retention, and is missing from the size below',
+    ]);
   }
   const deadLetterTopic = configValue(configs, 'errors.deadletterqueue.topic.name');
   if (deadLetterTopic !== null && !isSelected(deadLetterTopic)) {

@@ -7,6 +7,7 @@ millrace.delayed.delivery | BOOLEAN | false | | medium | cluster-wide | Whether 
 millrace.delayed.max.ms | LONG | 604800000 | [0,...,3153600000000] | medium | cluster-wide | The maximum delay that a record can request. Retention and compaction stop at the oldest pending record.
 millrace.delayed.max.records | INT | 1000000 | [0,...,10000000] | medium | cluster-wide | The maximum number of pending records per partition; more are rejected. Each uses up to 80 bytes of memory on every replica.
 millrace.mirror.name | STRING | | | low | cluster-wide | The mirror that copies the topic from another cluster. The topic is read-only until millrace mirror promote or failover removes it.
+millrace.mirror.source.leader.epoch | INT | -1 | [-1,...,1073741824] | low | cluster-wide | The highest leader epoch of the source's topic. A mirror sets it when the leader epochs here must rise above it.
 millrace.mirror.source.topic.id | STRING | | | low | cluster-wide | The ID of the topic that a mirror copies, or has copied, into this one. It is set by the mirror.
 millrace.mirror.start.ms | LONG | -1 | [-1,...] | low | cluster-wide | When a mirror created the topic. It is set by the mirror, which needs it to know its lag after a restart.
 millrace.remote.compacted | BOOLEAN | false | | medium | cluster-wide | Whether a compacted topic can be tiered. Tombstones are then retained, and remote segments are not compacted again. Apache Kafka brokers cannot serve such a topic.

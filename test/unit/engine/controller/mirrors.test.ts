@@ -5,6 +5,7 @@ import {
   definitionPrefix,
   type MirrorDefinition,
   mirrorNameKey,
+  sourceEpochKey,
   sourceTopicIdKey,
 } from '../../../../engine/base/mirror.ts';
 import { createTopics } from '../../../../engine/controller/apis/19-create-topics.ts';
@@ -162,5 +163,36 @@ test('only a reverse mirror adopts a topic, whose leader epochs then rise once',
   for (let attempt = 0; attempt < 2; attempt++) {
     assert.equal(controller.alterTopic({ [mirrorNameKey]: 'back' }), 'ok');
     assert.deepEqual(controller.epochs, [400_000, 400_000]);
+  }
+});
+
+test('a topic is mirrored, stopped, opened and resumed in that order only', () => {
+  const controller = new Controller();
+  controller.store({ level: 2 });
+  controller.createOrders({ [mirrorNameKey]: 'east' }, 200_000);
+  assert.match(controller.alterTopic({ 'retention.ms': '5' }), /copies retention.ms from its source/);
+  assert.equal(controller.alterTopic({ 'retention.ms': '5', [sourceTopicIdKey]: null }), 'ok');
+  assert.equal(controller.alterTopic({ 'min.insync.replicas': '2' }), 'ok');
+  assert.equal(controller.store({ version: 2, stoppedTopics: ['orders'] }), 'ok');
+  assert.match(controller.store({ version: 3 }), /only a newer command/);
+  const resumed = { version: 3, stoppedTopics: [], resumedTopics: ['orders'] };
+  assert.match(controller.store(resumed), /must be finished first/);
+  assert.equal(controller.alterTopic({ [mirrorNameKey]: null }), 'ok');
+  assert.notEqual(controller.alterTopic({ [mirrorNameKey]: 'east' }), 'ok');
+  assert.equal(controller.store(resumed), 'ok');
+  assert.equal(controller.alterTopic({ [mirrorNameKey]: 'east' }), 'ok');
+});
+
+test("leader epochs rise above the source's, and never fall", () => {
+  const controller = new Controller();
+  controller.createOrders({});
+  controller.store({ isReverse: true });
+  for (const [source, expected] of [
+    [600_000, 800_000],
+    [5, 800_000],
+    [1_000_000, 1_200_000],
+  ]) {
+    assert.equal(controller.alterTopic({ [mirrorNameKey]: 'east', [sourceEpochKey]: String(source) }), 'ok');
+    assert.deepEqual(controller.epochs, [expected, expected]);
   }
 });

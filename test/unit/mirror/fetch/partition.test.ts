@@ -73,3 +73,30 @@ test('a diverged partition stays failed until its log is truncated, and a delete
   partition.fail('deleted', '');
   assert.equal(partition.aligned(), true);
 });
+
+test('neither a timestamp in the future nor a raised retention hides missed tombstones', () => {
+  const compacted = (hours: number, nowMs: number) =>
+    partitionOf({ 'cleanup.policy': 'compact', 'delete.retention.ms': String(hours * hourMs) }, nowMs);
+  const first = compacted(1, hourMs);
+  first.described(0, 10, 9 * hourMs);
+  assert.equal(first.mayMissTombstones(hourMs + 1), true, 'without stored progress');
+  first.sourceResponded(0, 10, hourMs);
+  const afterPause = (untilMs: number): boolean => {
+    const next = compacted(100, untilMs);
+    next.restore(first.progress(hourMs));
+    next.described(0, 10, untilMs);
+    return next.mayMissTombstones(untilMs) || next.mayMissTombstones(untilMs + 5 * hourMs);
+  };
+  assert.deepEqual([afterPause(1.5 * hourMs), afterPause(3 * hourMs)], [false, true]);
+});
+
+test('illegal transitions are asserted', () => {
+  const partition = partitionOf();
+  partition.aligned();
+  assert.throws(() => partition.aligned(), /from MIRRORING to MIRRORING/);
+  assert.throws(() => partition.restore(partition.progress(0)), /restored after/);
+  partition.fail('compacted', '');
+  assert.throws(() => partition.aligned(), /may lack tombstones/);
+  partition.release();
+  assert.throws(() => partition.fail('deleted', ''), /released/);
+});

@@ -5,14 +5,21 @@ import { AclPlanner, type AclScope, concernsMirror } from '../../../../mirror/sy
 import { Findings } from '../../../../mirror/sync/findings.ts';
 import { acl } from '../../../support/samples/acl-text.ts';
 import fc from '../../../support/samples/fast-check.ts';
+import { MemoryMirrorStore } from '../../../support/worlds/memory-mirror-store.ts';
 
 const scope: AclScope = {
-  topics: { isSelected: (name) => name.startsWith('orders'), names: ['orders', 'orders-eu'] },
-  groups: { isSelected: (name) => name === 'billing', names: ['billing'] },
+  topics: {
+    isSelected: (name) => name.startsWith('orders'),
+    names: ['orders', 'orders-eu'],
+    outside: [],
+    prefixes: [''],
+  },
+  groups: { isSelected: (name) => name === 'billing', names: ['billing'], outside: [], prefixes: [''] },
 };
 
 const concerning = [
   'allow User:a Read Topic orders',
+  'deny User:* Write Topic orders',
   'deny User:a Write Topic orders',
   'allow User:a Write Topic orders-future',
   'allow User:a Read Topic or…',
@@ -26,10 +33,9 @@ const unrelated = [
   'allow User:a Read Group shipping',
   'allow User:a All Cluster kafka-cluster',
   'allow User:a Describe DelegationToken *',
-  'deny User:* Write Topic orders',
 ].map(acl);
 
-test("only ACLs of the mirror's resources concern it, and never the fence", () => {
+test("only ACLs of the mirror's resources concern it", () => {
   for (const each of concerning) assert.ok(concernsMirror(each, scope), aclKey(each));
   for (const each of unrelated) assert.ok(!concernsMirror(each, scope), aclKey(each));
   assert.ok(concernsMirror(acl('allow User:a Read Group *'), scope));
@@ -39,7 +45,7 @@ test("only ACLs of the mirror's resources concern it, and never the fence", () =
 test('ACLs that could lock out the brokers are neither created nor deleted', () => {
   const idempotent = acl('allow User:a IdempotentWrite Cluster kafka-cluster');
   const ofBrokers = acl('allow User:broker All Topic *');
-  const [planner, first, second] = [new AclPlanner(), new Findings(), new Findings()];
+  const [planner, first, second] = [new AclPlanner(new MemoryMirrorStore()), new Findings(), new Findings()];
   const source = [idempotent, acl('deny User:* Write Topic *'), ofBrokers];
   assert.deepEqual(planner.plan(source, [ofBrokers], scope, first), { create: [], remove: [] });
   assert.match(first.skipped.join('\n'), /IdempotentWrite.*lock out.*\n.*DENY Write for User:\* on Topic \*.*brokers/);
@@ -50,16 +56,16 @@ test('ACLs that could lock out the brokers are neither created nor deleted', () 
   ]);
 });
 
-test("over any history with failed runs, revoked ACLs go and an operator's own stay", () => {
+test("over any history with failed runs and new coordinators, revoked ACLs go and an operator's own stay", () => {
   const wildcard = acl('allow User:a Read Topic *');
   const own = acl('allow User:standby Read Topic orders');
   const step = fc.record({ source: fc.subarray([...concerning, wildcard, ...unrelated]), isApplied: fc.boolean() });
   fc.assert(
     fc.property(fc.array(step), (steps) => {
-      const planner = new AclPlanner();
+      const store = new MemoryMirrorStore();
       let local = [own];
       for (const { source, isApplied } of steps) {
-        const { create, remove } = planner.plan(source, local, scope, new Findings());
+        const { create, remove } = new AclPlanner(store).plan(source, local, scope, new Findings());
         assert.ok(create.every((each, at) => at === 0 || create[at - 1].permissionType <= each.permissionType));
         if (!isApplied) continue;
         local = [...local.filter((each) => !remove.includes(each)), ...create];
@@ -67,4 +73,37 @@ test("over any history with failed runs, revoked ACLs go and an operator's own s
       }
     }),
   );
+});
+
+function planned(source: readonly string[], own: AclScope) {
+  const findings = new Findings();
+  const { create } = new AclPlanner(new MemoryMirrorStore()).plan(source.map(acl), [], own, findings);
+  return { create, skipped: findings.skipped.join('\n') };
+}
+
+test("no ACL is created that applies to this cluster's own topics or their applications", () => {
+  const shared = { ...scope, topics: { ...scope.topics, outside: ['orders-own', 'payroll'], prefixes: ['orders'] } };
+  const narrowed = ['orders', 'orders-eu'].map((name) => acl(`allow User:a Read Topic ${name}`));
+  for (const name of ['*', 'or…', 'orders…'])
+    assert.deepEqual(planned([`allow User:a Read Topic ${name}`], shared).create, narrowed);
+  const whole = 'allow User:a Read Topic orders-e…';
+  const { create, skipped } = planned(
+    [whole, 'allow User:a Read Topic orders-own', 'allow User:a Read Group *', 'allow User:a Write TransactionalId *'],
+    shared,
+  );
+  assert.deepEqual(create, [whole, 'allow User:a Read Group billing'].map(acl));
+  assert.match(skipped, /Group \* is copied only for.*\n.*TransactionalId \* is not copied/);
+});
+
+test("an operator's DENY is copied, a fence is not, and what else is left out is listed", () => {
+  const [own, fence] = ['orders', 'orders-eu'].map((name) => `deny User:* Write Topic ${name}`);
+  const source = [
+    own,
+    fence,
+    'deny User:millrace-mirror-fence Write Topic orders-eu',
+    'allow User:a Create Cluster kafka-cluster',
+  ];
+  assert.deepEqual(planned(source, scope).create, [acl(own)]);
+  assert.match(planned(source, scope).skipped, /^The ACL ALLOW Create for User:a on Cluster [^\n]*$/);
+  assert.match(planned([own], { ...scope, mayHaveUnmarkedFences: true }).skipped, /may be the fence/);
 });

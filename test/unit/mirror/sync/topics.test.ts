@@ -2,14 +2,22 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configSource } from '../../../../client/describe-configs.ts';
 import type { TopicId } from '../../../../engine/base/brands.ts';
-import { mirrorNameKey, sourceTopicIdKey } from '../../../../engine/base/mirror.ts';
+import {
+  type MirrorDefinition,
+  mirrorNameKey,
+  mirrorStartKey,
+  mirrorStateTopic,
+  sourceTopicIdKey,
+} from '../../../../engine/base/mirror.ts';
+import { copiesConfig } from '../../../../engine/base/mirror-selection.ts';
 import { restoreKey } from '../../../../engine/base/restore.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { Findings } from '../../../../mirror/sync/findings.ts';
-import { copiesConfig, groupSelection, topicSelection } from '../../../../mirror/sync/selection.ts';
+import { groupSelection, topicSelection } from '../../../../mirror/sync/selection.ts';
 import { isOriginal } from '../../../../mirror/sync/source-topics.ts';
 import { configChanges, copiedConfigs } from '../../../../mirror/sync/topic-configs.ts';
 import { type PlanningMirror, planTopic, type TopicWithConfigs } from '../../../../mirror/sync/topic-plan.ts';
+import { AbsentTopics } from '../../../../mirror/sync/unfollowed-topics.ts';
 
 const described = (source: keyof typeof configSource, configs: Record<string, string>) =>
   Object.entries(configs).map(([name, value]) => ({ name, value, configSource: configSource[source] }));
@@ -44,7 +52,6 @@ test('some configs are never copied, and those of delayed topics always', () => 
   const never = [
     'unclean.leader.election.enable',
     'leader.replication.throttled.replicas',
-    'message.timestamp.after.max.ms',
     'remote.storage.enable',
     'local.retention.ms',
     'millrace.remote.compacted',
@@ -89,7 +96,13 @@ test('a topic is created, adopted or left out, by who has it', () => {
     [forward, topic('A'), topic('A', { [mirrorNameKey]: 'm' }), /^wait/],
     [forward, topic('A'), topic('A', { [mirrorNameKey]: 'other' }), /^skip.*mirror other/],
     [forward, topic('A'), topic('B', { [mirrorNameKey]: 'other', [sourceTopicIdKey]: 'B' }), /^refuse.*another topic/],
-    [forward, topic('A'), topic('B', { [sourceTopicIdKey]: 'A' }), /^skip.*promoted/],
+    [forward, topic('A'), topic('B', { [sourceTopicIdKey]: 'A' }), /^promoted/],
+    [reverse, topic('A'), topic('B', { [sourceTopicIdKey]: 'A' }), /^adopt/],
+    [{ ...reverse, stoppedTopics: ['orders'] }, topic('A'), topic('A', { [sourceTopicIdKey]: 'A' }), /^promoted/],
+    [{ ...forward, stoppedTopics: ['orders'] }, topic('A'), null, /^refuse.*deleted here/],
+    [{ ...forward, resumedTopics: ['orders'] }, topic('A'), topic('A', { [sourceTopicIdKey]: 'A' }), /^adopt/],
+    [{ ...forward, resumedTopics: ['orders'] }, topic('A'), topic('B'), /^refuse/],
+    [reverse, topic(null), topic('A', { [mirrorStartKey]: '5' }), /^adopt/],
     [forward, topic('A'), topic('B'), /^refuse.*Delete it/],
     [forward, topic('A'), topic('A'), /^refuse.*reverse mirror/],
     [reverse, topic('A'), topic('A'), /^adopt/],
@@ -104,7 +117,7 @@ test('a topic is created, adopted or left out, by who has it', () => {
   }
 });
 
-test('a deleted topic does not block a promotion, a hidden one does, and a recreated one is fatal', () => {
+test('a missing or hidden topic blocks a promotion, and a recreated one is fatal', () => {
   const outcome = (copiedId: string | null, source: TopicWithConfigs): string => {
     const configs = new Map(copiedId === null ? [] : [[sourceTopicIdKey, copiedId]]);
     const findings = new Findings();
@@ -117,7 +130,7 @@ test('a deleted topic does not block a promotion, a hidden one does, and a recre
   assert.equal(outcome('A', topic('B')), 'fatal');
   assert.equal(outcome(null, topic(null, {}, 2)), 'fatal');
   assert.equal(outcome('A', topic('A', {}, 2)), 'blocked');
-  assert.equal(outcome('A', { ...topic(null), errorCode: errorCode.UNKNOWN_TOPIC_OR_PARTITION }), 'skipped');
+  assert.equal(outcome('A', { ...topic(null), errorCode: errorCode.UNKNOWN_TOPIC_OR_PARTITION }), 'blocked');
   assert.equal(outcome('A', { ...topic(null), errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED }), 'blocked');
 });
 
@@ -127,4 +140,39 @@ test('findings have at most 100 sentences, and the fatal ones come first', () =>
   findings.refuse('Fatal.');
   assert.deepEqual([findings.skipped.length, findings.blockers.length], [100, 100]);
   assert.deepEqual([findings.blockers[0], findings.blockers[99]], ['Fatal.', 'There are 402 more.']);
+});
+
+test('topics that begin with __ need a pattern that does too, unless an earlier release created the mirror', () => {
+  const selected = (topicsInclude: string[], level?: number) =>
+    ['a', '__canary', '__own', mirrorStateTopic].filter(topicSelection({ topicsInclude, topicsExclude: [], level }));
+  assert.deepEqual(selected(['.*'], 2), ['a']);
+  assert.deepEqual(selected(['.*', '__o.*', '__m.*'], 2), ['a', '__own']);
+  assert.deepEqual(selected(['.*']), ['a', '__canary', '__own']);
+});
+
+test("the timestamp limits and the segment time are the source's, whatever its release", () => {
+  const [after, before, both] = ['after', 'before', 'difference'].map((word) => `message.timestamp.${word}.max.ms`);
+  const none = '9223372036854775807';
+  const copied = (defaults: Record<string, string>, own = {}) =>
+    Object.fromEntries(
+      copiedConfigs({ topicPropertiesExclude: [] }, [...described('default', defaults), ...described('topic', own)])
+        .configs,
+    );
+  assert.deepEqual(copied({ [both]: none }), { [after]: none });
+  assert.deepEqual(copied({ [before]: none }, { [both]: '5', [after]: '7' }), { [before]: '5', [after]: '7' });
+  assert.deepEqual(copied({ [before]: none, [after]: '3600000' }), {});
+  assert.deepEqual(copied({ 'segment.ms': '7200000000' }), { 'segment.ms': '7200000000' });
+});
+
+test('a topic counts as deleted only when its absence lasts, and an empty list proves nothing at first', () => {
+  const absent = new AbsentTopics({ refreshIntervalMs: 10_000 } as MirrorDefinition);
+  const at = (nowMs: number, names: string[], listedCount: number) => {
+    const findings = new Findings();
+    absent.report(names, listedCount, nowMs, findings);
+    return findings.isFatal ? 'deleted' : findings.isBlocked ? 'waits' : 'passes';
+  };
+  assert.deepEqual(
+    [at(0, ['a'], 0), at(1000, [], 1), at(40_000, [], 0), at(41_000, ['a'], 0), at(71_000, ['a'], 0)],
+    ['waits', 'passes', 'waits', 'waits', 'deleted'],
+  );
 });

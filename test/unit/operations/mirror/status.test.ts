@@ -55,12 +55,12 @@ test('the latest definition counts, and reports of an earlier one do not', () =>
   assert.equal(localBlockers(status).isFatal, true);
 });
 
-test('every failure but a deleted topic prevents a promotion', () => {
+test('every failure prevents a promotion', () => {
   const diverged = statusOf(broker(1), failing('diverged'));
   assert.equal(diverged.state, 'FAILED');
   assert.match(mirrorProblems(diverged)[0]!.advice, /millrace mirror recover old/);
   assert.equal(localBlockers(diverged).isFatal, true);
-  assert.deepEqual(localBlockers(statusOf(broker(1), failing('deleted'))).blockers, []);
+  assert.match(localBlockers(statusOf(broker(1), failing('deleted'))).blockers.join(), /--waive-topics/);
 });
 
 test('a failure that did not fit into the report prevents a promotion too', () => {
@@ -81,4 +81,12 @@ test('producers are not fenced while the mirror lags far or aligns', () => {
   assert.deepEqual(fenceBlockers(statusOf(broker(1), broker(2))), []);
   assert.match(fenceBlockers(statusOf(broker(1), broker(2, { lagSeconds: 60 }))).join(), /below 10 s.*in orders/);
   assert.match(fenceBlockers(statusOf(broker(1), broker(2, { mirroring: 0, aligning: 1 }))).join(), /LOG_ALIGNMENT/);
+});
+
+test('a lag that was never measured is unknown', () => {
+  const { lagRecords, lagSeconds, topics } = statusOf(
+    broker(1),
+    broker(2, { mirroring: 0, aligning: 1, unmeasured: 1 }),
+  );
+  assert.deepEqual([lagRecords, lagSeconds, topics[0].unmeasured], [null, null, 1]);
 });

@@ -8,15 +8,20 @@ import { setShareGroupOffsets, shareGroupOffsets } from '../../client/share-grou
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
-import type { PartitionPosition } from './offset-plan.ts';
 
 /** Later versions name topics by their IDs. */
 const lastFetchWithNames = 9;
 
+/** A committed offset, or the start offset of a share group. */
+export interface PartitionPosition extends TopicPartition {
+  readonly offset: number;
+  readonly metadata: string;
+}
+
 export interface FetchedPositions {
   readonly positions: readonly PartitionPosition[];
-  /** An open transaction has offsets, and `positions` has those from before it. */
-  readonly hasPendingOffsets: boolean;
+  /** An open transaction has offsets in these topics, and `positions` has those from before it. */
+  readonly pendingTopics: readonly string[];
 }
 
 type TopicFilter = (topic: string) => boolean;
@@ -37,12 +42,14 @@ export async function readPositions(
   isWanted: TopicFilter,
 ): Promise<FetchedPositions> {
   const { groupId } = group;
-  if (isShareGroup(group))
-    return { positions: await startOffsets(client, groupId, isWanted), hasPendingOffsets: false };
+  if (isShareGroup(group)) return { positions: await startOffsets(client, groupId, isWanted), pendingTopics: [] };
   const stable = await committedOffsets(client, groupId, isWanted, true);
-  if (stable !== null) return { positions: stable, hasPendingOffsets: false };
+  if (stable.pendingTopics.length === 0) return stable;
   // A busy or hanging transactional producer must not stop the copying.
-  return { positions: (await committedOffsets(client, groupId, isWanted, false)) ?? [], hasPendingOffsets: true };
+  return {
+    positions: (await committedOffsets(client, groupId, isWanted, false)).positions,
+    pendingTopics: stable.pendingTopics,
+  };
 }
 
 /** The source's leader epochs would make a consumer ignore this cluster's metadata, or suspect a truncation. */
@@ -74,22 +81,22 @@ export async function countFinished(
   }, 0);
 }
 
-/** Null if an offset is not stable. */
 async function committedOffsets(client: Client, group: string, isWanted: TopicFilter, requireStable: boolean) {
   const request = { groups: [{ groupId: group, topics: null }], requireStable };
   const options = { coordinatorOf: { group }, newestVersion: lastFetchWithNames };
   const [response] = (await client.call(apiKey.OffsetFetch, request, options)).groups;
   refuseError(response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `group ${group}`);
   const positions: PartitionPosition[] = [];
+  const pendingTopics: string[] = [];
   for (const { name: topic, partitions } of response!.topics.filter(({ name }) => isWanted(name))) {
     for (const { partitionIndex: partition, committedOffset, metadata, errorCode: code } of partitions) {
-      if (code === errorCode.UNSTABLE_OFFSET_COMMIT) return null;
-      refuseError(code, `partition ${topic}-${partition}`);
+      if (code === errorCode.UNSTABLE_OFFSET_COMMIT) pendingTopics.push(topic);
+      else refuseError(code, `partition ${topic}-${partition}`);
       if (committedOffset < 0n) continue;
       positions.push({ topic, partition, offset: Number(committedOffset), metadata: metadata ?? '' });
     }
   }
-  return positions;
+  return { positions, pendingTopics };
 }
 
 async function startOffsets(client: Client, group: string, isWanted: TopicFilter): Promise<PartitionPosition[]> {

@@ -1,0 +1,149 @@
+/** `millrace mirror verify`. It is a client of both clusters, and changes neither. */
+import type { Command } from 'commander';
+import { partitionName } from '../../../client/ask-leaders.ts';
+import type { KnownTopic } from '../../../client/cluster.ts';
+import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
+import { zeroUuid } from '../../../engine/base/brands.ts';
+import { mirrorNameKey } from '../../../engine/base/mirror.ts';
+import { anyOf } from '../../../engine/base/mirror-selection.ts';
+import { configValue } from '../../../mirror/sync/described-topics.ts';
+import { groupSelection, schemasTopic, topicSelection } from '../../../mirror/sync/selection.ts';
+import { requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
+import { namesText } from '../../../operations/balance/explain.ts';
+import { countText } from '../../../operations/count-text.ts';
+import { inPieces } from '../../../operations/in-pieces.ts';
+import { readMirrorStatus } from '../../../operations/mirror/status.ts';
+import { matchingTopics } from '../../../operations/mirror/stopping.ts';
+import { type Verification, verifyPartition } from '../../../operations/mirror/verify-logs.ts';
+import { verifyGroup } from '../../../operations/mirror/verify-offsets.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import type { Context } from '../context.ts';
+import { MirrorOutput, timeText } from './report.ts';
+import { connectSource, readSourceProperties, refuseOtherSource } from './source.ts';
+
+interface VerifyFlags {
+  readonly sourceConfig?: string;
+  readonly topics?: readonly string[];
+  readonly groups?: readonly string[];
+  readonly records: boolean;
+  readonly timeout?: number;
+}
+
+interface Difference {
+  readonly topic: string;
+  readonly partition?: number;
+  readonly offset?: number;
+  readonly group?: string;
+  readonly message: string;
+}
+
+interface Totals {
+  partitionCount: number;
+  recordCount: number;
+  groupCount: number;
+  readonly groupsAhead: string[];
+}
+
+export async function verify(command: Command, context: Context): Promise<void> {
+  const report = new MirrorOutput(command, context);
+  const name = command.args[0]!;
+  const flags = command.opts<VerifyFlags>();
+  const properties = await readSourceProperties(flags.sourceConfig);
+  await context.withClient(command, async (local) => {
+    const { definition, topics: mirrored } = await readMirrorStatus(local, name);
+    await using source = await connectSource(local, definition.bootstrapServers, properties);
+    refuseOtherSource(source, definition);
+    const verification = { source: source.client, local, definition, timeoutMs: flags.timeout ?? 30_000 };
+    const theirs = new Map((await source.client.admin.allTopics()).map((topic) => [topic.name, topic]));
+    const listed = theirs.keys().filter((topic) => topic !== schemasTopic || definition.schemaRegistryUrl === null);
+    const selected = [...listed, ...mirrored.map(({ topic }) => topic)].filter(topicSelection(definition));
+    const topics = matchingTopics(name, flags.topics ?? ['.*'], selected);
+    const totals: Totals = { partitionCount: 0, recordCount: 0, groupCount: 0, groupsAhead: [] };
+    let difference: Difference | null = null;
+    for (const topic of flags.records ? topics : [])
+      difference ??= await compareTopic(verification, topic, theirs.get(topic), totals);
+    difference ??= await compareGroups(verification, flags.groups, new Set(topics), totals);
+    report.result({ name, ...totals, difference });
+    if (difference !== null) {
+      report.say(difference.message);
+      context.status = 1;
+      return;
+    }
+    const since = definition.startTimeMs ? ` from ${timeText(definition.startTimeMs)} on` : '';
+    if (flags.records)
+      report.say(
+        `Both clusters have the same ${countText(totals.recordCount, 'committed record')}${since} in ${countText(totals.partitionCount, 'partition')}.`,
+      );
+    report.say(`The offsets of ${countText(totals.groupCount, 'group')} are here.`);
+    if (totals.groupsAhead.length > 0)
+      report.say(`These groups are further ahead here: ${namesText(totals.groupsAhead)}.`);
+  });
+}
+
+async function compareTopic(
+  verification: Verification,
+  topic: string,
+  theirs: KnownTopic | undefined,
+  totals: Totals,
+): Promise<Difference | null> {
+  const ours = await verification.local.admin.findTopic(topic);
+  if (theirs === undefined) return { topic, message: `The source does not list topic ${topic}.` };
+  if (ours === null) return { topic, message: `Topic ${topic} does not exist here.` };
+  const [configs = []] = await describeConfigs(verification.local, [{ type: resourceType.topic, name: topic }]);
+  const isReadOnly = configValue(configs, mirrorNameKey) !== null;
+  const [here, there] = [ours.partitions.length, theirs.partitions.length];
+  if (here < there || (isReadOnly && here > there))
+    return { topic, message: `Topic ${topic} has ${countText(here, 'partition')} here, but ${there} at the source.` };
+  const common = {
+    topic,
+    isReadOnly,
+    isCompacted: configValue(configs, 'cleanup.policy')?.includes('compact') === true,
+    hasSourceId: theirs.id !== zeroUuid,
+  };
+  for (const some of inPieces(theirs.partitions, requestsAtOnce)) {
+    const results = await Promise.all(
+      some.map(async ({ partition }) => ({
+        partition,
+        ...(await verifyPartition(verification, { ...common, partition })),
+      })),
+    );
+    for (const { partition, count, difference } of results) {
+      totals.partitionCount++;
+      totals.recordCount += count;
+      if (difference === null) continue;
+      const { offset, what } = difference;
+      return {
+        topic,
+        partition,
+        offset,
+        message: `Partition ${topic}-${partition} differs at offset ${offset}: ${what}.`,
+      };
+    }
+  }
+  return null;
+}
+
+async function compareGroups(
+  verification: Verification,
+  patterns: readonly string[] | undefined,
+  topics: ReadonlySet<string>,
+  totals: Totals,
+): Promise<Difference | null> {
+  const isWanted = patterns === undefined ? groupSelection(verification.definition) : anyOf(patterns);
+  const groups = (await verification.source.admin.groups()).filter(({ groupId }) => isWanted(groupId));
+  const compared: string[] = [];
+  for (const listed of groups.sort((a, b) => a.groupId.localeCompare(b.groupId, 'en'))) {
+    const [group, result] = [listed.groupId, await verifyGroup(verification, listed, topics)];
+    if (result === null) continue;
+    totals.groupCount = compared.push(group);
+    if (result.isAhead) totals.groupsAhead.push(group);
+    if (result.behind === null) continue;
+    const { topic, partition, offset, localOffset } = result.behind;
+    const message = `Group ${group} has offset ${offset} in ${partitionName(result.behind)} at the source, but ${localOffset ?? 'none'} here.`;
+    return { topic, partition, offset, group, message };
+  }
+  const unused = patterns?.find((pattern) => !compared.some(anyOf([pattern])));
+  if (unused !== undefined)
+    throw new CommandError(`No group that matches ${unused} has offsets in these topics at the source`);
+  return null;
+}

@@ -1,0 +1,28 @@
+/** What a promotion must prove. Pure. */
+import { anyOf, type Selection } from '../../engine/base/mirror-selection.ts';
+import type { PromotionRequest } from '../../engine/protocol/mirror-report.ts';
+import type { FindingSubject } from './findings.ts';
+
+export class PromotionScope {
+  readonly quietMs: number;
+  /** Whether the topic is promoted, with or without proof. */
+  readonly includes: Selection;
+  readonly waivedLogStarts: ReadonlySet<string>;
+  private readonly waivedTopics: ReadonlySet<string>;
+  private readonly waivedGroups: ReadonlySet<string>;
+
+  /** Throws PatternError. */
+  constructor({ quietMs, topics, waived }: PromotionRequest) {
+    this.quietMs = quietMs;
+    this.includes = topics === undefined ? () => true : anyOf(topics);
+    this.waivedLogStarts = new Set(waived?.logStarts);
+    this.waivedTopics = new Set(waived?.topics);
+    this.waivedGroups = new Set(waived?.groups);
+  }
+
+  /** What has no subject concerns every promotion. */
+  readonly needs = ({ topic, group }: FindingSubject): boolean => {
+    if (group !== undefined && this.waivedGroups.has(group)) return false;
+    return topic === undefined || (this.includes(topic) && !this.waivedTopics.has(topic));
+  };
+}

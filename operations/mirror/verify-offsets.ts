@@ -1,0 +1,44 @@
+/** Compares a group's offsets in both clusters, without the help of the mirror. */
+import { partitionName } from '../../client/ask-leaders.ts';
+import { KafkaError } from '../../client/errors.ts';
+import { backOff } from '../../client/with-retries.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
+import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
+import { type PartitionPosition, readPositions } from './group-positions.ts';
+import type { Verification } from './verify-logs.ts';
+
+export interface OffsetComparison {
+  /** The first of the source's offsets that the group has not reached here. */
+  readonly behind: (PartitionPosition & { readonly localOffset: number | null }) | null;
+  /** The group has continued here. */
+  readonly isAhead: boolean;
+}
+
+/** Null if the group has no offsets in these topics at the source. */
+export async function verifyGroup(
+  { source, local, timeoutMs }: Verification,
+  group: ListedGroup,
+  topics: ReadonlySet<string>,
+): Promise<OffsetComparison | null> {
+  const isWanted = (topic: string): boolean => topics.has(topic);
+  const { positions } = await readPositions(source, group, isWanted);
+  if (positions.length === 0) return null;
+  const ends = await source.admin.offsets(positions.map((each) => ({ ...each, at: 'latest' })));
+  const deadlineMs = performance.now() + timeoutMs;
+  for (let attempt = 0; ; attempt++) {
+    const found = await readPositions(local, group, isWanted).catch((error: unknown) => {
+      if (error instanceof KafkaError && error.code === errorCode.GROUP_ID_NOT_FOUND) return { positions: [] };
+      throw error;
+    });
+    const offsets = new Map(found.positions.map((each) => [partitionName(each), each.offset]));
+    const offsetOf = (position: PartitionPosition) => offsets.get(partitionName(position)) ?? null;
+    const behind = positions.find((each, index) => (offsetOf(each) ?? -1) < Math.min(each.offset, ends[index]!.offset));
+    if (behind === undefined) {
+      const latest = (await readPositions(source, group, isWanted)).positions;
+      return { behind: null, isAhead: latest.some((each) => (offsetOf(each) ?? -1) > each.offset) };
+    }
+    if (performance.now() >= deadlineMs)
+      return { behind: { ...behind, localOffset: offsetOf(behind) }, isAhead: false };
+    await backOff(attempt);
+  }
+}

@@ -1,0 +1,45 @@
+/** Random steps of an operator on two real clusters. `MILLRACE_MINUTES=20` continues with further seeds for that long. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { byLength } from '../../../support/nodes/run-length.ts';
+import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
+import { tieringProperties } from '../../../support/nodes/tiered-topic.ts';
+import { OperatedSite } from '../site.ts';
+import { Operator, stepWeights } from './operator.ts';
+
+const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
+const minutes = Number(process.env.MILLRACE_MINUTES ?? byLength(0, 3));
+const stepsPerSeed = 120;
+const properties = {
+  'num.io.threads': 2,
+  'millrace.shards.min': 2,
+  'millrace.shards.max': 2,
+  'millrace.partition.idle.ms': 500,
+};
+
+test('after any mirror command that exits with 0, an independent reader finds what it said', async (t) => {
+  const endMs = performance.now() + minutes * 60_000;
+  const counts = new Map<string, number>();
+  for (let seed = firstSeed; seed === firstSeed || performance.now() < endMs; seed++) {
+    t.diagnostic(`MILLRACE_SEED=${seed}`);
+    const start = (nodes: number) => OperatedSite.start({ ...properties, ...tieringProperties(tempDirFor(t)) }, nodes);
+    await using east = await start(1);
+    await using west = await start(seed % 2 === 0 ? 3 : 1);
+    const operator = new Operator(seed, east, west);
+    try {
+      await operator.run(stepsPerSeed, counts);
+    } catch (cause) {
+      throw new Error(`MILLRACE_SEED=${seed} failed after:\n${operator.history.slice(-30).join('\n')}`, { cause });
+    }
+  }
+  t.diagnostic(
+    Array.from(counts, ([step, count]) => `${step} ${count}`)
+      .sort()
+      .join(', '),
+  );
+  if (firstSeed === 1)
+    assert.deepEqual(
+      Object.keys(stepWeights).filter((step) => !counts.has(step)),
+      [],
+    );
+});

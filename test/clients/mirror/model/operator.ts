@@ -1,0 +1,316 @@
+/** The steps of an operator and of applications. The model predicts each exit code, so refusing everything fails too. */
+import assert from 'node:assert/strict';
+import { tieredAtOnce } from '../../../support/nodes/tiered-topic.ts';
+import { until } from '../../../support/nodes/until.ts';
+import { pick, pickWeighted, SeededRandom } from '../../../support/samples/seeded-random.ts';
+import type { OperatedSite } from '../site.ts';
+import { groups, Ledger } from './ledger.ts';
+
+export const stepWeights = {
+  write: 14,
+  writeAtSource: 4,
+  consume: 12,
+  deleteRecords: 2,
+  addTopic: 2,
+  moveConsumer: 4,
+  alter: 3,
+  pause: 3,
+  resume: 12,
+  restartSource: 2,
+  restartDestination: 3,
+  status: 3,
+  verify: 3,
+  promoteSome: 5,
+  failOverSome: 3,
+  goBack: 6,
+  promote: 4,
+  failOver: 2,
+  reverse: 20,
+  startAgain: 12,
+};
+
+type Step = keyof typeof stepWeights;
+
+const topicConfigs = [{}, { 'cleanup.policy': 'compact' }, { ...tieredAtOnce, 'retention.ms': -1 }, {}, {}];
+
+/** Each step returns false if it is not possible at present. */
+export class Operator implements Record<Step, () => Promise<unknown>> {
+  readonly history: string[] = [];
+  private readonly random: SeededRandom;
+  private readonly ledgers: Ledger[] = [];
+  private readonly movedGroups = new Set<string>();
+  private source: OperatedSite;
+  private destination: OperatedSite;
+  private state: 'MIRRORING' | 'PAUSED' | 'STOPPED' = 'MIRRORING';
+  private valueCount = 0;
+
+  constructor(seed: number, source: OperatedSite, destination: OperatedSite) {
+    this.random = new SeededRandom(seed);
+    this.source = source;
+    this.destination = destination;
+  }
+
+  async run(stepCount: number, counts: Map<string, number>): Promise<void> {
+    for (let count = 0; count < 3; count++) await this.createTopic();
+    await this.create('');
+    for (let done = 0; done < stepCount; ) {
+      const step = pickWeighted(this.random, stepWeights);
+      this.history.push(step);
+      if ((await this[step]()) === false) this.history.pop();
+      else {
+        counts.set(step, (counts.get(step) ?? 0) + 1);
+        done++;
+        await Promise.all(this.ledgers.map((each) => each.assertNotRewound(this.destination)));
+      }
+    }
+  }
+
+  async write() {
+    for (const ledger of this.someTopic())
+      await this.append(ledger, ledger.own ? this.destination : this.source, ledger.own ?? ledger.source);
+  }
+
+  /** After a cutover, this is a producer that was forgotten. */
+  async writeAtSource() {
+    const ledger = pick(this.random, this.ledgers);
+    await this.append(ledger, this.source, ledger.source);
+  }
+
+  async consume() {
+    const group = pick(this.random, groups);
+    for (const ledger of this.someTopic()) {
+      const { topic, partition } = ledger;
+      const site = ledger.own !== null || this.movedGroups.has(group) ? this.destination : this.source;
+      const end = (await site.client.admin.offsets([{ topic, partition, at: 'latest' }]))[0].offset;
+      const offset = Math.max(
+        await site.committed(group, topic, partition),
+        ledger.startOffset,
+        end - this.random.below(3),
+      );
+      await site.commit(group, topic, offset, partition);
+      if (site === this.destination) ledger.commits.set(group, offset);
+    }
+  }
+
+  async deleteRecords() {
+    const ledger = this.ledgers[this.random.below(2)];
+    const { topic, partition, source, startOffset } = ledger;
+    if (this.state !== 'MIRRORING' || ledger.own !== null || source.length === startOffset) return false;
+    await until(async () => (await this.destination.offset(topic, 'latest', partition)) === source.length);
+    await this.source.client.admin.deleteRecords([{ topic, partition, offset: ++ledger.startOffset }]);
+    return until(async () => (await this.destination.offset(topic, 'earliest', partition)) === ledger.startOffset);
+  }
+
+  async addTopic() {
+    if (this.state !== 'MIRRORING' || this.ledgers.length === 2 * topicConfigs.length) return false;
+    return this.destination.untilPrints(
+      'mirror status m --format json',
+      new RegExp(`"${await this.createTopic()}",\\s+"state": "MIRRORING"`),
+      Number(this.isStale),
+    );
+  }
+
+  async moveConsumer() {
+    const [group, mirrored] = [pick(this.random, groups), this.ledgers.filter(({ own }) => own === null)];
+    if (this.state !== 'MIRRORING' || this.movedGroups.has(group) || mirrored.length === 0) return false;
+    await this.source.commit(group, mirrored[0].topic, mirrored[0].source.length);
+    await this.command(`verify m --groups ${group} --no-records --topics ${topicsOf(mirrored)} --timeout 100s`);
+    for (const ledger of mirrored) await ledger.assertOffset(group, this.source, this.destination);
+    return this.movedGroups.add(group);
+  }
+
+  async alter() {
+    await this.command(`alter m ${pick(this.random, ['--no-throttle', '--throttle 1kB'])}`, this.state === 'STOPPED');
+  }
+
+  async pause() {
+    await this.command('pause m', this.state === 'STOPPED');
+    if (this.state !== 'STOPPED') this.state = 'PAUSED';
+  }
+
+  async resume() {
+    if (this.state !== 'PAUSED') return false;
+    this.state = 'MIRRORING';
+    return this.command('resume m');
+  }
+
+  restartSource() {
+    return this.restart(this.source);
+  }
+
+  restartDestination() {
+    return this.restart(this.destination);
+  }
+
+  async status() {
+    const isFailed = this.state === 'MIRRORING' && this.isStale;
+    await this.destination.untilPrints(
+      'mirror status m',
+      isFailed ? /the source has newer records/ : new RegExp(`: ${this.state}`),
+      Number(isFailed),
+    );
+    for (const { topic, partition } of this.ledgers.filter(({ own }) => own === null)) {
+      await assert.rejects(this.destination.write(topic, ['refused'], partition), /read-only/);
+    }
+  }
+
+  async verify() {
+    const some = this.someTopic();
+    const isOpen = some[0].own !== null;
+    if (!isOpen && this.state === 'PAUSED') return false;
+    const { printed, ended } = this.destination.begin(
+      `mirror verify m --topics ${topicsOf(some)} --timeout ${isOpen ? 0 : 100}s`,
+    );
+    const [status, stale] = [await ended, some.find(({ isStale }) => isStale)];
+    if (stale !== undefined) {
+      assert.ok(printed.text.includes(`${stale.topic}-${stale.partition} differs at offset`), printed.text);
+      return assert.equal(status, 1);
+    }
+    // A failover may have left offsets behind.
+    assert.ok(status === 0 || (isOpen && printed.text.startsWith('Group')), printed.text);
+    return Promise.all(some.map((each) => each.assertComplete(this.source, this.destination)));
+  }
+
+  async promoteSome() {
+    const some = this.someTopic();
+    return some[0].own === null && this.promoteThese(some, `--topics ${topicsOf(some)}`);
+  }
+
+  async promote() {
+    if (this.state === 'STOPPED') return false;
+    const stale = new Set(this.ledgers.filter(({ isStale }) => isStale).map(({ topic }) => topic));
+    if (stale.size > 0) await this.command('promote m --quiet-period 0s --timeout 100s', true);
+    await this.promoteThese(
+      this.ledgers.filter(({ topic }) => !stale.has(topic)),
+      stale.size > 0 ? `--waive-topics ${[...stale]}` : '',
+    );
+    if (this.state === 'MIRRORING') this.state = 'STOPPED';
+    return true;
+  }
+
+  async failOverSome() {
+    const some = this.someTopic();
+    return some[0].own === null && this.failOverThese(some, `--topics ${topicsOf(some)}`);
+  }
+
+  async failOver() {
+    if (this.state === 'STOPPED') return false;
+    this.state = 'STOPPED';
+    const lost = this.source.cluster.nodes.length === 1 ? this.source.cluster.nodes[0] : undefined;
+    await lost?.kill();
+    await this.failOverThese(
+      this.ledgers.filter(({ own }) => own === null),
+      '',
+    );
+    return lost?.start();
+  }
+
+  async goBack() {
+    const some = this.someTopic();
+    if (this.state !== 'MIRRORING' || some[0].own === null) return false;
+    return this.rejoin(some, () => this.command(`resume m --topics ${topicsOf(some)} --yes`));
+  }
+
+  async startAgain() {
+    if (this.state !== 'STOPPED') return false;
+    await this.command('delete m');
+    return this.rejoin(this.ledgers, () => this.create('--reverse'));
+  }
+
+  async reverse() {
+    if (this.state !== 'STOPPED') return false;
+    await this.command('delete m');
+    [this.source, this.destination] = [this.destination, this.source];
+    for (const ledger of this.ledgers) [ledger.source, ledger.own] = [ledger.own!, ledger.source];
+    return this.rejoin(this.ledgers, () => this.create('--reverse'));
+  }
+
+  private get isStale(): boolean {
+    return this.ledgers.some(({ isStale }) => isStale);
+  }
+
+  private command(words: string, fails = false): Promise<string> {
+    this.history.push(`  mirror ${words}`);
+    return this.destination.run(`mirror ${words}`, Number(fails));
+  }
+
+  private create(flags: string): Promise<string> {
+    this.state = 'MIRRORING';
+    return this.command(
+      `create m ${this.source.asSource} --topics t.* --replication-factor ${this.destination.cluster.nodes.length} ${flags}`,
+    );
+  }
+
+  private async createTopic(): Promise<string> {
+    const index = this.ledgers.length / 2;
+    await this.source.cluster.createTopics({
+      [`t${index}`]: { partitions: 2, configs: topicConfigs[index] as Record<string, string> },
+    });
+    this.ledgers.push(new Ledger(`t${index}`, 0), new Ledger(`t${index}`, 1));
+    return `t${index}`;
+  }
+
+  private someTopic(): Ledger[] {
+    const { topic } = pick(this.random, this.ledgers);
+    return this.ledgers.filter((each) => each.topic === topic);
+  }
+
+  private async append({ topic, partition }: Ledger, site: OperatedSite, log: string[]): Promise<void> {
+    const values = Array.from({ length: 1 + this.random.below(4) }, () => `v${this.valueCount++}`);
+    await site.write(topic, values, partition);
+    log.push(...values);
+  }
+
+  private async restart(site: OperatedSite): Promise<void> {
+    await site.restart(pick(this.random, ['stop', 'kill'] as const), this.random.below(site.cluster.nodes.length));
+    await until(async () =>
+      (await site.client.admin.allTopics()).every(({ partitions }) =>
+        partitions.every((each) => each.inSyncReplicas.length === each.replicas.length),
+      ),
+    );
+  }
+
+  private async promoteThese(ledgers: readonly Ledger[], flags: string): Promise<void> {
+    // The mirror lags when the promotion begins.
+    for (const ledger of ledgers) if (ledger.own === null) await this.append(ledger, this.source, ledger.source);
+    await this.command(`promote m --quiet-period 0s --timeout 100s ${flags}`, this.state === 'PAUSED');
+    for (const ledger of this.state === 'PAUSED' ? [] : ledgers) {
+      await ledger.assertComplete(this.source, this.destination);
+      ledger.own ??= [...ledger.source];
+    }
+  }
+
+  private async failOverThese(ledgers: readonly Ledger[], flags: string): Promise<void> {
+    await this.command(`failover m --yes ${flags}`);
+    for (const ledger of ledgers)
+      ledger.own = ledger.source.slice(0, await ledger.read(this.destination, ledger.source));
+  }
+
+  /** Exactly the records that only the destination has are truncated. */
+  private async rejoin(ledgers: readonly Ledger[], start: () => Promise<unknown>): Promise<void> {
+    const diverged = ledgers.filter((each) => each.own!.length > each.commonCount);
+    const expected = diverged.map(({ topic, partition, commonCount }) => ({
+      topic,
+      partition,
+      action: 'truncate',
+      recoveryOffset: commonCount,
+    }));
+    const ends = ledgers.map(({ commonCount }) => commonCount);
+    this.movedGroups.clear();
+    for (const ledger of ledgers) await ledger.rejoin(this.destination);
+    await start();
+    const printed = await this.command('recover m --yes --format json');
+    const found: typeof expected = JSON.parse(printed.slice(printed.indexOf('{'))).partitions;
+    assert.deepEqual(
+      found.map(({ topic, partition, action, recoveryOffset }) => ({ topic, partition, action, recoveryOffset })),
+      expected,
+    );
+    // A truncation into tiered storage copies the partition again.
+    for (const [at, { topic, partition }] of ledgers.entries())
+      await until(async () => (await this.destination.offset(topic, 'latest', partition)) >= ends[at]);
+  }
+}
+
+function topicsOf(ledgers: readonly Ledger[]): string {
+  return [...new Set(ledgers.map(({ topic }) => topic))].join();
+}

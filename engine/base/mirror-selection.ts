@@ -57,8 +57,18 @@ export function copiesConfig(definition: ConfigExclusions, key: string): boolean
 
 /** The same for shards and the controller. A mirror with an invalid pattern cannot start, so it controls no config. */
 export function controlsConfig(definition: ConfigExclusions | undefined, key: string): boolean {
+  return definition !== undefined && unlessInvalid(() => copiesConfig(definition, key));
+}
+
+/** Like `matchesTopics`, for commands that must also show and delete a mirror with an invalid pattern. */
+export function followsTopics(patterns: TopicPatterns): Selection {
+  let matches: Selection | undefined;
+  return (name) => unlessInvalid(() => (matches ??= matchesTopics(patterns))(name));
+}
+
+function unlessInvalid(test: () => boolean): boolean {
   try {
-    return definition !== undefined && copiesConfig(definition, key);
+    return test();
   } catch (error) {
     if (error instanceof PatternError || error instanceof PatternEffortError) return false;
     throw error;

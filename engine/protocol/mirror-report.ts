@@ -65,7 +65,7 @@ export interface SyncReport {
   readonly task: SyncTask;
   /** When its last successful run began; null if there was none since the mirror thread started. */
   readonly succeededAtMs: number | null;
-  /** The same for earlier coordinators, as far as they have stored it. */
+  /** Until then, the time that an earlier coordinator has stored. */
   readonly storedSuccessMs?: number | undefined;
   /** How many topics, groups, ACLs or schema versions are mirrored. */
   readonly count: number;

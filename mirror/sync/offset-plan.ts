@@ -83,8 +83,8 @@ export class CopiedOffsets {
     const { write = [], kept = [] } = Object.groupBy(wanted, (position) => {
       const [here, last] = [localByName.get(partitionName(position)), this.table.get(keyOf(group, position))];
       const hasChanged = last?.value !== textOf(position);
-      if (here === undefined) return hasChanged || rule === 'differences' ? 'write' : 'done';
-      if (textOf(here) === textOf(position)) return rule === 'renewal' ? 'write' : 'done';
+      if (here === undefined) return hasChanged || last?.isKept || rule === 'differences' ? 'write' : 'done';
+      if (textOf(here) === textOf(position) && !last?.isKept) return rule === 'renewal' ? 'write' : 'done';
       if (last?.value === textOf(here) && !last.isKept) return 'write';
       const mayAdvance = hasChanged || !allowsReplay || here.metadata === truncatedOffsetMetadata;
       return here.offset < position.offset && mayAdvance ? 'write' : 'kept';

@@ -1,4 +1,4 @@
-import { fields, number } from '../../engine/base/json-shapes.ts';
+import * as shape from '../../engine/base/json-shapes.ts';
 import type { MirrorTable } from '../../engine/base/mirror-store.ts';
 import { Semaphore } from '../../engine/base/semaphore.ts';
 import type { SyncReport, SyncTask } from '../../engine/protocol/mirror-report.ts';
@@ -15,24 +15,40 @@ export type TaskWork = (findings: Findings, kind: RunKind, scope?: PromotionScop
 
 const firstEarlyPauseMs = 100;
 
+interface LastSuccess {
+  readonly atMs: number;
+  readonly blockers: readonly string[];
+  readonly missingCount: number;
+}
+
+const lastSuccessShape = shape.fields<LastSuccess>({
+  atMs: shape.number,
+  blockers: shape.listOf(shape.text),
+  missingCount: shape.whole(0),
+});
+
 /** Runs one of the coordinator's tasks. Its runs never overlap, and do not wait for other tasks. */
 export class SyncRunner {
   private readonly context: SyncContext;
   private readonly work: TaskWork;
   private readonly turns = new Semaphore(() => 1);
   private last: SyncReport;
-  private readonly successes: MirrorTable<{ atMs: number }>;
+  private readonly successes: MirrorTable<LastSuccess>;
   private wasBlocked = true;
 
   constructor(context: SyncContext, task: SyncTask, work: TaskWork) {
     this.context = context;
     this.work = work;
-    this.successes = context.options.store.table('tasks', fields<{ atMs: number }>({ atMs: number }));
+    this.successes = context.options.store.table('tasks', lastSuccessShape);
     this.last = { task, succeededAtMs: null, count: 0, error: null, skipped: [] };
   }
 
+  /** What an earlier coordinator has found applies until a run succeeds here. */
   get report(): SyncReport {
-    return { ...this.last, storedSuccessMs: this.successes.get(this.last.task)?.atMs };
+    const stored = this.last.succeededAtMs === null ? this.successes.get(this.last.task) : undefined;
+    if (stored === undefined) return this.last;
+    const { atMs: storedSuccessMs, blockers, missingCount } = stored;
+    return { ...this.last, storedSuccessMs, skipped: blockers, blockers, missingCount };
   }
 
   /** Whether the last run would have allowed a promotion. */
@@ -79,7 +95,7 @@ export class SyncRunner {
     const added = skipped.filter((sentence) => !before.includes(sentence));
     if (added.length > 0) logger.info({ mirror, task, skipped: added }, 'a mirror task leaves something out');
     this.last = { task, succeededAtMs: startMs, count, missingCount, error: null, skipped, blockers };
-    this.successes.set(task, { atMs: startMs });
+    this.successes.set(task, { atMs: startMs, blockers, missingCount });
   }
 
   private failed(error: string): void {

@@ -1,7 +1,7 @@
 /** The status of mirrors, added up over all brokers. What no broker reports is unknown, never zero. */
 import type { Client } from '../../client/client.ts';
 import { isTopicStopped, type MirrorDefinition, type MirrorState } from '../../engine/base/mirror.ts';
-import { matchesTopics } from '../../engine/base/mirror-selection.ts';
+import { followsTopics } from '../../engine/base/mirror-selection.ts';
 import type { MirroredTopicReport, PartitionFailure, SyncReport } from '../../engine/protocol/mirror-report.ts';
 import { countText } from '../count-text.ts';
 import { type BrokerMirrors, definitionIn, definitionsIn, reportOf, surveyBrokers } from './brokers.ts';
@@ -85,7 +85,7 @@ export function mirrorStatus(
     definition.state !== 'STOPPED' ? brokers.flatMap((broker) => reportOf(broker, name)?.topics ?? []) : [];
   const reports = Map.groupBy(reported, ({ topic }) => topic);
   const known = new Map(readOnly.map((topic) => [topic.name, topic]));
-  const isSelected = matchesTopics(definition);
+  const isSelected = followsTopics(definition);
   const isCopied = (topic: string): boolean => !isTopicStopped(definition, topic) && isSelected(topic);
   const topics = [...new Set([...known.keys(), ...reports.keys()])]
     .sort()

@@ -98,7 +98,8 @@ async function* examineMirrors(address: Address, broker: KnownBroker, protection
     for (const warning of warnings) yield { isGood: true, isWarning: true, ...warning } as const;
   } catch (error) {
     if (!(error instanceof KafkaError) && !(error instanceof NoResponse)) throw error;
-    yield good(`the mirrors cannot be examined (${error.message})`);
+    const what = `the mirrors cannot be examined (${error.message})`;
+    yield { isGood: true, isWarning: true, what, advice: 'Run `millrace mirror status`.' } as const;
   }
 }
 

@@ -46,7 +46,7 @@ function risksOf({ definition, topics, sync }: MirrorStatus): string[] {
   lines.push(...shortened(failed), ...shortened([...skippedIn(sync), ...gapsIn(topics)]));
   const late = topics.filter(({ startingLate }) => startingLate > 0).map(({ topic }) => topic);
   if (late.length > 0) lines.push(`The source's oldest records are missing in ${namesText(late)}.`);
-  if (sync?.find(({ task }) => task === 'topics')?.succeededAtMs === null)
+  if (!sync?.some((each) => each.task === 'topics' && (each.succeededAtMs ?? each.storedSuccessMs)))
     lines.push('It is unknown whether the source has selected topics that are not mirrored.');
   if (definition.groupsInclude.length === 0) return [...lines, 'Group offsets are not mirrored.'];
   const ofGroups = sync?.find(({ task }) => task === 'groups');

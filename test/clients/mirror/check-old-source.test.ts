@@ -62,7 +62,10 @@ test('what Kafka 2.1 cannot report is unknown, not absent', async () => {
 
 test('an older source is refused, and so is a cluster without mirroring as the destination', async () => {
   await using old = await oldBroker(8);
-  assert.match(await millrace.run(`mirror create old --from ${old.bootstrap} --topics .*`, 1), /older than Kafka 2\.1/);
+  assert.match(
+    await millrace.run(`mirror create old --from ${old.bootstrap} --topics .*`, 1),
+    /older than Kafka 2\.1, or like Azure Event Hubs/,
+  );
   const printed = await new MillraceHere(old.bootstrap).run(
     `mirror create new --from ${target.address} --topics .*`,
     1,

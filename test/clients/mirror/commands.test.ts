@@ -135,6 +135,7 @@ test('check reports topics that exist here and missing ACL support, and changes 
   assert.match(printed, /^blocker +topics +Not mirrored, because this cluster has a topic of that name.*: both$/m);
   assert.match(printed, /^warning +topics +Patterns that select no topic: typo$/m);
   assert.match(printed, /^warning +acls +The source has no authorizer/m);
+  assert.match(printed, /^warning +destination +.*fewer replicas than the default of 3: both, large$/m);
   assert.match(printed, /^ok +size +The topics have 2 MB, and need 2 MB here/m);
   assert.match(printed, /^ok +size +The first copy takes about .*short sample/m);
   assert.equal(await own.admin.findTopic('large'), null);

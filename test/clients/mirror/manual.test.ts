@@ -119,20 +119,27 @@ test('docs/migrate.md', async (t) => {
   assert.match(await guide.type('mirror alter', 'consume'), /^a\nb\nc$/m);
   await assert.rejects(write(own, ['too early']));
 
+  assert.match(await guide.type('mirror verify'), /the same 3 committed records in 2 partitions/);
+  await commit(admin, 2);
+  await guide.type('--groups billing');
+  assert.deepEqual(await offsetsOf(own), [2]);
+  await commit(own, 3);
+  assert.match(await guide.type('promote old --topics'), /All records of orders and.*Made 1 topic writable/s);
+  await assert.rejects(write(shop, ['forgotten']), /AUTHORIZATION_FAILED/);
+  await guide.type('mirror unfence', 'mirror resume');
+  await untilAcls(8);
+
   await write(shop, ['d']);
-  await commit(admin, 4);
-  assert.match(await guide.type('mirror promote'), /offsets of 1 group are here.\nMade 1 topic writable/);
+  assert.match(await guide.type('mirror promote'), /offsets of 1 group are here.*Made 1 topic writable/s);
   await assert.rejects(write(shop, ['forgotten']), /AUTHORIZATION_FAILED/);
   await write(own, ['e']);
   assert.deepEqual(await valuesOf(target, 'orders'), ['0 a', '1 b', '2 c', '3 d', '4 e']);
-  assert.deepEqual(await offsetsOf(own), [4]);
+  assert.deepEqual(await offsetsOf(own), [3]);
   const acls = (await describeAcls(own))!;
   assert.ok(acls.some(({ principal }) => principal === 'User:shop'));
   assert.ok(acls.every(({ permissionType }) => permissionType === aclPermission.allow));
 
-  assert.match(await guide.type('group describe', 'mirror delete', 'kafka-acls'), /Deleted mirror old\./);
-  await untilAcls(8);
-  await write(shop, ['back at the source']);
+  assert.match(await guide.type('group describe', 'mirror delete'), /Deleted mirror old\./);
   assert.deepEqual(guide.lines, []);
 });
 
@@ -149,9 +156,11 @@ test('docs/operations/disaster-recovery.md', async () => {
   await commit(atPrimary, 1);
   assert.match(await guide.type('mirror create', 'mirror status'), /^orders +MIRRORING +3 /m);
 
-  await guide.type('topic create', 'mirror create drill', 'mirror failover drill', 'produce');
-  assert.deepEqual(await valuesOf(standby, 'drill-orders'), ['0 written on the standby']);
-  await guide.type('mirror delete drill', 'topic delete', 'topic delete');
+  await until(async () => (await endOf(atStandby)) === 2);
+  await guide.type('failover primary --topics', 'produce');
+  assert.equal((await standby.read('orders')).length, 3);
+  await guide.type('mirror resume', 'mirror recover');
+  assert.equal((await standby.read('orders')).length, 2);
   assert.equal((await readMirrorStatus(atStandby, 'primary')).state, 'MIRRORING');
 
   const { producerId } = await openTransaction(atPrimary, 'checkout', 'orders');

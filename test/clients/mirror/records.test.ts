@@ -6,7 +6,7 @@ import { alterConfigs } from '../../../client/alter-configs.ts';
 import { connect } from '../../../client/client.ts';
 import { resourceType } from '../../../client/describe-configs.ts';
 import { startBroker, startCluster } from '../../../embed/index.ts';
-import { mirrorNameKey } from '../../../engine/base/mirror.ts';
+import { mirrorNameKey, mirrorStateTopic } from '../../../engine/base/mirror.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
@@ -193,6 +193,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await untilEnd('paid', 8);
     const committed = async () => (await west.read('paid', { committed: true })).map(({ offset }) => offset);
     assert.deepEqual(await committed(), [0, 4]);
+    assert.match(await millrace.run('mirror verify paid'), /the same 2 committed records/);
 
     assert.match(await millrace.run('mirror failover paid --yes'), new RegExp(`paid.*${identity.producerId}`));
     await untilEnd('paid', 9);
@@ -227,6 +228,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await mirrored('later');
     await untilEnd('later', 5);
     assert.deepEqual(await valuesIn('later'), ['now', 'soon', 'next']);
+    await millrace.run('mirror verify later');
     await millrace.run('mirror promote later --quiet-period 0s');
     assert.deepEqual(await valuesIn('later', { count: 4 }), ['now', 'soon', 'next', 'tomorrow']);
   });
@@ -308,6 +310,12 @@ describe('a mirror', { concurrency: 3 }, () => {
     await untilFailed(local, 'table', 'table', 'compacted');
     const { leader } = (await local.admin.topic('table')).partitions[0];
     assert.equal((await storedBatches(local, { topic: 'table', partition: 0 }, leader))?.size, 1);
+    // The next leader could not find the failure again, because tombstones are now retained.
+    await new MillraceHere(east.address).run('config topic table --set delete.retention.ms=8640000000');
+    await until(async () => (await millrace.run('config topic table')).includes('8640000000'));
+    await until(async () => (await west.read(mirrorStateTopic)).some(({ value }) => value?.includes('"compacted"')));
+    await west.faults.moveLeader('table', 0);
+    await untilFailed(local, 'table', 'table', 'compacted');
     await millrace.run('mirror recover table --yes');
     const end = await offsetOf(source, 'table', 'latest');
     await until(async () => {

@@ -48,6 +48,7 @@ export async function followsTopics(migration: Migration): Promise<void> {
   await migration.mirrored('orders.new');
   await until(async () => (await retention()) === '86400002');
   assert.equal((await recordsIn(local, 'orders'))[0].offset, 5);
+  await migration.millrace.run('mirror verify orders');
   await migration.promote('orders');
 }
 
@@ -79,6 +80,7 @@ export async function keepsTransactions(migration: Migration): Promise<void> {
   assert.equal((await producer.end(identity, true, 3)).errorCode, 0);
   assert.equal(await promotion.ended, 0, promotion.printed.text);
   assert.deepEqual(await committed(3), [0, 4, 6]);
+  assert.match(await millrace.run('mirror verify paid'), /the same 3 committed records/);
 }
 
 export async function followsCompaction(migration: Migration): Promise<void> {
@@ -105,6 +107,7 @@ export async function followsCompaction(migration: Migration): Promise<void> {
   await writeUntilCompacted();
   await millrace.run('mirror resume table');
   await migration.promote('table');
+  await millrace.run('mirror verify table');
   const [theirs, ours] = await Promise.all([source, local].map((client) => recordsIn(client, 'table')));
   const inBoth = (own: typeof ours, other: typeof ours) =>
     own.filter(({ offset }) => other.some((each) => each.offset === offset));
@@ -148,6 +151,7 @@ export async function copiesOldFormats(migration: Migration): Promise<void> {
     await cluster.faults.moveLeader('formats', 0);
   }
   await migration.promote('formats');
+  await migration.millrace.run('mirror verify formats');
   const printed = await runKcat(['-b', cluster.address, '-Ceqt', 'formats']);
   assert.deepEqual(printed.stdout.trim().split('\n'), await valuesIn(source, 'formats'));
   assert.deepEqual(await recordsIn(local, 'formats'), await recordsIn(source, 'formats'));

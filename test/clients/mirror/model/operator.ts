@@ -6,11 +6,11 @@ import { pick, pickWeighted, SeededRandom } from '../../../support/samples/seede
 import type { OperatedSite } from '../site.ts';
 import { groups, Ledger } from './ledger.ts';
 
-export const stepWeights = {
+const stepWeights = {
   write: 14,
   writeAtSource: 4,
   consume: 12,
-  deleteRecords: 2,
+  deleteRecords: 6,
   addTopic: 2,
   moveConsumer: 4,
   alter: 3,
@@ -50,10 +50,12 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
     this.destination = destination;
   }
 
+  /** Continues until each kind of step is in `counts`. */
   async run(stepCount: number, counts: Map<string, number>): Promise<void> {
     for (let count = 0; count < 3; count++) await this.createTopic();
     await this.create('');
-    for (let done = 0; done < stepCount; ) {
+    await this.destination.run('config topic t2 --set remote.storage.enable=true --set local.retention.ms=1');
+    for (let done = 0; done < stepCount || counts.size < Object.keys(stepWeights).length; ) {
       const step = pickWeighted(this.random, stepWeights);
       this.history.push(step);
       if ((await this[step]()) === false) this.history.pop();

@@ -1,0 +1,162 @@
+/** A standby through restarts, drills and failbacks. Each test has a mirror and topics of its own. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { after, test } from 'node:test';
+import { mirrorStateTopic } from '../../../engine/base/mirror.ts';
+import { untilFailed } from '../../support/clients/mirrored-logs.ts';
+import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
+import { tempDirFor } from '../../support/nodes/temp-dir.ts';
+import { tieredAtOnce, tieringProperties } from '../../support/nodes/tiered-topic.ts';
+import { until } from '../../support/nodes/until.ts';
+import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
+import { OperatedSite } from './site.ts';
+
+const start = (more = {}) =>
+  OperatedSite.start({ ...tieringProperties(tempDirFor({ after })), 'log.cleaner.backoff.ms': 100, ...more });
+const [east, west] = await Promise.all([start(), start()]);
+after(() => Promise.all([east, west].map((site) => site[Symbol.asyncDispose]())));
+
+/** The mirror selects the topics that begin with its name. */
+const mirror = (name: string, flags = '', status = 0) =>
+  west.run(`mirror create ${name} ${east.asSource} --topics ${name}.* ${flags}`, status);
+const untilStored = (pattern: RegExp) =>
+  until(
+    async () =>
+      (await west.client.admin.findTopic(mirrorStateTopic)) !== null &&
+      (await west.cluster.read(mirrorStateTopic)).some(({ key, value }) => pattern.test(`${key} ${value}`)),
+    `${pattern} is stored`,
+  );
+
+async function failOver(site: OperatedSite, name: string): Promise<void> {
+  await site.run(`mirror failover ${name} --yes`);
+  await site.run(`mirror delete ${name}`);
+}
+
+test('a failure and the lag survive alter and a restart, even when the source is gone', async () => {
+  await using doomed = await start();
+  const configs = {
+    'cleanup.policy': 'compact',
+    'delete.retention.ms': 0,
+    'min.cleanable.dirty.ratio': 0,
+    'internal.segment.bytes': 100,
+  };
+  await doomed.fill('table', configs);
+  await Promise.all([doomed.fill('clash'), west.fill('clash')]);
+  await west.run(`mirror create table ${doomed.asSource} --topics table,clash`, 1);
+  await untilStored(/^table\/partitions.*"endOffset":3/);
+  await west.run('mirror pause table');
+  await doomed.cluster.produce('table', [{ key: 'a', value: null }]);
+  await until(async () => {
+    await doomed.write('table', 'z');
+    return (await doomed.cluster.read('table')).every(({ key }) => key !== 'a');
+  });
+  const lag = (await doomed.offset('table', 'latest')) - 3;
+  await doomed.run('config topic table --set delete.retention.ms=86400000');
+  await west.run('mirror resume table');
+  await untilFailed(west.client, 'table', 'table', 'compacted');
+  await west.untilPrints('config topic table', /delete.retention.ms +86400000/);
+  await west.run('mirror alter table --no-throttle');
+  assert.match(await west.promote('table', 1), /table-0 has failed/);
+  await untilStored(/^table\/partitions.*compacted/);
+  await doomed.cluster.nodes[0].kill();
+  await west.restart();
+  await untilFailed(west.client, 'table', 'table', 'compacted');
+  await west.untilPrints('mirror status table', /Topic clash is not mirrored/, 1);
+  const report = await west.run('mirror failover table --yes');
+  assert.match(
+    report,
+    new RegExp(`last known lag is ${lag} records.*table-0 failed at offset 3.*last copied at 20`, 's'),
+  );
+  assert.equal((await west.client.admin.topic(mirrorStateTopic)).isInternal, true);
+  await west.run('mirror delete table');
+  await untilStored(/^table\/partitions\/table-0 null/);
+});
+
+test('without its stored state, the lag of a standby is unknown', async () => {
+  await east.fill('lost');
+  await mirror('lost');
+  await untilStored(/^lost\/partitions.*"endOffset":3/);
+  await west.run('mirror pause lost');
+  await west.restart('stop');
+  await west.client.admin.deleteTopic(mirrorStateTopic);
+  await west.restart();
+  const report = await west.run('mirror failover lost --yes');
+  assert.match(report, /The lag of 1 partition is unknown/);
+  assert.doesNotMatch(report, /0 records/);
+});
+
+test('retention at the source fails neither a first copy nor an empty log, and the gap is reported', async () => {
+  await east.cluster.createTopics({ first: { partitions: 1 } });
+  for (let count = 0; count < 4; count++) await east.cluster.produce('first', [{ value: randomBytes(500_000) }]);
+  const purge = (offset: number) => east.client.admin.deleteRecords([{ topic: 'first', partition: 0, offset }]);
+  await mirror('first', '--throttle 1kB');
+  await west.untilEnd('first', 1);
+  await purge(3);
+  await west.run('mirror alter first --no-throttle');
+  await west.untilEnd('first', 4);
+  await purge(4);
+  await until(async () => (await west.offset('first', 'earliest')) === 4);
+  await west.run('mirror pause first');
+  await east.write('first', 'ab');
+  await purge(5);
+  await west.run('mirror resume first');
+  assert.match(await west.promote('first'), /The source deleted 3 offsets of topic first before/);
+  assert.equal(await west.text('first'), 'b');
+});
+
+test('a drill is undone, and a tiered topic fails back twice, with its offsets lowered', async () => {
+  await east.fill('drill', { ...tieredAtOnce, 'retention.ms': -1 });
+  await mirror('drill');
+  let expected = 'abc';
+  for (const value of 'de') {
+    await west.untilEnd('drill', expected.length);
+    await failOver(west, 'drill');
+    await west.write('drill', 'T');
+    assert.match(await mirror('drill', '--reverse'), /\(diverged\)/);
+    assert.match(
+      await west.run('mirror recover drill --yes'),
+      new RegExp(`Truncates the log to offset ${expected.length}`),
+    );
+    await failOver(west, 'drill');
+
+    await east.write('drill', 'XY');
+    await east.commit('only-east', 'drill', expected.length + 2);
+    await until(async () => (await east.offset('drill', 'earliest-local')) === expected.length + 2);
+    await west.write('drill', value);
+    await east.run(`mirror create drill ${west.asSource} --topics drill --reverse`);
+    await east.run('mirror recover drill --yes');
+    await east.promote('drill');
+    await east.run('mirror delete drill');
+    assert.equal(await east.committed('only-east', 'drill'), expected.length);
+    expected += value;
+    await until(async () => (await east.offset('drill', 'earliest-local')) === expected.length);
+    assert.equal(await east.text('drill'), expected);
+    await mirror('drill', '--reverse');
+  }
+});
+
+test("the registry of a returned primary has the standby's schemas after a failback", async () => {
+  await using atEast = await startGatewayBeside(east.cluster.address, new MemoryLogger());
+  const subjects = `http://127.0.0.1:${atEast.ports[0]}/subjects`;
+  const register = async ({ ports }: typeof atEast, type: string) => {
+    const request = {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ schema: `"${type}"` }),
+    };
+    const response = await fetch(`http://127.0.0.1:${ports[0]}/subjects/${type}/versions`, request);
+    assert.ok(response.ok, await response.clone().text());
+    return ((await response.json()) as { id: number }).id;
+  };
+  await register(atEast, 'string');
+  await mirror('registry', '--topics _schemas');
+  await west.untilEnd('_schemas', await east.offset('_schemas', 'latest'));
+  await failOver(west, 'registry');
+  await using atWest = await startGatewayBeside(west.cluster.address, new MemoryLogger());
+  assert.deepEqual([await register(atEast, 'int'), await register(atWest, 'long')], [2, 2]);
+  await east.run(`mirror create registry ${west.asSource} --topics _schemas --reverse`);
+  await east.run('mirror recover registry --yes');
+  await east.promote('registry');
+  await until(async () => (await (await fetch(subjects)).text()) === '["long","string"]');
+  assert.equal(await register(atEast, 'float'), 3);
+});

@@ -1,0 +1,55 @@
+/** A mirror that release 05d2930f has created, through a rolling upgrade of its cluster. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { repositoryRoot } from '../../../tools/source-files.ts';
+import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { TestCluster } from '../../support/nodes/cluster.ts';
+import { tempDirFor } from '../../support/nodes/temp-dir.ts';
+import { earlierRelease } from './apache/mixed.ts';
+import { OperatedSite } from './site.ts';
+
+test('a mirror of 05d2930f continues in a mixed cluster and after the upgrade, with the commands of both', async (t) => {
+  const released = earlierRelease(t, '05d2930f');
+  if (released === null) return;
+  const runReleased = async (line: string) =>
+    (await promisify(execFile)(process.execPath, [released, ...line.split(' ')])).stdout;
+  // This builds the release, which two nodes must not do at once.
+  await runReleased('mirror --help');
+  const [broker, controller] = [1, 2].map(() => join(tempDirFor(t), 'millrace.js'));
+  for (const link of [broker, controller]) symlinkSync(released, link);
+  await using east = await OperatedSite.start();
+  const cluster = await TestCluster.start(
+    [
+      { id: 1, roles: 'broker', program: broker },
+      { id: 2, roles: 'controller', program: controller },
+    ],
+    t,
+  );
+  const [millrace, server] = [new MillraceHere(cluster.bootstrap()), `--server ${cluster.bootstrap()}`];
+  await east.fill('orders');
+  await east.fill('__table', { 'cleanup.policy': 'compact' });
+  await east.commit('billing', 'orders', 1);
+  await runReleased(`mirror create old ${east.asSource} --topics .* ${server}`);
+
+  for (const [at, link] of [broker, controller].entries()) {
+    assert.match(await millrace.run('mirror promote old --topics orders', 1), /needs a newer release/);
+    await cluster.nodes[at].running.stop();
+    rmSync(link);
+    symlinkSync(join(repositoryRoot, 'bin/millrace.js'), link);
+    await cluster.nodes[at].start();
+    for (const topic of ['orders', '__table']) await east.write(topic, 'de'[at]);
+    await east.commit('billing', 'orders', 2 + at);
+    assert.match(
+      await millrace.run('mirror verify old --timeout 100s'),
+      new RegExp(`same ${8 + 2 * at} committed records.*1 group`, 's'),
+    );
+  }
+  await runReleased(`mirror alter old --no-throttle ${server}`);
+  await millrace.run('mirror promote old --topics orders --quiet-period 0s');
+  assert.match(await runReleased(`mirror promote old --quiet-period 0s ${server}`), /Made 1 topic writable/);
+  assert.equal(await millrace.run('consume __table'), 'a\nb\nc\nd\ne\n');
+});

@@ -1,4 +1,4 @@
-/** The topic with the state of all mirrors. Keys are `MIRROR/TABLE/KEY`, and values are JSON (docs/decisions/0058). */
+/** The topic with the state of all mirrors. Keys are `MIRROR/TABLE/KEY`, and values are JSON (docs/decisions/0054). */
 import type { Client } from '../client/client.ts';
 import { KafkaError, NoResponse } from '../client/errors.ts';
 import type { Logger } from '../engine/base/logger.ts';

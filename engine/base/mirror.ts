@@ -11,7 +11,7 @@ export const mirrorStartKey = 'millrace.mirror.start.ms';
 /** The source's highest leader epoch. When it changes, the controller raises the topic's epochs above it. */
 export const sourceEpochKey = 'millrace.mirror.source.leader.epoch';
 
-/** The compacted topic in which brokers store the progress and the failures of mirrors (docs/decisions/0058). */
+/** The compacted topic in which brokers store the progress and the failures of mirrors (docs/decisions/0054). */
 export const mirrorStateTopic = '__millrace_mirror_state';
 
 /** The metadata of a committed offset that was lowered because its records were truncated. */

@@ -15,7 +15,7 @@ import { emptyBytes } from '../../engine/protocol/types.ts';
 import { compareRecords, type RecordComparison, type RecordDifference } from './compare-records.ts';
 import { wantedStarts } from './log-starts.ts';
 
-export interface Verification {
+export interface MirrorVerification {
   readonly source: Client;
   readonly local: Client;
   readonly definition: MirrorDefinition;
@@ -45,7 +45,7 @@ const maxAttempts = 5;
 
 /** Retention and compaction continue at the source, so a comparison that they may have disturbed is repeated. */
 export async function verifyPartition(
-  verification: Verification,
+  verification: MirrorVerification,
   partition: VerifiedPartition,
 ): Promise<RecordComparison> {
   let earlierOffset = -1;
@@ -83,7 +83,7 @@ export async function verifyPartition(
 }
 
 async function commonRange(
-  { source, local, definition, timeoutMs }: Verification,
+  { source, local, definition, timeoutMs }: MirrorVerification,
   partition: VerifiedPartition,
 ): Promise<CommonRange | RecordDifference> {
   const offsetIn = async (client: Client, at: 'earliest' | 'latest', isolation?: IsolationLevel) =>

@@ -5,7 +5,7 @@ import { backOff } from '../../client/with-retries.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
 import { type PartitionPosition, readPositions } from './group-positions.ts';
-import type { Verification } from './verify-logs.ts';
+import type { MirrorVerification } from './verify-logs.ts';
 
 export interface OffsetComparison {
   /** The first of the source's offsets that the group has not reached here. */
@@ -16,7 +16,7 @@ export interface OffsetComparison {
 
 /** Null if the group has no offsets in these topics at the source. */
 export async function verifyGroup(
-  { source, local, timeoutMs }: Verification,
+  { source, local, timeoutMs }: MirrorVerification,
   group: ListedGroup,
   topics: ReadonlySet<string>,
 ): Promise<OffsetComparison | null> {

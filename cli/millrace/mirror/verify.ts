@@ -14,7 +14,7 @@ import { countText } from '../../../operations/count-text.ts';
 import { inPieces } from '../../../operations/in-pieces.ts';
 import { readMirrorStatus } from '../../../operations/mirror/status.ts';
 import { matchingTopics } from '../../../operations/mirror/stopping.ts';
-import { type Verification, verifyPartition } from '../../../operations/mirror/verify-logs.ts';
+import { type MirrorVerification, verifyPartition } from '../../../operations/mirror/verify-logs.ts';
 import { verifyGroup } from '../../../operations/mirror/verify-offsets.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Context } from '../context.ts';
@@ -81,7 +81,7 @@ export async function verify(command: Command, context: Context): Promise<void> 
 }
 
 async function compareTopic(
-  verification: Verification,
+  verification: MirrorVerification,
   topic: string,
   theirs: KnownTopic | undefined,
   totals: Totals,
@@ -124,7 +124,7 @@ async function compareTopic(
 }
 
 async function compareGroups(
-  verification: Verification,
+  verification: MirrorVerification,
   patterns: readonly string[] | undefined,
   topics: ReadonlySet<string>,
   totals: Totals,

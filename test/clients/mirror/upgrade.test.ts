@@ -24,7 +24,7 @@ test('a mirror of 05d2930f continues in a mixed cluster and after the upgrade, w
   await using east = await OperatedSite.start();
   const cluster = await TestCluster.start(
     [
-      { id: 1, roles: 'broker', program: broker },
+      { id: 1, roles: 'broker', program: broker, properties: { 'offsets.topic.replication.factor': '1' } },
       { id: 2, roles: 'controller', program: controller },
     ],
     t,

@@ -29,7 +29,7 @@ export class Findings {
   missingCount = 0;
   /** A run failed as a whole, which is one of the blockers. */
   hasFailed = false;
-  /** Something could not be copied in full, because its records are not here yet. */
+  /** Something could not be copied for a reason that may pass within moments, such as records that are on their way. */
   isEarly = false;
   private entries: Entry[] = [];
   private subject: FindingSubject = {};

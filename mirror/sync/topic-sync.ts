@@ -61,6 +61,7 @@ export async function syncTopics(
   for (const some of inPieces(followed, resourcesPerRequest)) await run.follow(some, own);
   run.reportUnsupportedConfigs();
   findings.missingCount = findings.failedTopics.intersection(new Set(added.map(({ name }) => name))).size;
+  findings.isEarly = findings.missingCount > 0;
   await untilKnown(context, run.partitionCounts);
   await checkPartitions(context, [...topics.values()], findings);
   if (context.definition.isReverse) await removeLocalFence(context, context.ownTopics());

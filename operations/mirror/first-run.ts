@@ -24,7 +24,9 @@ export async function untilStarted(client: Client, name: string, timeoutMs: numb
     const isSynced = definition.state !== 'MIRRORING' || hasSynced(status);
     const nowMs = performance.now();
     if (isSynced) deadlineMs = Math.min(deadlineMs, nowMs + alignmentTimeoutMs);
-    if (topics.every(({ errors }) => errors.length === 0)) errorFreeAtMs = nowMs;
+    // Not all brokers of the source can describe a topic that was created just now.
+    const isMissingTopics = definition.version === 1 && sum(sync ?? [], 'missingCount') > 0;
+    if (!isMissingTopics && topics.every(({ errors }) => errors.length === 0)) errorFreeAtMs = nowMs;
     const topicCount = sync?.find(({ task }) => task === 'topics')?.count ?? 0;
     const isAligned = topics.length >= topicCount && topics.every((each) => each.aligning + each.unknown === 0);
     const isSettled = isSynced && ((isAligned && errorFreeAtMs === nowMs) || nowMs - errorFreeAtMs > errorGraceMs);

@@ -1,5 +1,5 @@
 /** The configuration of a restored topic: the backup's, fitted to the cluster. Pure. */
-import { mirrorNameKey, mirrorStartKey, sourceTopicIdKey } from '../../../engine/base/mirror.ts';
+import { mirrorNameKey, mirrorStartKey, sourceEpochKey, sourceTopicIdKey } from '../../../engine/base/mirror.ts';
 import { restoreKey } from '../../../engine/base/restore.ts';
 import { isTrue } from '../../../engine/metadata/config/types.ts';
 import type { TopicEntry } from '../../../operations/backup/manifest.ts';
@@ -37,6 +37,7 @@ export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean,
     // Throttles name the brokers of a move that is over.
     if (key.endsWith('.throttled.replicas') || key === restoreKey || (!hasTier && isOfTier(key))) configs.delete(key);
   }
+  configs.delete(sourceEpochKey);
   if (configs.delete(mirrorNameKey)) {
     // With it, a later mirror of the same source would take the topic for a promoted one, which lacks nothing.
     configs.delete(sourceTopicIdKey);

@@ -61,7 +61,8 @@ export async function continuesFromCopiedOffsets(migration: Migration, java: Jav
   await migration.mirror('events', '--topics events --acls');
   assert.match(await migration.promote('events', '--fence'), /offsets of 3 groups/);
   const aclsOf = async (client: typeof local) => (await describeAcls(client))!.map(aclKey).sort();
-  assert.deepEqual(await aclsOf(source), [reading, acl('deny User:* Write Topic events')].map(aclKey).sort());
+  const fence = ['*', 'millrace-mirror-fence'].map((user) => acl(`deny User:${user} Write Topic events`));
+  assert.deepEqual(await aclsOf(source), [reading, ...fence].map(aclKey).sort());
   assert.deepEqual(await aclsOf(local), [aclKey(reading)]);
   await cluster.produce('events', ['e']);
   const after = await Promise.all([

@@ -307,9 +307,12 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
       found.map(({ topic, partition, action, recoveryOffset }) => ({ topic, partition, action, recoveryOffset })),
       expected,
     );
-    // A truncation into tiered storage copies the partition again.
-    for (const [at, { topic, partition }] of ledgers.entries())
+    // A truncation into tiered storage copies the partition again, and meanwhile copied offsets are clamped to it.
+    for (const [at, { topic, partition, commits }] of ledgers.entries()) {
       await until(async () => (await this.destination.offset(topic, 'latest', partition)) >= ends[at]);
+      for (const [group, offset] of commits)
+        await until(async () => (await this.destination.committed(group, topic, partition)) >= offset);
+    }
   }
 }
 

@@ -87,7 +87,7 @@ export class LogCleaner {
   }
 
   get isBusy(): boolean {
-    return this.isChecking || this.cleaning.size > 0;
+    return this.isChecking || this.cleaning.size + this.due.length > 0;
   }
 
   tick(): void {

@@ -3,8 +3,11 @@ import { test } from 'node:test';
 import { assertSeedsHold } from './assert-seeds-hold.ts';
 import { describeFailure, range, runSeeds } from './run-seeds.ts';
 
+/** These reach rare paths that the first hundred seeds miss. */
+const rareSeeds = [127];
+
 test('what is acknowledged by brokers is readable for ever: seeds 1 to 100', (t) =>
-  assertSeedsHold(t, range(1, 100), { withData: true }));
+  assertSeedsHold(t, [...range(1, 100), ...rareSeeds], { withData: true }));
 
 const foundFaults = [
   [737_686, 'static members whose ids were lost with their coordinator are not fenced'],

@@ -86,6 +86,7 @@ test('commands say that they cannot see everything, and stop no broker that has 
     assert.match(await runAs('operator', line), /ACLs may hide topics/, line);
     assert.doesNotMatch(await runAs('admin', line), /ACLs may hide/, line);
   }
+  assert.match(await runAs('limited', 'dlq list orders'), /Replays are not shown/);
   assert.match(await runAs('limited', 'group list'), /ACLs may hide groups/);
   assert.match(
     await runAs('operator', 'node restart 3 --stop-with false --start-with false', 1),

@@ -2,9 +2,10 @@ import { isUtf8 } from 'node:buffer';
 import type { Command } from 'commander';
 import type { Client } from '../../../client/client.ts';
 import type { LetterPlace } from '../../../client/dead-letter-format.ts';
+import { replaysTopic } from '../../../client/dead-letter-notes.ts';
 import { purgeDeadLetters, replayDeadLetters, type SkippedLetter } from '../../../client/dead-letter-replay.ts';
 import { type DeadLetter, deadLetterTopics, listDeadLetters, readDeadLetter } from '../../../client/dead-letters.ts';
-import { listingGaps } from '../../../client/listing.ts';
+import { deniedTopics, listingGaps } from '../../../client/listing.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { type CommonOptions, type Context, printable, type Row, wholeNumber } from '../context.ts';
 
@@ -53,6 +54,9 @@ export function addDlq(program: Command, context: Context): void {
           letters.map((letter) => letterRow(letter, format === 'table')),
           format,
         );
+        if ((await deniedTopics(client, [replaysTopic])).length > 0) {
+          context.reportGaps([`Replays are not shown, because you are not authorized to describe ${replaysTopic}.`]);
+        }
         if (next !== null) context.streams.stderr.write(`there are more: --from ${placeText(next)}\n`);
       });
     });

@@ -6,6 +6,7 @@ import { fields } from '../../engine/base/json-shapes.ts';
 import type { ClientProperties, MirrorDefinition } from '../../engine/base/mirror.ts';
 import { anyOf } from '../../engine/base/mirror-selection.ts';
 import type { MirrorStore, MirrorTable } from '../../engine/base/mirror-store.ts';
+import { errorCode } from '../../engine/protocol/errors.ts';
 import type { PromotionCheck } from '../../engine/protocol/mirror-report.ts';
 import {
   aclOperation,
@@ -21,6 +22,7 @@ import { inPieces } from '../../operations/in-pieces.ts';
 import { listTopics } from './described-topics.ts';
 import { topicSelection } from './selection.ts';
 import { sourceSettings } from './source-connection.ts';
+import { listSource } from './source-topics.ts';
 import { FatalSyncError, type SyncContext } from './sync-context.ts';
 
 /** An operator may deny writes to all users too, so a second ACL for this principal marks the fence as ours. */
@@ -68,7 +70,10 @@ function withoutAcls(acls: readonly AclContent[], topics: readonly string[]): st
 }
 
 /** Returns whether an ACL was missing. Throws FatalSyncError if the source cannot be fenced. */
-export async function fenceSource(context: SyncContext, topics: readonly string[]): Promise<boolean> {
+export async function fenceSource(context: SyncContext, names: readonly string[]): Promise<boolean> {
+  // A waived topic may have been deleted there.
+  const listed = (await listSource(context, names)).topics;
+  const topics = names.filter((name) => listed.get(name)?.errorCode !== errorCode.UNKNOWN_TOPIC_OR_PARTITION);
   try {
     const acls = await context.fromSource(describeAcls);
     if (acls === null) throw new FatalSyncError('the source has no authorizer, so its producers cannot be fenced');

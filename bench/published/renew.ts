@@ -1,6 +1,6 @@
 /** `npm run bench -- figures`: measures the published runs, and writes the results page and the READMEs. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -19,7 +19,8 @@ const usage = `usage: npm run bench -- figures [NAME …] [options]   renews doc
   --go-on             skips the runs that have a result from this commit and machine
   --disk DIR          a directory on a disk (${tmpdir()})
   --to DIR            stores the results there, and leaves the pages as they are
-  --rounds N --seconds S --warm S   replace each run's own; the pages state them
+  --rounds N --seconds S   replace each run's own
+  --warm S            replaces the peer's minimum warm-up; in the runs of \`millrace bench\`, Millrace keeps its own
   --no-peer           measures only Millrace, and publishes nothing
   --rest              the suite's workloads instead, warm and unpublished; a NAME may also be one of those
   --ballast-gb N --results FILE   for those workloads, as in the suite
@@ -50,16 +51,16 @@ export async function figuresCommand(args: readonly string[]): Promise<void> {
   }
   refuseMemory(values.disk);
   // Nodes start from the bundle, as those of a release do.
-  if (values.to === undefined) runScript('tools/bundle.ts');
+  if (values.to === undefined && !runScript('tools/bundle.ts')) throw new Error('the bundle could not be built');
   for (const run of chosen) {
     process.stderr.write(`Measuring ${run.name}, for about ${run.minutes} minutes\n`);
-    measure(run, values);
-    if (values.to === undefined) runScript('tools/figures/main.ts');
+    if (!renewRun(run, values)) process.exitCode = 1;
+    if (values.to === undefined && !runScript('tools/figures/main.ts')) process.exitCode = 1;
   }
 }
 
-/** A run that fails leaves its stored result as it is. */
-function measure({ name, command, warmSeconds }: PublishedRun, values: Values): void {
+/** Returns whether the run succeeded. Otherwise its stored result stays as it is, and what it has written is kept. */
+export function renewRun({ name, command, warmSeconds }: PublishedRun, values: Partial<Values>, stdout = 1): boolean {
   const [[script, ...own], call] = command.split(' -- ').map((part) => part.split(' '));
   const scratch = mkdtempSync(join(tmpdir(), 'millrace-figures-'));
   const file = join(scratch, call === undefined ? 'result.jsonl' : 'result.json');
@@ -67,20 +68,27 @@ function measure({ name, command, warmSeconds }: PublishedRun, values: Values): 
   const shared = [`--warm=${values.warm ?? warmSeconds}`, ...wordsOf(values, ['disk', 'no-peer'])];
   const output = call === undefined ? ['--results', file] : ['--', ...call, '--out', file];
   try {
-    if (!runScript(`bench/${script}`, ...own, ...shared, ...output, ...timing)) return;
+    const args = [...own, ...shared, ...output, ...timing];
+    if (!runScript(`bench/${script}`, args, stdout)) throw new Error('its command failed');
     const directory = values.to ?? (values['no-peer'] ? scratch : publishedDirectory);
     mkdirSync(directory, { recursive: true });
     // The time series would be most of the file.
     writeFileSync(join(directory, `${name}.json`), `${JSON.stringify({ ...readReport(file), timelines: [] })}\n`);
-  } finally {
     rmSync(scratch, { recursive: true });
+    return true;
+  } catch (error) {
+    process.stderr.write(`${name} was not stored: ${(error as Error).message}\n`);
+    if (existsSync(file)) process.stderr.write(`Its results so far are in ${file}\n`);
+    else rmSync(scratch, { recursive: true });
+    return false;
   }
 }
 
-function runScript(script: string, ...args: string[]): boolean {
-  const { status } = spawnSync(process.execPath, [join(root, script), ...args], { stdio: 'inherit' });
-  if (status !== 0) process.exitCode = 1;
-  return status === 0;
+/** `stdout` is a file descriptor. */
+function runScript(script: string, args: readonly string[] = [], stdout = 1): boolean {
+  return (
+    spawnSync(process.execPath, [join(root, script), ...args], { stdio: ['inherit', stdout, 'inherit'] }).status === 0
+  );
 }
 
 async function runUnpublished(names: readonly string[], values: Values): Promise<void> {

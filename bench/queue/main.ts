@@ -52,9 +52,10 @@ async function latency(queue: OpenQueue): Promise<Figures> {
 await runParts(
   {
     'job-queue': async (options, progress) => {
-      await using ours = await startMillraceQueue(options);
-      await using peer = await startBullMq(options);
-      const rounds = await measuredRounds([ours, peer], options, progress, async (contender, round) => {
+      await using ours = options.ours ? await startMillraceQueue(options) : null;
+      await using peer = options.peer ? await startBullMq(options) : null;
+      const contenders = [ours, peer].filter((each) => each !== null);
+      const rounds = await measuredRounds(contenders, options, progress, async (contender, round) => {
         await using backlog = await contender.open(`backlog${round}`);
         await using idle = await contender.open(`idle${round}`);
         const figures = { ...(await throughput(backlog, concurrency)), ...(await latency(idle)) };

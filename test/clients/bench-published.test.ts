@@ -1,0 +1,36 @@
+/** The commands behind the published figures, scaled down and without Apache Kafka. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { renewRun } from '../../bench/published/renew.ts';
+import { publishedRuns, readPublished } from '../../bench/published/runs.ts';
+import { kafkaRows } from '../../tools/figures/rows.ts';
+import { renderResults } from '../../tools/figures/tables.ts';
+import { tempDirFor } from '../support/nodes/temp-dir.ts';
+
+/** The test runner uses standard output for its own messages. */
+const output = process.stderr.fd;
+const scaledDown = {
+  fleet: '--warm-up 0 --topics 1 --partitions 3',
+  produce: '--warm-up 0 --max-disk 100MB',
+  'partitions-3': '--in-use 6 --steps 1',
+};
+
+for (const [name, options] of Object.entries(scaledDown)) {
+  test(`the published run ${name} fills all its rows`, (t) => {
+    const to = tempDirFor(t);
+    const run = publishedRuns.find((each) => each.name === name)!;
+    const command = `${run.command.replace('2000000', '6')} ${options}`;
+    assert.ok(renewRun({ ...run, command }, { to, disk: to, 'no-peer': true, rounds: '1', seconds: '1' }, output));
+    const rows = kafkaRows.filter((row) => row.run === name);
+    const table = renderResults(rows, readPublished(to), 'Apache Kafka');
+    assert.equal(table.match(/\) \| [\d,.]+ \|/g)?.length, rows.length, table);
+  });
+}
+
+test('a run that fails or leaves no readable result stores nothing, and does not end the renewal', (t) => {
+  const to = tempDirFor(t);
+  for (const command of ['main.ts --only nothing', 'main.ts --workload start --list']) {
+    assert.equal(renewRun({ ...publishedRuns[0], command }, { to }, output), false);
+  }
+  assert.equal(readPublished(to).size, 0);
+});

@@ -36,6 +36,8 @@ export const diskLimits = {
    * CPU.
    */
   briefMs: 5,
+  /** Copies of small writes: see RecentWrites. Later readers use the file, so that damage to it is noticed. */
+  recentWrites: { ringBytes: mib / 2, maxWriteBytes: 8192, keptMs: 250 },
   /** When a directory is used synchronously: see SpeedPolicy. */
   speed: {
     promoteAfterOperations: 64,

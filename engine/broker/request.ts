@@ -2,6 +2,7 @@ import { type Releases, type Sendable, sendableBytes } from '../base/transport.t
 import type { ApiRow } from '../protocol/api-table.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import type { Reader } from '../protocol/reader.ts';
+import { decodeRepeated } from '../protocol/utf8.ts';
 import { Writer } from '../protocol/writer.ts';
 import { type Access, freeAccess } from '../security/access.ts';
 import type { Authorizer } from '../security/authorizer.ts';
@@ -197,7 +198,8 @@ export function readRequestHeader(reader: Reader): RequestHeader {
 /** The rest of a request header of version 1 (client id) or 2 (client id, tagged fields). */
 export function readClientId(reader: Reader, headerVersion: number): string | null {
   if (headerVersion === 0) return null;
-  const clientId = reader.nullableString(false);
+  const length = reader.skipString(false, true);
+  const clientId = length < 0 ? null : decodeRepeated(reader.bytesRead, reader.position - length, reader.position);
   if (headerVersion >= 2) reader.skipTags();
   return clientId;
 }

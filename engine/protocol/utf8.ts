@@ -25,6 +25,24 @@ export function decodeUtf8(bytes: Uint8Array, start: number, end: number): strin
   return fromUnits(bytes, start, end);
 }
 
+const recentTexts: string[] = new Array(1024).fill('');
+const maxRepeatedBytes = 255;
+
+/**
+ * Like `decodeUtf8`, for texts that come with every request, such as client IDs and topic names. Returning the same
+ * string again saves building it, and hashing it for each map in which it is looked up.
+ */
+export function decodeRepeated(bytes: Uint8Array, start: number, end: number): string {
+  if (end - start > maxRepeatedBytes) return decodeUtf8(bytes, start, end);
+  let slot = 0;
+  for (let i = start; i < end; i++) slot = (slot * 31 + bytes[i]) & (recentTexts.length - 1);
+  const known = recentTexts[slot];
+  let isSame = known.length === end - start;
+  for (let i = start; isSame && i < end; i++) isSame = bytes[i] < 0x80 && bytes[i] === known.charCodeAt(i - start);
+  if (!isSame) recentTexts[slot] = decodeUtf8(bytes, start, end);
+  return recentTexts[slot];
+}
+
 function fromUnits(units: ArrayLike<number>, start: number, end: number): string {
   let text = '';
   for (let from = start; from < end; from += unitsACall) {

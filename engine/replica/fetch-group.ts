@@ -1,7 +1,7 @@
 import type { FileRegion } from '../base/disk.ts';
 import { fetchEntry, fetchEntryWords } from '../base/fetch-entry.ts';
 import { type FetchReader, readerId } from '../base/fetch-reader.ts';
-import { getWide } from '../base/words.ts';
+import { getWide, putWide } from '../base/words.ts';
 import { evaluateEntry, mayRedirect, readBound } from './evaluate-entry.ts';
 import { failEntry, mustReport } from './fetch-entries.ts';
 import type { FetchMemory } from './fetch-memory.ts';
@@ -122,10 +122,11 @@ export class FetchGroup {
       const at = this.at(index);
       const partition = this.partitions[index];
       const watch = this.watches.watch(words[at + fetchEntry.watchId]);
-      let page = partition === undefined ? null : evaluateEntry(words, at, partition, this.reader);
+      const page = partition === undefined ? null : evaluateEntry(words, at, partition, this.reader);
       if (reportsPositions && !mustReport(words, at) && this.reportPosition(at, partition!, watch)) {
         // The follower's position may have advanced the high watermark.
-        page = evaluateEntry(words, at, partition!, this.reader);
+        putWide(words, at + fetchEntry.highWatermark, partition!.log.highWatermark);
+        putWide(words, at + fetchEntry.lastStableOffset, partition!.log.lastStableOffset);
       }
       // A page does not grow, so a fetch with min_bytes has nothing to wait for.
       if (page !== null || mustReport(words, at)) {
@@ -145,6 +146,8 @@ export class FetchGroup {
     const { replicaId, brokerEpoch } = this.reader;
     const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
     const logStartOffset = getWide(words, at + fetchEntry.followerLogStartOffset);
+    // Completing an append may cause another, which must fire the watch.
+    watch?.arm(partition);
     const refused = partition.replication.followerFetched(replicaId, fetchOffset, logStartOffset, brokerEpoch);
     if (refused === 0) watch?.onPositionReported(partition, fetchOffset === partition.log.logEndOffset);
     else failEntry(words, at, refused);

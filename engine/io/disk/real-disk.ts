@@ -24,6 +24,7 @@ import { lane, type OperationLane, OperationQueue, type QueuedOperation } from '
 import { PinnedRegion } from './pinned-region.ts';
 import { PooledOperations } from './pooled-operations.ts';
 import { type DescriptorOwner, markWritten, RealFile, short } from './real-file.ts';
+import { LastWrite, RecentWrites } from './recent-writes.ts';
 import { RenameGate } from './rename-gate.ts';
 import { SpeedPolicy } from './speed-policy.ts';
 import { readFully, totalBytes, writePooled } from './transfer.ts';
@@ -64,6 +65,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   readonly #queue: OperationQueue;
   readonly #gate = new RenameGate();
   readonly #operations: PooledOperations;
+  readonly #recentWrites = new RecentWrites();
   readonly #files = new FileNames();
   /** Files being replaced, with callers that wait to replace them again: both would use the same temporary name. */
   readonly #replacing = new Map<string, (() => void)[]>();
@@ -133,6 +135,8 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
     const real = this.#own(file);
+    if (real.lastWrite !== null)
+      this.#recentWrites.keep(real.lastWrite, positionBytes, buffers, totalBytes(buffers), this.#clock.monotonicMs());
     if (this.isDirect && real.fd >= 0 && !real.changing && this.#state.isOnline()) {
       this.#direct.write(real, positionBytes, buffers, done);
       return;
@@ -168,6 +172,13 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void {
     const real = this.#own(file);
+    if (recent && this.#state.isOnline()) {
+      real.lastWrite ??= new LastWrite();
+      if (this.#recentWrites.read(real.lastWrite, positionBytes, into, this.#clock.monotonicMs())) {
+        done(null, into.length);
+        return;
+      }
+    }
     if (this.isDirect && this.#state.isOnline() && real.mayReadNow(positionBytes, into.length, recent)) {
       this.#direct.read(real, positionBytes, into, done);
       return;
@@ -225,6 +236,7 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void {
     const real = this.#own(file);
+    real.lastWrite = null;
     real.pinnedRegions.each((pinnedRegion) => pinnedRegion.truncateTo(sizeBytes));
     this.#operations.change(real, 'truncate', nothing, done, (finish) =>
       this.#operations.open(real, 'truncate', false, finish, () => {

@@ -4,6 +4,7 @@ import { DiskError, type DiskFile } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import { Roster } from '../../base/roster.ts';
 import type { PinnedRegion } from './pinned-region.ts';
+import type { LastWrite } from './recent-writes.ts';
 
 /** The state of one named file of a RealDisk. Only the classes in this folder use its fields. */
 export class RealFile implements DiskFile {
@@ -25,6 +26,8 @@ export class RealFile implements DiskFile {
   readonly pinnedRegions = new Roster<PinnedRegion>();
   /** A second descriptor while regions are pinned for other threads. Node closes the first when this thread ends. */
   sharedFd: number | null = null;
+  /** Null until recent bytes of the file have been read. A follower's writes therefore are not copied. */
+  lastWrite: LastWrite | null = null;
   closed = false;
   /** The file was closed while regions were pinned: the descriptor is closed when the last of them is released. */
   outlivesClose = false;

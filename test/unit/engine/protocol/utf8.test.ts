@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeUtf8, encodeUtf8, utf8Bytes } from '../../../../engine/protocol/utf8.ts';
+import { decodeRepeated, decodeUtf8, encodeUtf8, utf8Bytes } from '../../../../engine/protocol/utf8.ts';
 import fc from '../../../support/samples/fast-check.ts';
 
 const encode = (text: string): Uint8Array => {
@@ -47,4 +47,15 @@ test('malformed bytes become as many U+FFFD as in Java', () => {
 test('a lone surrogate is written as a question mark', () => {
   assert.deepEqual([...encode('a\ud800b')], [97, 63, 98]);
   assert.deepEqual([...encode('\udc00\ud800')], [63, 63]);
+});
+
+test('a repeated text is decoded like any other, whatever was decoded before', () => {
+  const texts = fc.array(fc.uint8Array({ maxLength: 3 }), { minLength: 100 });
+  fc.assert(
+    fc.property(texts, (all) => {
+      for (const bytes of [...all, ...all]) {
+        assert.equal(decodeRepeated(bytes, 0, bytes.length), decodeUtf8(bytes, 0, bytes.length));
+      }
+    }),
+  );
 });

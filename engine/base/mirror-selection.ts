@@ -29,11 +29,11 @@ export type TopicPatterns = Pick<MirrorDefinition, 'topicsInclude' | 'topicsExcl
 
 /**
  * Names that begin with `__` belong to a cluster's own tools, such as a provider's canary. From level 2 on, only
- * patterns that also begin with `__` select them. Throws PatternError.
+ * patterns or alternatives that also begin with `__` select them. Throws PatternError.
  */
 export function matchesTopics({ topicsInclude, topicsExclude, level }: TopicPatterns): Selection {
   const [isIncluded, isExcluded] = [anyOf(topicsInclude), anyOf(topicsExclude)];
-  const isNamed = level === undefined ? isIncluded : anyOf(topicsInclude.filter((text) => /^[\^(]*__/.test(text)));
+  const isNamed = level === undefined ? isIncluded : anyOf(topicsInclude.filter((text) => /(^|[\^(|:])__/.test(text)));
   return (name) => (name.startsWith('__') ? isNamed : isIncluded)(name) && !isExcluded(name);
 }
 

@@ -136,6 +136,8 @@ export interface PromotionCheck {
   readonly groupCount: number;
   /** For `removesFence`: the topics whose fence was removed. */
   readonly unfenced?: readonly string[] | undefined;
+  /** Why the source's lists of topics and groups may be incomplete. */
+  readonly gaps?: readonly string[] | undefined;
 }
 
 /** A shard's requests to the mirror thread. The response is null if the thread does not respond in time. */
@@ -212,4 +214,5 @@ export const promotionCheckShape = shape.fields<PromotionCheck>({
   isFatal: shape.flag,
   groupCount: count,
   unfenced: shape.optional(texts),
+  gaps: shape.optional(texts),
 });

@@ -42,12 +42,18 @@ async function mirroredTopics(context: SyncContext): Promise<MirroredNames> {
   const [isSelected, own] = [topicSelection(definition), context.ownTopics()];
   const isOther = (name: string) =>
     !own.has(name) && !isBrokersTopic(name) && (name !== schemasTopic || definition.schemaRegistryUrl === null);
-  const others = (await context.local.admin.topics()).filter(isOther);
+  const here = await context.local.admin.listTopics();
+  const others = here.visible
+    .filter(({ isInternal }) => !isInternal)
+    .map(({ name }) => name)
+    .filter(isOther);
   // This thread may not know the topics yet that the mirror has just created.
   const mirrors = await mirrorsOfTopics(context.local, others.filter(isSelected));
   const outside = new Set(others.filter((name) => mirrors.get(name) !== options.name));
   const names = new Set([...own.keys(), ...topics.keys().filter(isSelected)]).difference(outside);
-  const prefixes = selectedPrefixes(definition.topicsInclude, definition.topicsExclude);
+  // A wildcard could also match a topic that is hidden here.
+  const isComplete = (await here.gaps()).length === 0;
+  const prefixes = isComplete ? selectedPrefixes(definition.topicsInclude, definition.topicsExclude) : [];
   return { isSelected, names: [...names].sort(), outside: [...outside].sort(), prefixes };
 }
 
@@ -55,7 +61,11 @@ async function mirroredGroups(context: SyncContext): Promise<MirroredNames | nul
   const { groupsInclude, groupsExclude } = context.definition;
   if (groupsInclude.length === 0) return null;
   const isSelected = groupSelection(context.definition);
-  const local = (await context.local.admin.groups()).map(({ groupId }) => groupId);
+  const here = await context.local.admin.listGroups();
+  // A wildcard could also match a group whose coordinator is offline, so the task waits for it.
+  const [gap] = await here.gaps();
+  if (gap !== undefined) throw new Error(gap);
+  const local = here.visible.map(({ groupId }) => groupId);
   const listed = (await context.fromSource((source) => source.admin.groups())).map(({ groupId }) => groupId);
   const names = new Set([...listed, ...new CopiedOffsets(context.options.store).groups().keys()].filter(isSelected));
   const outside = local.filter((name) => !names.has(name)).sort();

@@ -1,5 +1,7 @@
 /** Verifies that a promotion would lose nothing, and copies what is left. */
+
 import type { PromotionCheck, PromotionRequest, SyncTask } from '../../engine/protocol/mirror-report.ts';
+import { sourceGaps } from '../../operations/mirror/source-gaps.ts';
 import { pause } from '../../operations/pause.ts';
 import { EndOffsets } from './end-offsets.ts';
 import { fenceSource } from './fence.ts';
@@ -49,14 +51,20 @@ export class Promotion {
 
   private async check(request: PromotionRequest): Promise<PromotionCheck> {
     const findings = new Findings();
+    let gaps: string[] = [];
     try {
       const scope = new PromotionScope(request);
       await this.verify(request.fencesProducers, scope, findings);
-      if (!findings.isBlocked) await this.finish(scope, findings);
+      if (!findings.isBlocked) {
+        const includesGroups = this.context.definition.groupsInclude.length > 0;
+        gaps = await this.context.fromSource((source) => sourceGaps(source, includesGroups));
+        await this.finish(scope, findings);
+      }
     } catch (error) {
       addFailure(findings, 'The promotion cannot be prepared', error);
     }
-    return { blockers: findings.blockers, isFatal: findings.isFatal, groupCount: findings.count };
+    const check = { blockers: findings.blockers, isFatal: findings.isFatal, groupCount: findings.count };
+    return gaps.length === 0 ? check : { ...check, gaps };
   }
 
   private async verify(fencesProducers: boolean, scope: PromotionScope, findings: Findings): Promise<void> {

@@ -28,7 +28,7 @@ import { isOriginal, listSource, withOriginals } from './source-topics.ts';
 import type { SyncContext } from './sync-context.ts';
 import { type ConfigUpdate, type CopiedConfigs, configChanges, copiedConfigs } from './topic-configs.ts';
 import { planTopic, type TopicWithConfigs } from './topic-plan.ts';
-import { type AbsentTopics, checkPromoted, reportUnselected } from './unfollowed-topics.ts';
+import { type AbsentTopics, checkHidden, checkPromoted, reportUnselected } from './unfollowed-topics.ts';
 
 /** `onAdded` gets the names of topics that are about to be created or adopted. */
 export async function syncTopics(
@@ -51,6 +51,7 @@ export async function syncTopics(
   const deleted = unlisted.filter((name) => named.get(name)?.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION);
   absent.report(deleted, topics.size, performance.now(), findings);
   reportUnselected(context, [...topics.keys()], findings);
+  await checkHidden(context, [...topics.keys(), ...own.keys()], findings);
   const { error } = context.options.store;
   if (error !== null) findings.skip(`Progress and failures are not stored, so a restart would lose them: ${error}`);
 

@@ -1,5 +1,7 @@
 /** Accounts for the topics that a mirror selects or has copied, but does not follow at present. */
+
 import { isError } from '../../client/ask-leaders.ts';
+import { deniedTopics } from '../../client/listing.ts';
 import { deletionGraceMs, type MirrorDefinition, mirrorNameKey } from '../../engine/base/mirror.ts';
 import { anyOf } from '../../engine/base/mirror-selection.ts';
 import { namesText } from '../../operations/balance/explain.ts';
@@ -53,6 +55,21 @@ export function reportUnselected(
   const internal = listed.filter((topic) => topic.startsWith('__') && matches(topic) && !isSelected(topic));
   if (internal.length > 0)
     findings.skip(`Only a pattern that begins with __ selects these topics: ${namesText(internal)}.`);
+}
+
+/** The source omits forbidden topics from its list, so those that the mirror knows by name are requested by it. */
+export async function checkHidden(context: SyncContext, known: readonly string[], findings: Findings): Promise<void> {
+  const { definition } = context;
+  const knownNames = new Set(known);
+  const named = definition.topicsInclude
+    .map((pattern) => pattern.replaceAll('\\.', '.'))
+    .filter((name) => /^[\w.-]+$/.test(name) && !knownNames.has(name) && !known.some(anyOf([name])))
+    .filter(topicSelection(definition));
+  for (const topic of await context.fromSource((source) => deniedTopics(source, named))) {
+    findings
+      .about({ topic })
+      .block(`Topic ${topic} is not mirrored, because the source's user is not authorized to describe it.`);
+  }
 }
 
 /** A promoted topic is complete as long as the source has no records beyond its cutover. */

@@ -145,7 +145,7 @@ async function checkOnce(client: Client, request: PromotionRequest): Promise<Ver
       latest.topics.map(({ topic }) => topic).join() === topics.join()
         ? []
         : ["The mirror's topics have just changed."];
-    const skipped = [...skippedIn(latest.sync), ...gapsIn(latest.topics)];
+    const skipped = [...(ofSource.gaps ?? []), ...skippedIn(latest.sync), ...gapsIn(latest.topics)];
     return { ...ofSource, blockers: [...ofSource.blockers, ...after.blockers, ...changed], skipped, topics };
   } catch (error) {
     if (!isError(error) || !isRetriable(error)) throw error;

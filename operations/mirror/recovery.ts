@@ -84,6 +84,7 @@ export async function executeRecovery(
   client: Client,
   mirror: string,
   recoveries: readonly Recovery[],
+  warn: (text: string) => void,
 ): Promise<Map<Recovery, string>> {
   const byAction = Map.groupBy(recoveries, ({ action }) => action);
   const errors = new Map<Recovery, string>();
@@ -100,7 +101,7 @@ export async function executeRecovery(
   const ends = truncations
     .filter(({ topic }) => readOnly.has(topic.id))
     .map((each) => [nameOf(each), each.recoveryOffset] as const);
-  const unlowered = await lowerOffsets(client, new Map(ends));
+  const unlowered = await lowerOffsets(client, new Map(ends), warn);
   for (const each of truncations) if (unlowered.has(nameOf(each))) errors.set(each, unlowered.get(nameOf(each))!);
   await moveLogEnds(
     client,

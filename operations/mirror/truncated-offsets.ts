@@ -1,4 +1,5 @@
 /** Lowers committed offsets before a truncation. Their groups would otherwise skip the records that follow it. */
+
 import { partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
@@ -7,20 +8,34 @@ import { truncatedOffsetMetadata } from '../../engine/base/mirror.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
+import { namesText } from '../balance/explain.ts';
 import { type PartitionPosition, readPositions, writePositions } from './group-positions.ts';
 
 /** A restarted cluster keeps dead members for their session timeout, which is 45 s by default. */
 const memberTimeoutMs = 60_000;
 const hasMembers: ReadonlySet<number> = new Set([errorCode.UNKNOWN_MEMBER_ID, errorCode.NON_EMPTY_GROUP]);
 
-/** `ends` has the new end offsets by partition name. Returns the partitions in which a group stays beyond, with the reason. */
-export async function lowerOffsets(client: Client, ends: ReadonlyMap<string, number>): Promise<Map<string, string>> {
+/**
+ * `ends` has the new end offsets by partition name. Returns the partitions in which a group stays beyond, with the
+ * reason. Groups that cannot be checked may have nothing to do with the mirror, so they only cause a warning.
+ */
+export async function lowerOffsets(
+  client: Client,
+  ends: ReadonlyMap<string, number>,
+  warn: (text: string) => void,
+): Promise<Map<string, string>> {
   const errors = new Map<string, string>();
   if (ends.size === 0) return errors;
   const deadlineMs = performance.now() + memberTimeoutMs;
-  await inParallel(await client.admin.groups(), requestsAtOnce, async (group) => {
+  const groups = await client.admin.listGroups();
+  const denied: string[] = [];
+  await inParallel(groups.visible, requestsAtOnce, async (group) => {
     for (let attempt = 0; ; attempt++) {
-      const lowered = await loweredPositions(client, group, ends);
+      const lowered = await loweredPositions(client, group, ends).catch((error: unknown) => {
+        if (!(error instanceof KafkaError) || error.code !== errorCode.GROUP_AUTHORIZATION_FAILED) throw error;
+        denied.push(group.groupId);
+        return [];
+      });
       try {
         if (lowered.length > 0) await writePositions(client, group, lowered);
         return;
@@ -37,6 +52,9 @@ export async function lowerOffsets(client: Client, ends: ReadonlyMap<string, num
       await backOff(attempt);
     }
   });
+  const gaps = await groups.gaps();
+  if (denied.length > 0) gaps.push(`You are not authorized to describe these groups: ${namesText(denied.sort())}.`);
+  for (const gap of gaps) warn(`Committed offsets may remain beyond the truncation. ${gap}`);
   return errors;
 }
 

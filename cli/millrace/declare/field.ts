@@ -1,4 +1,5 @@
 /** YAML and JSON files as trees whose errors name the file, the line and the field. */
+import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
@@ -108,13 +109,15 @@ export class Field {
 }
 
 /** Takes UTF-8, and UTF-16 with its mark as Windows saves it. Throws CommandError. */
-export function readText(path: string): string {
+export function readText(path: string, { allowsLatin1 = false } = {}): string {
   try {
     const bytes = readAtMost(path, maxFileBytes + 1);
     if (bytes.length > maxFileBytes) throw new Error(`it has more than ${maxFileBytes / 1024 / 1024} MB`);
     const mark = bytes.toString('hex', 0, 2);
     const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[mark] ?? 'utf-8';
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes).replaceAll('\r\n', '\n');
+    const isLatin1 = allowsLatin1 && encoding === 'utf-8' && !isUtf8(bytes);
+    const text = isLatin1 ? bytes.toString('latin1') : new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return text.replaceAll('\r\n', '\n');
   } catch (error) {
     throw new CommandError(`Cannot read ${path}: ${(error as Error).message}`);
   }

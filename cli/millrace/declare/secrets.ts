@@ -3,8 +3,8 @@ import { type Field, readText } from './field.ts';
 
 /** A value that stands outside the declaring file and is never printed. It is read only when it is needed. */
 export interface Secret {
-  /** Throws CommandError. */
-  read(): string;
+  /** Java saves properties files as Latin-1. Throws CommandError. */
+  read(options?: { allowsLatin1: boolean }): string;
 }
 
 /** Reads `{env: NAME}` or `{file: PATH}`. */
@@ -19,9 +19,9 @@ export function secretOf(field: Field): Secret {
 
 export function secretInFile(path: string): Secret {
   return {
-    read: () => {
+    read: (options) => {
       // Editors end a file with a line break, which is no part of the secret.
-      const text = readText(path).replace(/\n$/, '');
+      const text = readText(path, options).replace(/\n$/, '');
       if (text === '') throw new CommandError(`${path} is empty, and should hold a secret`);
       return text;
     },

@@ -33,7 +33,9 @@ export async function recover(command: Command, context: Context): Promise<void>
     if (isDone && possible.length > 0) {
       await report.confirm(`Recover ${countText(possible.length, 'partition')}, and lose these records?`);
     }
-    const errors = isDone ? await executeRecovery(client, name, recoveries) : new Map<Recovery, string>();
+    const errors = isDone
+      ? await executeRecovery(client, name, recoveries, (text) => report.note(`warning: ${text}`))
+      : new Map<Recovery, string>();
     const partitions = recoveries.map((recovery) => ({
       ...recovery,
       topic: recovery.topic.name,

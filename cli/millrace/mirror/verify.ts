@@ -1,4 +1,5 @@
 /** `millrace mirror verify`. It is a client of both clusters, and changes neither. */
+
 import type { Command } from 'commander';
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { KnownTopic } from '../../../client/cluster.ts';
@@ -12,6 +13,7 @@ import { requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
 import { countText } from '../../../operations/count-text.ts';
 import { inPieces } from '../../../operations/in-pieces.ts';
+import { sourceGaps } from '../../../operations/mirror/source-gaps.ts';
 import { readMirrorStatus } from '../../../operations/mirror/status.ts';
 import { matchingTopics } from '../../../operations/mirror/stopping.ts';
 import { type MirrorVerification, verifyPartition } from '../../../operations/mirror/verify-logs.ts';
@@ -63,7 +65,9 @@ export async function verify(command: Command, context: Context): Promise<void> 
     for (const topic of flags.records ? topics : [])
       difference ??= await compareTopic(verification, topic, theirs.get(topic), totals);
     difference ??= await compareGroups(verification, flags.groups, new Set(topics), totals);
-    report.result({ name, ...totals, difference });
+    const gaps = await sourceGaps(source.client, (flags.groups ?? definition.groupsInclude).length > 0);
+    for (const gap of gaps) report.note(`warning: ${gap}`);
+    report.result({ name, ...totals, difference, gaps });
     if (difference !== null) {
       report.say(difference.message);
       context.status = 1;

@@ -59,7 +59,10 @@ export async function planMirrors(planning: Planning): Promise<Step[]> {
 async function propertiesOf(name: string, { sourceConfig }: DeclaredMirror): Promise<ClientProperties> {
   const origin = `source-config of mirror ${name}`;
   try {
-    return await storedProperties(withProvidedValues(parseProperties(sourceConfig?.read() ?? '')), origin);
+    return await storedProperties(
+      withProvidedValues(parseProperties(sourceConfig?.read({ allowsLatin1: true }) ?? '')),
+      origin,
+    );
   } catch (error) {
     if (!(error instanceof PropertiesError || error instanceof ConfigError)) throw error;
     throw new CommandError(`${origin}: ${error.message}`);

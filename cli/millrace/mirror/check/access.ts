@@ -1,10 +1,12 @@
 /** Groups, ACLs, users and quotas. */
+
 import { describeAcls } from '../../../../client/acls.ts';
 import { allQuotas } from '../../../../client/quotas.ts';
 import { describeCredentials } from '../../../../client/scram-credentials.ts';
 import { everyUser } from '../../../../engine/security/acl-codes.ts';
 import { groupSelection } from '../../../../mirror/sync/selection.ts';
 import { countText } from '../../../../operations/count-text.ts';
+import { sourceGaps } from '../../../../operations/mirror/source-gaps.ts';
 import { entityName } from '../../declare/declared.ts';
 import { about, type CheckFinding, type DryRun, finding } from './findings.ts';
 
@@ -28,7 +30,7 @@ export async function* checkAcls({ own, source, options }: DryRun): AsyncIterabl
   const count = `The source has ${countText(acls.length, 'ACL')}`;
   if (options.copiesAcls) yield finding('ok', `${count}.`);
   else yield finding(acls.length > 0 ? 'warning' : 'ok', `${count}, and without --acls none is copied.`);
-  yield finding('ok', "Topics and groups that the source's user may not describe are missing from this report.");
+  for (const gap of await sourceGaps(source.client, options.groupsInclude.length > 0)) yield finding('warning', gap);
   const principals = [...new Set(acls.map(({ principal }) => principal))].filter((each) => each !== everyUser);
   yield* about(principals.sort(), 'warning', 'Principals in ACLs, which must be able to authenticate here');
   if ((await describeAcls(own)) === null) {

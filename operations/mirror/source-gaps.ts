@@ -1,0 +1,9 @@
+/** A mirror selects from the source's lists, so whatever these omit is neither copied nor compared. */
+import type { Client } from '../../client/client.ts';
+import { listingGaps } from '../../client/listing.ts';
+
+/** Why topics or groups of the source may be unknown to its user, in sentences. */
+export async function sourceGaps(source: Client, includesGroups: boolean): Promise<string[]> {
+  const gaps = await Promise.all([listingGaps(source, 'Topic'), includesGroups ? listingGaps(source, 'Group') : []]);
+  return gaps.flat().map((gap) => `Only what the source lists for its user was checked. ${gap}`);
+}

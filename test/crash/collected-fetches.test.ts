@@ -7,15 +7,16 @@ import { TestConnection } from '../support/clients/test-connection.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 
 const partitions = 6;
-const loadMs = 4000;
+/** About the first ten small collections find what the start and the first requests leave. */
+const wantedCollections = 20;
 const withTrace = ['/bin/sh', '-c', 'exec "$0" --trace-gc "$@"'];
 
 /** Each fetch waits until a record comes, as the fetches of most consumers do. */
-async function produceToWaiting(port: number, partition: number, untilMs: number): Promise<void> {
+async function produceToWaiting(port: number, partition: number, isDone: () => boolean): Promise<void> {
   const producer = await TestConnection.connect(port);
   const consumer = await TestConnection.connect(port);
   const records = batchOf([Buffer.alloc(100)]);
-  for (let offset = 0; performance.now() < untilMs; offset++) {
+  for (let offset = 0; offset % 50 !== 0 || !isDone(); offset++) {
     const fetched = fetch(consumer, 'river', new Map([[partition, offset]]));
     await delay(1);
     await produce(producer, [{ topic: 'river', partition, records }]);
@@ -25,17 +26,22 @@ async function produceToWaiting(port: number, partition: number, untilMs: number
   consumer.close();
 }
 
-/** For the heap with the most small collections: which part of what was allocated they left. */
-function keptShare(output: string): number {
+/** The small collections of the heap that has had the most. */
+function collectionsIn(output: string): { before: number; after: number }[] {
   const heaps = new Map<string, { before: number; after: number }[]>();
   for (const [, heap, before, after] of output.matchAll(/:(0x\w+)\] .* Scavenge ([\d.]+) \S+ -> ([\d.]+)/g)) {
     const known = heaps.get(heap!) ?? [];
     heaps.set(heap!, [...known, { before: Number(before), after: Number(after) }]);
   }
   const [max = []] = [...heaps.values()].sort((a, b) => b.length - a.length);
-  assert.ok(max.length > 5, output);
-  // The first ones meet what a start leaves.
-  const last = max.slice(-4);
+  return max;
+}
+
+/** The share of the allocated memory that survived the last small collections. */
+function keptShare(output: string): number {
+  const collections = collectionsIn(output);
+  assert.ok(collections.length >= wantedCollections, output);
+  const last = collections.slice(-8);
   const allocated = last.slice(1).reduce((sum, { before }, index) => sum + before - last[index]!.after, 0);
   const kept = last.slice(1).reduce((sum, { after }, index) => sum + Math.max(0, after - last[index]!.after), 0);
   return kept / allocated;
@@ -44,8 +50,9 @@ function keptShare(output: string): number {
 test('small collections leave nothing of fetches that waited', async (t) => {
   const node = await startMillrace({ behind: withTrace, properties: { 'num.io.threads': '1' } }, t);
   await createTopic(node.port, 'river', partitions);
-  const untilMs = performance.now() + loadMs;
-  await Promise.all(Array.from({ length: partitions }, (_, index) => produceToWaiting(node.port, index, untilMs)));
+  const untilMs = performance.now() + 60_000;
+  const isDone = () => collectionsIn(node.output()).length >= wantedCollections || performance.now() > untilMs;
+  await Promise.all(Array.from({ length: partitions }, (_, index) => produceToWaiting(node.port, index, isDone)));
   const share = keptShare(node.output());
   assert.ok(share < 0.05, `${Math.round(share * 100)} % are left`);
 });

@@ -16,6 +16,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 const resetKey = 'share.auto.offset.reset';
 const backoffKey = 'millrace.share.retry.backoff.ms';
 const deadLetterKey = 'errors.deadletterqueue.topic.name';
+const bestEffortKey = 'millrace.share.best.effort.dead.letter.topic';
 const copyKey = 'errors.deadletterqueue.copy.record.enable';
 const enableKey = 'errors.deadletterqueue.group.enable';
 const maxTopicNameLength = 249;
@@ -57,16 +58,18 @@ async function setMissing(setup: GroupSetup): Promise<void> {
   const { client, group, signal, warnOnce } = setup;
   const resource = { type: resourceType.group, name: group };
   const own = await ownConfigs(client, group);
+  let isMillrace = true;
   if (!own.has(backoffKey)) {
     await alterConfigs(client, resource, { set: new Map([[backoffKey, defaultBackoffMs]]) }).catch((error: unknown) => {
       if (!hasCode(error, errorCode.INVALID_CONFIG)) throw error;
+      isMillrace = false;
       const lack =
         'failed jobs are retried without a backoff, and dead letters need share.version=2 and lack the message of the error';
       warnOnce(`the cluster of group ${group} is not Millrace: ${lack}`);
     });
   }
   if (!own.has(resetKey)) await alterConfigs(client, resource, { set: new Map([[resetKey, 'earliest']]) });
-  const keepsDeadLetters = own.has(deadLetterKey) || (await setUpDeadLetters(setup, own));
+  const keepsDeadLetters = own.has(deadLetterKey) || (await setUpDeadLetters(setup, own, isMillrace));
   const needed = new Set(keepsDeadLetters ? [resetKey, deadLetterKey] : [resetKey]);
   // A leader that does not have the configs yet would begin at the end of its log, or drop a rejected job.
   for (const node of await client.admin.nodes()) {
@@ -74,11 +77,16 @@ async function setMissing(setup: GroupSetup): Promise<void> {
   }
 }
 
-/** The config is set last, because dead letters that cannot be written stall their partition. */
-async function setUpDeadLetters({ client, group, warnOnce }: GroupSetup, own: ReadonlySet<string>): Promise<boolean> {
+/** A topic that nobody asked for must not stall a partition. Older Millrace brokers would let it, and refuse `bestEffortKey`. */
+async function setUpDeadLetters(
+  { client, group, warnOnce }: GroupSetup,
+  own: ReadonlySet<string>,
+  isMillrace: boolean,
+): Promise<boolean> {
   const resource = { type: resourceType.group, name: group };
   const name = deadLetterTopicOf(group);
   const set = new Map([[deadLetterKey, name]]);
+  if (isMillrace) set.set(bestEffortKey, name);
   if (!own.has(copyKey)) set.set(copyKey, 'true');
   try {
     await alterConfigs(client, resource, { set, validateOnly: true });

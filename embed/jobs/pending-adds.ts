@@ -1,5 +1,6 @@
 import { NoResponse } from '../../client/errors.ts';
 import { clearTimeout, monotonicMs, setTimeout } from '../../client/timers.ts';
+import type { AddedJob } from '../job-types.ts';
 
 /** The calls of one millisecond share a timer, because a timer costs nearly as much as adding a job. */
 interface SharedDeadline {
@@ -20,21 +21,25 @@ export class PendingAdds {
     this.timeoutMs = timeoutMs;
   }
 
-  track<T>(work: Promise<T>): Promise<T> {
+  /** `start` must throw or call one of its callbacks, once. Callbacks cost less than a second promise for each job. */
+  track(start: (stored: (job: AddedJob) => void, failed: (error: unknown) => void) => void): Promise<AddedJob> {
     const deadline = this.currentDeadline();
     deadline.pendingCount++;
-    return new Promise<T>((resolve, reject) => {
+    return new Promise((resolve, reject) => {
       deadline.rejects.push(reject);
-      work.then(
-        (value) => {
-          resolve(value);
-          if (--deadline.pendingCount === 0) this.remove(deadline);
-        },
-        (error: unknown) => {
-          reject(error);
-          if (--deadline.pendingCount === 0) this.remove(deadline);
-        },
-      );
+      const stored = ({ partition, offset }: AddedJob): void => {
+        resolve({ partition, offset });
+        if (--deadline.pendingCount === 0) this.remove(deadline);
+      };
+      const failed = (error: unknown): void => {
+        reject(error);
+        if (--deadline.pendingCount === 0) this.remove(deadline);
+      };
+      try {
+        start(stored, failed);
+      } catch (error) {
+        failed(error);
+      }
     });
   }
 

@@ -94,21 +94,20 @@ export class TopicQueue<Data> implements JobQueue<Data> {
   }
 
   add(data: Data, options?: AddOptions): Promise<AddedJob> {
-    return this.adds.track(this.send(data, options));
-  }
-
-  private async send(data: Data, options?: AddOptions): Promise<AddedJob> {
-    if (!this.acceptsJobs) throw new NoResponse('closed', 'the queue was closed');
-    const { topic } = this.options;
-    const value = this.codec.encode(data);
-    const sizeBytes = sizeOf(value);
-    const extras = options === undefined ? undefined : extrasOf(options);
-    const delayMs = options?.delayMs ?? 0;
-    if (delayMs > 0) await this.checkDelay(delayMs);
-    if (sizeBytes > maxUncheckedBytes) await this.checkSize(sizeBytes);
-    const timestampMs = options?.timestampMs ?? clusterTimeMs(this.clusterId);
-    const { partition, offset } = await this.producer.send({ topic, value, timestampMs, ...extras });
-    return { partition, offset };
+    return this.adds.track((stored, failed) => {
+      if (!this.acceptsJobs) throw new NoResponse('closed', 'the queue was closed');
+      const { topic } = this.options;
+      const value = this.codec.encode(data);
+      const sizeBytes = sizeOf(value);
+      const extras = options === undefined ? undefined : extrasOf(options);
+      const delayMs = options?.delayMs ?? 0;
+      const post = (): void => {
+        const timestampMs = options?.timestampMs ?? clusterTimeMs(this.clusterId);
+        this.producer.post({ topic, value, timestampMs, ...extras }, stored, failed);
+      };
+      if (delayMs > 0 || sizeBytes > maxUncheckedBytes) this.checkLimits(delayMs, sizeBytes).then(post).catch(failed);
+      else post();
+    });
   }
 
   work(handler: (job: Job<Data>) => unknown, options: WorkOptions = {}): JobWorker {
@@ -156,6 +155,11 @@ export class TopicQueue<Data> implements JobQueue<Data> {
     if (!this.warnings.has(text)) process.emitWarning(text);
     this.warnings.add(text);
   };
+
+  private async checkLimits(delayMs: number, sizeBytes: number): Promise<void> {
+    if (delayMs > 0) await this.checkDelay(delayMs);
+    if (sizeBytes > maxUncheckedBytes) await this.checkSize(sizeBytes);
+  }
 
   private async checkSize(sizeBytes: number): Promise<void> {
     const configs = await this.topicConfigs().catch((error: unknown) => {

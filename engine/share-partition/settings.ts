@@ -12,6 +12,8 @@ export interface ShareSettings {
   readonly backoffMaxMs: number;
   /** Null: records that are given up are only archived. */
   readonly deadLetterTopic: string | null;
+  /** Dead letters for this topic are dropped if they would otherwise stall their partition. */
+  readonly bestEffortTopic: string | null;
   /**
    * Whether the state `archiving` may be stored. If not, a record is stored as available until its dead letter is
    * written, and a new leader may deliver it again.

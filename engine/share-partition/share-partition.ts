@@ -249,7 +249,7 @@ export class SharePartition {
    * limit. With a redelivery backoff or with delayed records, however, the start offset stays behind for a long time,
    * so finished offsets are not counted then.
    */
-  private room(): number {
+  room(): number {
     const { start, end, doneCount, freeCount } = this.spans;
     const { maxLocks, backoffMs } = this.settings();
     const room = maxLocks - (end - start);

@@ -3,7 +3,7 @@ import type { Client } from '../../client/client.ts';
 import { enableKey, takesDeadLetters } from '../../client/dead-letters.ts';
 import { type ConfigResource, configSource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
 import { KafkaError } from '../../client/errors.ts';
-import { shareRetryKeys } from '../../engine/metadata/config/definitions.ts';
+import { millraceGroupKeys } from '../../engine/metadata/config/definitions.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { HttpError } from '../http/http-error.ts';
 import { type Call, Reply, type Route, withBody } from '../http/route.ts';
@@ -87,7 +87,7 @@ async function described(client: Client, resource: ConfigResource): Promise<obje
     };
   });
   // Brokers describe these only where they are set, for the sake of Apache Kafka's tools.
-  const unset = [...(type === resourceType.group ? shareRetryKeys.values() : [])]
+  const unset = [...(type === resourceType.group ? millraceGroupKeys.values() : [])]
     .filter((key) => !configs.some((each) => each.name === key.name))
     .map(({ name: key, defaultValue, documentation }) => {
       return {

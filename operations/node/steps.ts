@@ -7,7 +7,7 @@ import { type QuorumMember, quorumRequest } from '../../client/quorum.ts';
 import { type ClusterSurvey, readMinimums } from '../balance/survey.ts';
 import { CommandError } from '../command-error.ts';
 import { countText } from '../count-text.ts';
-import { hiddenReplicas } from './hidden-topics.ts';
+import { hiddenLastReplicas } from './hidden-topics.ts';
 import type { NodeWork } from './node-work.ts';
 import { lagOn, partitionsText, risksOfStop, type StopRisk, votersIn } from './safety.ts';
 
@@ -47,14 +47,14 @@ export function isKnown(id: number, { brokers, partitions }: ClusterSurvey, memb
 
 export async function readRisks(work: NodeWork, id: number): Promise<StopRisk[]> {
   const survey = await work.survey();
-  const hidden = isUpIn(survey, id) ? await hiddenReplicas(work.client, survey, id) : null;
+  const hidden = isUpIn(survey, id) ? await hiddenLastReplicas(work.client, survey, id) : null;
   const risks = risksOfStop(
     id,
     survey.partitions.values(),
     await readMinimums(work.client, survey),
     await work.members(),
   );
-  return hidden === null ? risks : [...risks, { text: `it ${hidden}, which may need it`, isLasting: true }];
+  return hidden === null ? risks : [...risks, { text: `it ${hidden}`, isLasting: true }];
 }
 
 /** Throws CommandError for risks that no waiting ends, unless `--force` accepts them. */

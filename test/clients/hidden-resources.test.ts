@@ -40,6 +40,7 @@ const placements = {
     [1, 2],
     [1, 2],
   ],
+  replicated: [[2, 3]],
   split: [[1], [3]],
   __consumer_offsets: [[3]],
   __transaction_state: [[3]],
@@ -81,7 +82,7 @@ test('a list is complete with a wildcard ACL, unless a DENY makes an exception',
   }
 });
 
-test('commands say that they cannot see everything, and stop no broker that has hidden replicas', async () => {
+test('commands say that they cannot see everything, and stop no broker that hidden partitions need', async () => {
   for (const line of ['status', 'topic list', 'dlq list', 'export', 'balance plan --sample 0']) {
     assert.match(await runAs('operator', line), /ACLs may hide topics/, line);
     assert.doesNotMatch(await runAs('admin', line), /ACLs may hide/, line);
@@ -90,8 +91,9 @@ test('commands say that they cannot see everything, and stop no broker that has 
   assert.match(await runAs('limited', 'group list'), /ACLs may hide groups/);
   assert.match(
     await runAs('operator', 'node restart 3 --stop-with false --start-with false', 1),
-    /not authorized to describe, which may need it/,
+    /only live replicas of partitions in 3 topics that you are not authorized to describe/,
   );
+  assert.match(await runAs('operator', `debug bundle --out ${backups}.tar.gz`), /ACLs may hide topics/);
 });
 
 inBrowser('an encrypted backup is listed with its age', 'admin', async (page) => {

@@ -5,6 +5,7 @@ import { type ConfigResource, configSource, describeConfigs, resourceType } from
 import { describeAllTopics } from '../../../client/describe-topics.ts';
 import { KafkaError, refuseError } from '../../../client/errors.ts';
 import { describeGroup, groupOffsets, rebalancesOf } from '../../../client/groups.ts';
+import { listingGaps } from '../../../client/listing.ts';
 import { measureLoad } from '../../../client/load.ts';
 import { quorumRequest } from '../../../client/quorum.ts';
 import { listReassignments } from '../../../client/reassignments.ts';
@@ -32,8 +33,22 @@ export async function addCluster(bundle: Bundle, client: Client): Promise<void> 
     bundle.add('quotas.json', async () => accepted(await client.call(apiKey.DescribeClientQuotas, { components: [] }))),
     bundle.add('topics.json', () => topicsOf(client)),
     bundle.add('groups.json', () => groupsOf(client)),
+    noteGaps(bundle, client),
     ...brokers.map(({ brokerId, host }) => addBroker(bundle, client, brokerId, host, cluster!.clusterId)),
   ]);
+}
+
+async function noteGaps(bundle: Bundle, client: Client): Promise<void> {
+  const lists = [
+    ['Topic', 'topics'],
+    ['Group', 'groups'],
+    ['TransactionalId', 'transactions'],
+  ] as const;
+  const note = async ([type, file]: (typeof lists)[number]): Promise<void> => {
+    const gaps = await listingGaps(client, type);
+    if (gaps.length > 0) bundle.missing.set(`part of ${file}.json`, gaps.join(' '));
+  };
+  await Promise.all(lists.map(note));
 }
 
 function accepted<Response extends { readonly errorCode: number }>(response: Response): Response {

@@ -22,9 +22,16 @@ function awsUrl(region: string): URL {
   return new URL(`https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`);
 }
 
-async function endpointIn(env: Variables): Promise<URL | null> {
+/** A broker's properties without an endpoint mean AWS, so a profile must not redirect their bucket or their keys. */
+function isFromProperties(bucket: string, storage: BucketSettings): boolean {
+  const hasKeys = ['aws.access.key.id', 'aws.credentials.file'].some((key) => storage.text(key) !== undefined);
+  return hasKeys || storage.text('s3.bucket.name') === bucket;
+}
+
+async function endpointIn(env: Variables, ignoresProfile: boolean): Promise<URL | null> {
   const found = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'].find((each) => env[each]);
   if (found !== undefined) return urlOf(env[found]!, found);
+  if (ignoresProfile) return null;
   const { name, s3Endpoint } = await loadProfile(env);
   return s3Endpoint === undefined ? null : urlOf(s3Endpoint, `endpoint_url of the profile ${name}`);
 }
@@ -39,7 +46,10 @@ export async function s3Options(bucket: string, storage: BucketSettings, env: Va
   if (!/^[\w-]{1,63}$/.test(region))
     throw new StoreSettingsError(`${JSON.stringify(region)} is not the name of a region`);
   const url = storage.text('s3.endpoint.url');
-  const own = url === undefined ? await endpointIn(env) : urlOf(url, storage.nameOf('s3.endpoint.url'));
+  const own =
+    url === undefined
+      ? await endpointIn(env, isFromProperties(bucket, storage))
+      : urlOf(url, storage.nameOf('s3.endpoint.url'));
   const storageClass = storage.text('s3.storage.class') ?? 'STANDARD';
   if (!/^[A-Z_]+$/.test(storageClass)) throw storage.error('s3.storage.class', `cannot be ${storageClass}`);
   const kmsKeyId = storage.text('s3.sse.kms.key.id') ?? null;

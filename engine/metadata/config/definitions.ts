@@ -12,7 +12,7 @@ import { brokerReplicationTable } from './definitions/broker-replication.ts';
 import { brokerSecurityTable } from './definitions/broker-security.ts';
 import { brokerTransactionsTable } from './definitions/broker-transactions.ts';
 import { clientMetricsTable } from './definitions/client-metrics.ts';
-import { groupInternalTable, groupTable, shareRetryTable } from './definitions/group.ts';
+import { groupInternalTable, groupTable, millraceGroupTable } from './definitions/group.ts';
 import { millraceTable } from './definitions/millrace.ts';
 import { schemaCheckTable, topicTable } from './definitions/topic.ts';
 import type { ConfigKey } from './types.ts';
@@ -66,13 +66,13 @@ export const topicKeys: ConfigKeys = index([
 ]);
 
 /** Keys of groups that Apache Kafka does not have. */
-export const shareRetryKeys: ConfigKeys = index(readTable(shareRetryTable, internal));
+export const millraceGroupKeys: ConfigKeys = index(readTable(millraceGroupTable, internal));
 
 /** Keys of groups (resource type GROUP). */
 export const groupKeys: ConfigKeys = index([
   ...readTable(groupTable, described),
   ...readTable(groupInternalTable, internal),
-  ...shareRetryKeys.values(),
+  ...millraceGroupKeys.values(),
 ]);
 
 /** Keys of client metrics subscriptions (KIP-714). */

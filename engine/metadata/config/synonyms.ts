@@ -95,6 +95,7 @@ export function listenerOverride(name: string): { readonly listener: string; rea
 const groupKeysAlone: ReadonlySet<string> = new Set([
   'errors.deadletterqueue.copy.record.enable',
   'errors.deadletterqueue.topic.name',
+  'millrace.share.best.effort.dead.letter.topic',
   'millrace.share.retry.backoff.max.ms',
   'millrace.share.retry.backoff.ms',
   'share.auto.offset.reset',

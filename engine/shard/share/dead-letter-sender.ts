@@ -15,6 +15,8 @@ import { readPage } from './read-page.ts';
 
 const firstRetryMs = 100;
 const longestRetryMs = 5_000;
+/** Longer than a failover, so that a best-effort topic loses nothing in one. */
+const dropAfterMs = 30_000;
 /** The limits of one write, and of the read for it. */
 const maxLetters = 1_000;
 const limitBytes = 512 * 1024;
@@ -45,7 +47,7 @@ export interface SenderOptions {
  * Invariants:
  * - At most one write is in flight.
  * - A record is archived only after its dead letter is committed. Writes are retried without limit, and until one
- *   succeeds the records hold the start offset back.
+ *   succeeds the records hold the start offset back. The exception is a best-effort topic: see `mustDrop`.
  */
 export class DeadLetterSender {
   isSending = false;
@@ -54,6 +56,7 @@ export class DeadLetterSender {
   private readonly options: SenderOptions;
   private retry: Timer | undefined;
   private retryMs = firstRetryMs;
+  private failingSinceMs = 0;
   private isClosed = false;
 
   constructor(options: SenderOptions) {
@@ -62,7 +65,11 @@ export class DeadLetterSender {
 
   send(): void {
     const { records, partition, settings, resume } = this.options;
-    if (records.count(recordState.deadLetter) === 0 || this.isSending || this.retry !== undefined) return;
+    if (records.count(recordState.deadLetter) === 0 || this.isSending) return;
+    if (this.retry !== undefined) {
+      if (this.mustDrop()) this.drop();
+      return;
+    }
     const { deadLetterTopic: topic, copiesDeadLetters } = settings();
     const due = records.deadLetters();
     // A group that reads its own dead-letter topic would get a new dead letter to reject for each that it rejects.
@@ -90,6 +97,24 @@ export class DeadLetterSender {
   close(): void {
     this.isClosed = true;
     this.retry?.cancel();
+  }
+
+  /** Whether a best-effort topic keeps failing, and the partition has used half of its record locks. */
+  private mustDrop(): boolean {
+    const { records, host, settings } = this.options;
+    const { deadLetterTopic, bestEffortTopic, maxLocks } = settings();
+    if (bestEffortTopic === null || bestEffortTopic !== deadLetterTopic) return false;
+    return host.clock.monotonicMs() - this.failingSinceMs >= dropAfterMs && records.room() <= maxLocks / 2;
+  }
+
+  private drop(): void {
+    const { groupId, partition, records, host, resume } = this.options;
+    const due = records.deadLetters();
+    const offsets = due.map(({ first, last }) => `${first}-${last}`).join();
+    const fields = { group: groupId, partition: partition.name, offsets, problem: this.problem };
+    host.logger.warn(fields, 'dropped dead letters that cannot be written, so that delivery can continue');
+    for (const { first, last } of due) records.archive(first, last);
+    resume();
   }
 
   private writeCopies(topic: string, due: readonly GivenUp[], bytes: Uint8Array, pageEnd: number): void {
@@ -154,12 +179,14 @@ export class DeadLetterSender {
     if (problem !== this.problem) host.logger.warn(fields, 'dead letters wait, because they cannot be written');
     host.count('shareFailedDeadLetterWrites', 1);
     this.isSending = false;
+    if (this.problem === null) this.failingSinceMs = host.clock.monotonicMs();
     this.problem = problem;
     this.retry = host.clock.schedule(this.retryMs, () => {
       this.retry = undefined;
       resume();
     });
     this.retryMs = Math.min(this.retryMs * 2, longestRetryMs);
+    if (this.mustDrop()) this.drop();
   }
 }
 

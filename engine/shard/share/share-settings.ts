@@ -81,6 +81,7 @@ function shareSettings(own: Own, broker: ConfigValues, shareVersion: number): Sh
     backoffMs,
     backoffMaxMs: Math.max(backoffMs, Number(own.get('millrace.share.retry.backoff.max.ms') ?? 60_000)),
     deadLetterTopic: trim(own.get('errors.deadletterqueue.topic.name') ?? '') || null,
+    bestEffortTopic: textOf('millrace.share.best.effort.dead.letter.topic') || null,
     storesArchiving: shareVersion >= archivingSince,
     copiesDeadLetters: textOf('errors.deadletterqueue.copy.record.enable')?.toLowerCase() === 'true',
   };

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { after, type TestContext, test } from 'node:test';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { connect } from '../../../client/client.ts';
-import { resourceType } from '../../../client/describe-configs.ts';
+import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
 import { startBroker, startCluster } from '../../../embed/index.ts';
 import { type Job, openQueue, UnrecoverableError } from '../../../embed/queue.ts';
 import { deadLetterHeader } from '../../../engine/protocol/dead-letter-headers.ts';
@@ -41,6 +41,8 @@ test('a failed job is reported with its stack, and becomes a dead letter that ca
   await until(() => warnings(/offset 0 of partition 0 of mails failed.*not sent.*defaults\.test\.ts/).length === 1);
   const [{ value, headers }] = await broker.read('dlq.mails', { count: 1 });
   assert.deepEqual([value, headers[deadLetterHeader.message]], ['7', 'not sent; caused by: no route']);
+  const [configs] = await describeConfigs(client, [{ type: resourceType.group, name: 'mails' }]);
+  assert.equal(configs.find(({ name }) => name === 'millrace.share.best.effort.dead.letter.topic')?.value, 'dlq.mails');
   const words = ['dlq', 'replay', 'dlq.mails', '--all', '--server', broker.address];
   const replay = await runCommand(process.execPath, [`${import.meta.dirname}/../../../bin/millrace.js`, ...words]);
   assert.equal(replay.code, 0, replay.stderr);

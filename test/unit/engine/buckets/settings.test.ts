@@ -135,4 +135,8 @@ test("a profile gives the endpoint, region and keys as AWS's tools read them", a
   assert.equal(await resolved({}), '1 eu-west-1 id');
   assert.equal(await resolved({ AWS_PROFILE: 'own' }), '2 eu-north-1 id');
   assert.equal(await resolved({ AWS_ENDPOINT_URL: 'http://127.0.0.1:3' }), '3 eu-west-1 id');
+  const hostOf = async (keys: Record<string, string>) => (await optionsOf(keys, env)).endpoint.host;
+  assert.equal(await hostOf({ 's3.bucket.name': 'another' }), '127.0.0.1:1');
+  assert.equal(await hostOf({ 's3.bucket.name': 'bucket' }), 's3.eu-west-1.amazonaws.com');
+  assert.equal(await hostOf({ 'aws.access.key.id': 'a', 'aws.secret.access.key': 'b' }), 's3.eu-west-1.amazonaws.com');
 });

@@ -23,6 +23,7 @@ const usual: ShareSettings = {
   backoffMaxMs: 0,
   deadLetterTopic: null,
   storesArchiving: true,
+  bestEffortTopic: null,
   copiesDeadLetters: false,
 };
 

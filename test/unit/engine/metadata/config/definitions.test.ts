@@ -5,8 +5,8 @@ import {
   type ConfigKeys,
   clientMetricsKeys,
   groupKeys,
+  millraceGroupKeys,
   schemaCheckKeys,
-  shareRetryKeys,
   topicKeys,
 } from '../../../../../engine/metadata/config/definitions.ts';
 import { topicSynonyms } from '../../../../../engine/metadata/config/synonyms.ts';
@@ -29,7 +29,7 @@ const apache = readGolden(goldenFiles.offline).filter((line) => !Array.isArray(l
 const sets: readonly [string, ConfigKeys][] = [
   ['broker', brokerKeys],
   ['topic', new Map([...topicKeys].filter(([name]) => !schemaCheckKeys.has(name)))],
-  ['group', new Map([...groupKeys].filter(([name]) => !shareRetryKeys.has(name)))],
+  ['group', new Map([...groupKeys].filter(([name]) => !millraceGroupKeys.has(name)))],
   ['client-metrics', clientMetricsKeys],
 ];
 

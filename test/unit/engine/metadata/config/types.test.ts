@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import {
   brokerKeys,
   groupKeys,
+  millraceGroupKeys,
   schemaCheckKeys,
-  shareRetryKeys,
   topicKeys,
 } from '../../../../../engine/metadata/config/definitions.ts';
 import { ConfigError, type ConfigKey, parseType, valueToString } from '../../../../../engine/metadata/config/types.ts';
@@ -56,7 +56,7 @@ test('every key takes and refuses the same texts, with the same words, as its de
   for (const [set, keys] of Object.entries({ broker: brokerKeys, topic: topicKeys, group: groupKeys })) {
     // A class must be found there; here any name is taken and listed as without effect.
     for (const key of [...keys.values()].filter(
-      (one) => one.type !== 'CLASS' && !schemaCheckKeys.has(one.name) && !shareRetryKeys.has(one.name),
+      (one) => one.type !== 'CLASS' && !schemaCheckKeys.has(one.name) && !millraceGroupKeys.has(one.name),
     )) {
       for (const text of texts) cases.push({ set, key, text });
     }

@@ -267,3 +267,28 @@ test('at share.version 1 a rejected record gets its dead letter, and is stored a
   await untilLetters(world, 1);
   assert.deepEqual([(await lettersIn(world))[0]!.value, (await world.stored()).startOffset], ['one', 1]);
 });
+
+test('only a best-effort topic loses dead letters, and only if they keep failing and would stall delivery', async () => {
+  for (const [bestEffort, count, dropped] of [
+    [topic, 100, 100],
+    [topic, 10, 0],
+    ['dlq.earlier', 100, 0],
+  ] as const) {
+    const configs = {
+      ...bare,
+      'millrace.share.best.effort.dead.letter.topic': bestEffort,
+      'share.partition.max.record.locks': '100',
+    };
+    const world = await ShareWorld.start({ configs });
+    await world.produce(count);
+    const member = world.member('a');
+    await member.take(waiting);
+    assert.equal(await member.settle([0, count - 1, reject]), 'NONE');
+    await world.pass(20_000);
+    assert.equal((await world.progress())!.deadLetterCount, count);
+    for (let round = 0; round < 4; round++) await world.pass(5_000);
+    assert.equal((await world.stored()).startOffset, dropped);
+    await world.produce(1);
+    assert.equal(await member.take(), bestEffort === topic ? `${count}-${count}x1` : '');
+  }
+});

@@ -76,10 +76,14 @@ export const sleepLimits = {
   keepAliveMs: 10_000,
   /** Replicas of a shard that are compared with their leaders at a time, although no client needs them. */
   openedAtOnce: 1024,
-  /** These replicas wait while so many logs are being opened, so that those which clients need do not queue behind them. */
-  backgroundOpens: 32,
+  /**
+   * How many of them may wait for their leader's first response, and for how long. The leader opens its logs for that
+   * response, and the partitions that clients need queue behind these.
+   */
+  backgroundOpens: 128,
+  firstResponseMs: 1000,
   /** How often these replicas are checked for having caught up, while others wait for their turn. */
-  turnCheckMs: 50,
+  turnCheckMs: 25,
   /** How often all open partitions are checked for sleep within the idle time. */
   checksPerIdleTime: 20,
   /** A replica that still lags after this time no longer keeps the next one waiting. */

@@ -31,6 +31,8 @@ export class FollowedEntry {
   backoff: Deadline | undefined = undefined;
   /** How often the leader has rejected the partition in this epoch. */
   rejectionCount = 0;
+  /** No request has named the partition yet. */
+  isNew = true;
   isChanged = false;
   isRemoved = false;
 

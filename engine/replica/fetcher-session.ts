@@ -68,6 +68,9 @@ export class FetcherSession {
       const position = log.position();
       if (entry.sent !== undefined && isSame(entry.sent, position)) continue;
       entry.sent = position;
+      // The next replicas are opened only after the leader's first response, even if it has no records.
+      if (entry.isNew) maxWaitMs = 0;
+      entry.isNew = false;
       partitionsOf(topics, topicId).push({
         partition,
         currentLeaderEpoch: leaderEpoch,

@@ -56,8 +56,6 @@ export class ShardReplicas implements PartitionSource {
   nowMs = 0;
   /** A partition is idle after this time; set with `nowMs`. */
   idleMs = Number.POSITIVE_INFINITY;
-  /** How many logs are being opened. */
-  openingCount = 0;
   readonly sleepManager: SleepManager | undefined;
   private readonly options: ShardReplicasOptions;
   private readonly partitions = new Map<PartitionRow, Partition>();
@@ -438,11 +436,6 @@ export class ShardReplicas implements PartitionSource {
     this.partitions.set(row, partition);
     // Retention or a request may open the log before recovery comes to it.
     if (this.unrecovered.delete(row)) partition.whenOpen(() => this.recovered(partition));
-    this.openingCount += 1;
-    partition.whenOpen(() => {
-      this.openingCount -= 1;
-      this.sleepManager?.followers.plan();
-    });
     this.sleepManager?.made(partition);
     const term = metadata.partitions.leaderAndIsrOf(row);
     if (term.leader === this.options.nodeId) partition.lead(term);

@@ -24,6 +24,8 @@ const longAgo = Number.NEGATIVE_INFINITY;
  * Times are on the clock that all threads share.
  */
 export class SleepState {
+  /** As a follower: a leader has responded to a fetch since the log was opened. */
+  hasHeardFromLeader = false;
   private asleep = false;
   private caughtUpEpoch = -1;
   private lastNeededMs = longAgo;
@@ -54,6 +56,7 @@ export class SleepState {
   /** As a follower: the leader epoch in which the leader has reported the log end offset as committed, or -1. */
   caughtUpIn(leaderEpoch: number): void {
     this.caughtUpEpoch = leaderEpoch;
+    this.hasHeardFromLeader = true;
   }
 
   fallAsleep(): void {

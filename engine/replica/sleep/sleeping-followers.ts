@@ -32,6 +32,8 @@ export class SleepingFollowers {
   private readonly nodeId: NodeId;
   private readonly leaders = new Map<NodeId, Leader>();
   private readonly opening = new OpenQueue(sleepLimits.openedAtOnce);
+  /** Those of them whose logs may still be opening, here or at the leader, with the time at which that began. */
+  private readonly awaitingLeader = new Map<PartitionRow, number>();
   /** Replicas without a log that ask to join the ISR. */
   private readonly joining = new OpenQueue(sleepLimits.joinsAtOnce);
   /** Caches the last result, because adjacent partitions mostly have the same replicas and directories. */
@@ -126,10 +128,9 @@ export class SleepingFollowers {
       if (epoch === -1) leader.listener.close();
       else leader.listener.begin();
     }
+    this.checkResponses();
     this.checkTurns();
     this.opening.expire(this.nowMs - sleepLimits.turnMs);
-    // Neither clients nor a stalled directory may hold up the queue for ever.
-    if (this.opening.canBegin && !this.mayOpen) this.options.slices().run(this.open(sleepLimits.backgroundOpens));
     this.joinAgain(this.nowMs - this.options.settings().backoffMs);
   }
 
@@ -140,13 +141,16 @@ export class SleepingFollowers {
   }
 
   private get mayOpen(): boolean {
-    return this.opening.canBegin && this.replicas.openingCount < sleepLimits.backgroundOpens;
+    return this.opening.canBegin && this.awaitingLeader.size < sleepLimits.backgroundOpens;
   }
 
   /** False: the replica was queued instead. */
   private tryToOpen(row: PartitionRow): boolean {
-    if (this.replicas.openingCount >= sleepLimits.backgroundOpens) this.opening.add(row);
-    else if (this.opening.tryAtOnce(row, this.nowMs)) return true;
+    if (this.awaitingLeader.size >= sleepLimits.backgroundOpens) this.opening.add(row);
+    else if (this.opening.tryAtOnce(row, this.nowMs)) {
+      this.awaitingLeader.set(row, this.nowMs);
+      return true;
+    }
     this.planTurnCheck();
     return false;
   }
@@ -157,9 +161,21 @@ export class SleepingFollowers {
     this.isTurnCheckPlanned = true;
     this.host.clock.schedule(sleepLimits.turnCheckMs, () => {
       this.isTurnCheckPlanned = false;
-      if (!this.opening.canBegin && !this.isClosed) this.checkTurns();
+      if (this.isClosed) return;
+      this.checkResponses();
+      if (!this.opening.canBegin) this.checkTurns();
+      this.plan();
       this.planTurnCheck();
     });
+  }
+
+  private checkResponses(): void {
+    const lateMs = this.nowMs - sleepLimits.firstResponseMs;
+    for (const [row, beganMs] of this.awaitingLeader) {
+      const partition = this.replicas.peek(row);
+      const isDone = partition?.role === 'leader' ? partition.isOpen : partition?.sleepState.hasHeardFromLeader;
+      if (isDone !== false || beganMs < lateMs) this.awaitingLeader.delete(row);
+    }
   }
 
   private checkTurns(): void {
@@ -259,7 +275,7 @@ export class SleepingFollowers {
   }
 
   /** Schedules the queued work with a short delay, because the current event may add more partitions. */
-  plan(): void {
+  private plan(): void {
     if (this.isPlanned || !(this.mayOpen || this.mayJoin)) return;
     this.isPlanned = true;
     this.host.clock.schedule(sleepLimits.gatherMs, () => {
@@ -279,12 +295,13 @@ export class SleepingFollowers {
     while (!this.isClosed && (this.mayOpen || this.mayJoin)) {
       if (this.mayJoin) this.askToJoin(this.joining.begin(sleepLimits.joinsPerRequest, this.nowMs));
       yield;
-      yield* this.open(sleepLimits.backgroundOpens - this.replicas.openingCount);
+      yield* this.open(sleepLimits.backgroundOpens - this.awaitingLeader.size);
     }
   }
 
   private *open(count: number): Generator<void> {
     for (const row of this.opening.begin(count, this.nowMs)) {
+      this.awaitingLeader.set(row, this.nowMs);
       if (this.isOwn(row)) this.replicas.wake(row);
       else this.opening.end(row);
       yield;

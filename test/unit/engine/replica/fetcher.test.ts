@@ -230,7 +230,9 @@ test('a partition leaves the session and joins it again if a response may have g
   assert.deepEqual(log.done, []);
   assert.deepEqual([script.asked(), script.maxWaitMs()], ['5/1 -0', 0]);
   script.respondToPartitions();
-  assert.deepEqual([script.asked(), script.maxWaitMs()], ['5/2 0@10', 500]);
+  assert.deepEqual([script.asked(), script.maxWaitMs()], ['5/2 0@10', 0]);
+  script.respondToPartitions();
+  assert.deepEqual([script.asked(), script.maxWaitMs()], ['5/3', 500]);
 });
 
 test('a log whose directory has failed is not fetched any more, and nothing is requested if none is left', () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { sleepLimits } from '#engine/base/partition-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
@@ -272,4 +273,36 @@ test('a sleeping leader wakes as soon as a change of its log is announced', asyn
   leader.log.deleteRecordsBefore(2);
   leader.logChanged('start');
   assert.ok(!leader.sleepState.isAsleep);
+});
+
+test('after a restart, a follower rejoins the ISR that a producer waits for before most others', async () => {
+  const partitions = 4 * sleepLimits.backgroundOpens;
+  const topicConfigs = new Map([['min.insync.replicas', '2']]);
+  const cluster = await ReplicaCluster.start({
+    nodes: 2,
+    shards: 1,
+    leader: 1,
+    partitions,
+    topicConfigs,
+    diskMs: 1,
+    checksFetches: false,
+  });
+  const all = Array.from({ length: partitions }, (_, index) => index);
+  const inSyncCount = (): number => all.filter((index) => cluster.state(index).isr.length === 2).length;
+  let acknowledged = 0;
+  for (const index of all) cluster.produce(1, index, testBatch(), () => void (acknowledged += 1));
+  await cluster.until(() => acknowledged === partitions, 'all partitions have a record');
+  await cluster.finish(cluster.nodes.get(1)!.writeCheckpoints());
+  for (const id of [2, 1]) {
+    cluster.kill(id);
+    cluster.fence(id);
+  }
+  await cluster.restart(1);
+  const isRefused = async () => (await cluster.produceAndWait(1, partitions - 1, testBatch()))?.errorCode !== 0;
+  await cluster.run(50);
+  assert.ok(await isRefused());
+  await cluster.restart(2);
+  while (await isRefused()) await cluster.run(5);
+  assert.ok(inSyncCount() < partitions / 2, `${inSyncCount()} replicas have rejoined first`);
+  await cluster.until(() => inSyncCount() === partitions, 'all replicas rejoin');
 });

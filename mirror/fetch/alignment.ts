@@ -135,7 +135,8 @@ async function compareEpochs(connection: SourceConnection, entries: readonly Ent
   let asked = new Map<Entry, number>();
   for (const entry of entries) {
     // Records that were written here after a cutover have epochs far above the source's, which it cannot look up.
-    const isOwn = ({ epoch }: { readonly epoch: number }) => epoch - entry.sourceEpoch > restoreEpochStep / 2;
+    const isOwn = ({ epoch }: { readonly epoch: number }) =>
+      entry.sourceEpoch >= 0 && epoch - entry.sourceEpoch > restoreEpochStep / 2;
     entry.commonOffset = entry.log.epochs.find(isOwn)?.startOffset ?? entry.commonOffset;
     const last = entry.log.epochs.findLast((each) => !isOwn(each));
     if (last !== undefined) asked.set(entry, last.epoch);

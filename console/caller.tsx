@@ -18,9 +18,16 @@ export interface Caller {
 export const anybody: Caller = { name: null, mayChange: true, logsOut: null };
 export const CallerContext = createContext(anybody);
 
+interface ChangesProps {
+  readonly needs?: AclOperation;
+  /** A reason from `useDenialsOn`, which disables the controls too. */
+  readonly denial?: string | undefined;
+  readonly children: ComponentChildren;
+}
+
 /** Controls that change something. Read-only callers do not see them, and they are disabled without the ACL in `needs`. */
-export function Changes({ needs, children }: { readonly needs?: AclOperation; readonly children: ComponentChildren }) {
-  const denial = useDenial(needs);
+export function Changes({ needs, denial: otherDenial, children }: ChangesProps) {
+  const denial = useDenial(needs) ?? otherDenial;
   if (!useContext(CallerContext).mayChange) return null;
   if (denial === undefined) return children;
   return (

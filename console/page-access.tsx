@@ -4,7 +4,7 @@ import { useContext } from 'preact/hooks';
 import { ask } from './api.ts';
 import { useData } from './data.ts';
 
-export type AclOperation = 'Read' | 'Write' | 'Delete' | 'Alter' | 'AlterConfigs';
+export type AclOperation = 'Read' | 'Write' | 'Create' | 'Delete' | 'Alter' | 'AlterConfigs';
 
 interface Denials {
   readonly resource: string;
@@ -32,6 +32,8 @@ const listsByPage = new Map(
 
 /** Each check for a restricted user is a denial in the audit log, so it is not repeated with every refresh of a page. */
 const refreshMs = 30_000;
+/** Each name costs a request. The actions on further names stay enabled. */
+const maxCheckedNames = 100;
 
 const AccessContext = createContext<{ isComplete: boolean; denials?: Denials | undefined }>({ isComplete: false });
 
@@ -41,6 +43,10 @@ function resourceOf(kind: string, name: string): Record<string, string> {
   if (name === '') return {};
   if (kind === 'topics' || kind === 'dead-letters') return { topic: name };
   return kind === 'groups' ? { group: name } : {};
+}
+
+function askDenials(resource: Record<string, string>): Promise<Denials> {
+  return ask<Denials>(`/console/api/denied-operations?${new URLSearchParams(resource)}`);
 }
 
 /** Says above a page why it may be incomplete. `place` has the parts of the page's address. */
@@ -58,11 +64,7 @@ export function PageAccess({
   });
   const { value, problem } = useData(load, [lists], refreshMs);
   // If this fails, the actions stay enabled, and the brokers decide.
-  const { value: denials } = useData(
-    () => ask<Denials>(`/console/api/denied-operations?${new URLSearchParams(resourceOf(kind, name))}`),
-    [],
-    refreshMs,
-  );
+  const { value: denials } = useData(() => askDenials(resourceOf(kind, name)), [], refreshMs);
   const gaps = value?.lists === lists ? value?.gaps.flat() : undefined;
   const notice = problem === '' ? gaps?.join('\n') : `This page may be incomplete: ${problem}`;
   return (
@@ -80,7 +82,29 @@ export function useIsComplete(): boolean {
 
 /** Why the caller may not do this to the page's resource; undefined if no reason is known. */
 export function useDenial(operation: AclOperation | undefined): string | undefined {
-  const { denials } = useContext(AccessContext);
+  return reasonOf(useContext(AccessContext).denials, operation);
+}
+
+/** As `useDenial`, by name, for resources other than the page's own. */
+export function useDenialsOn(
+  kind: 'topic' | 'newTopic' | 'transactionalId',
+  names: readonly string[],
+  operation: AclOperation,
+): (name: string) => string | undefined {
+  const checked = [...new Set(names)]
+    .filter((name) => name !== '')
+    .slice(0, maxCheckedNames)
+    .sort();
+  const load = async () => {
+    const byName = new Map<string, Denials>();
+    for (const name of checked) byName.set(name, await askDenials({ [kind]: name }));
+    return byName;
+  };
+  const { value } = useData(load, [JSON.stringify(checked)], refreshMs);
+  return (name) => reasonOf(value?.get(name), operation);
+}
+
+function reasonOf(denials: Denials | undefined, operation: AclOperation | undefined): string | undefined {
   return operation && denials?.denied.includes(operation)
     ? `You need ${operation} on ${denials.resource} for this.`
     : undefined;

@@ -1,9 +1,9 @@
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { ask, restRoot } from '../api.ts';
 import { Changes } from '../caller.tsx';
 import { useAction, useData } from '../data.ts';
 import { fieldOf, onSubmit } from '../forms.ts';
-import { useIsComplete } from '../page-access.tsx';
+import { useDenialsOn, useIsComplete } from '../page-access.tsx';
 import { Card, NameLink, Problem, Tag } from '../parts.tsx';
 import { type Column, List } from '../table.tsx';
 import { bytes, count, tieredSize } from '../texts.ts';
@@ -119,8 +119,18 @@ function stateOf({ leaderless, outOfSync }: Topic) {
   return outOfSync > 0 ? <Tag kind="warn">{outOfSync} under-replicated</Tag> : <Tag kind="good">healthy</Tag>;
 }
 
+/** ACLs may allow only some names, so the name is checked when the user has stopped typing for this long. */
+const typingPauseMs = 500;
+
 function NewTopic({ created }: { readonly created: () => void }) {
   const [problem, run, isBusy] = useAction();
+  const [typedName, setTypedName] = useState('');
+  const [checkedName, setCheckedName] = useState('');
+  useEffect(() => {
+    const timer = setTimeout(() => setCheckedName(typedName), typingPauseMs);
+    return () => clearTimeout(timer);
+  }, [typedName]);
+  const denialOn = useDenialsOn('newTopic', [checkedName], 'Create');
   const submit = onSubmit((form) =>
     run(async () => {
       const number = (name: string): number | undefined =>
@@ -132,6 +142,7 @@ function NewTopic({ created }: { readonly created: () => void }) {
       };
       await ask(`${await restRoot()}/topics`, 'POST', body);
       form.reset();
+      setTypedName('');
       created();
     }),
   );
@@ -141,7 +152,7 @@ function NewTopic({ created }: { readonly created: () => void }) {
       <form class="row" onSubmit={submit}>
         <label class="wide">
           Name
-          <input name="name" required />
+          <input name="name" required onInput={({ currentTarget }) => setTypedName(currentTarget.value.trim())} />
         </label>
         <label>
           Partitions
@@ -151,9 +162,11 @@ function NewTopic({ created }: { readonly created: () => void }) {
           Replicas
           <input name="replicas" type="number" min="1" placeholder="default" />
         </label>
-        <button type="submit" class="main" disabled={isBusy}>
-          Create
-        </button>
+        <Changes denial={denialOn(typedName)}>
+          <button type="submit" class="main" disabled={isBusy}>
+            Create
+          </button>
+        </Changes>
       </form>
     </Card>
   );

@@ -4,7 +4,7 @@ import { ask } from '../api.ts';
 import { Changes } from '../caller.tsx';
 import { useAction, useData } from '../data.ts';
 import { fieldOf, onSubmit } from '../forms.ts';
-import { useIsComplete } from '../page-access.tsx';
+import { useDenialsOn, useIsComplete } from '../page-access.tsx';
 import { Card, Done, Heading, LeftOut, Loaded, Problem, Tag, Time } from '../parts.tsx';
 import { Table } from '../table.tsx';
 import { count } from '../texts.ts';
@@ -50,19 +50,18 @@ export function TransactionsPage() {
 
 function AbortButton({ isBusy, abort }: { readonly isBusy: boolean; readonly abort: () => unknown }) {
   return (
-    <Changes>
-      <div class="actions">
-        <button type="button" class="danger" disabled={isBusy} onClick={abort}>
-          Abort
-        </button>
-      </div>
-    </Changes>
+    <div class="actions">
+      <button type="button" class="danger" disabled={isBusy} onClick={abort}>
+        Abort
+      </button>
+    </div>
   );
 }
 
 function OpenTransactions() {
   const isComplete = useIsComplete();
   const data = useData(() => ask<readonly Transaction[]>(address), [], 5000);
+  const denialOn = useDenialsOn('transactionalId', data.value?.map(({ id }) => id) ?? [], 'Write');
   const [problem, run, isBusy] = useAction();
   const abort = ({ id, startedAtMs }: Transaction) =>
     run(async () => {
@@ -80,7 +79,11 @@ function OpenTransactions() {
     each.coordinator,
     each.startedAtMs > 0 ? <Time ms={each.startedAtMs} /> : '',
     <span class="name">{each.partitions.join(', ')}</span>,
-    each.state === 'Ongoing' && <AbortButton isBusy={isBusy} abort={() => abort(each)} />,
+    each.state === 'Ongoing' && (
+      <Changes denial={denialOn(each.id)}>
+        <AbortButton isBusy={isBusy} abort={() => abort(each)} />
+      </Changes>
+    ),
   ];
   return (
     <Card title="Open transactions">

@@ -33,9 +33,9 @@ export function accessRoutes(services: ConsoleServices): Route[] {
     {
       method: 'GET',
       path: '/console/api/denied-operations',
-      query: { topic: 'string', group: 'string', schemas: 'boolean' },
+      query: { topic: 'string', group: 'string', schemas: 'boolean', newTopic: 'string', transactionalId: 'string' },
       summary:
-        'The operations that the caller is known to be denied on a topic, a group, the schemas, or else the cluster',
+        'The operations that the caller is known to be denied on a topic, a group, a transactional ID, the schemas, or else the cluster',
       handle: (call) => deniedOperations(services, call),
     },
   ];
@@ -50,6 +50,12 @@ async function deniedOperations(
   const group = call.text('group');
   if (topic !== undefined) return { resource: `topic ${topic}`, denied: await deniedOnTopic(client, topic) };
   if (group !== undefined) return { resource: `group ${group}`, denied: await deniedOnGroup(client, group) };
+  const newTopic = call.text('newTopic');
+  if (newTopic !== undefined)
+    return { resource: `topic ${newTopic}`, denied: await deniedOnNewTopic(client, newTopic) };
+  const id = call.text('transactionalId');
+  if (id !== undefined)
+    return { resource: `transactional ID ${id}`, denied: await deniedOnTransactionalId(client, id) };
   const [mayDescribe, mayAlter, mayConfigure] = await Promise.all(
     (['Describe', 'Alter', 'AlterConfigs'] as const).map((each) => mayOnCluster(client, each)),
   );
@@ -66,6 +72,23 @@ async function deniedOnTopic(client: Client, name: string): Promise<string[]> {
   return [...implyingDescribe, 'AlterConfigs' as const].filter(
     (each) => !allows(topic!.topicAuthorizedOperations, each),
   );
+}
+
+/** Create does not imply Describe, so the authorized operations in Metadata cannot tell. */
+async function deniedOnNewTopic(client: Client, name: string): Promise<string[]> {
+  const request = { topics: [{ name, numPartitions: 1, replicationFactor: 1 }], validateOnly: true };
+  const [topic] = (await client.call(apiKey.CreateTopics, request, { controller: true })).topics;
+  return topic!.errorCode === errorCode.TOPIC_AUTHORIZATION_FAILED ? ['Create'] : [];
+}
+
+/**
+ * No API reports these operations, but brokers authorize a request before they validate it. This one cannot fence the
+ * producer, because both its timeout and its epoch without a producer ID are invalid.
+ */
+async function deniedOnTransactionalId(client: Client, transactionalId: string): Promise<string[]> {
+  const request = { transactionalId, transactionTimeoutMs: -1, producerId: -1n, producerEpoch: 0 };
+  const response = await client.call(apiKey.InitProducerId, request);
+  return response.errorCode === errorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED ? ['Write'] : [];
 }
 
 async function deniedOnGroup(client: Client, group: string): Promise<string[]> {

@@ -4,8 +4,11 @@ import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { run as kafkaTransactions } from '../../cli/kafka/kafka-transactions.ts';
 import { createAcls, deleteAcls } from '../../client/acls.ts';
+import { replaysTopic } from '../../client/dead-letter-notes.ts';
+import { enableKey } from '../../client/dead-letters.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '../../engine/security/acl-codes.ts';
+import { describeTransaction } from '../../operations/transactions/coordinated.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { openTransaction } from '../support/clients/open-transactions.ts';
@@ -149,6 +152,46 @@ inBrowser('denied actions are disabled with the reason, and denied pages stop lo
     await page.getByRole('alert').first().waitFor();
     await page.getByText('Loading…').waitFor({ state: 'hidden' });
   }
+});
+
+inBrowser('only the topic names that no ACL allows disable Create', 'limited', async (page) => {
+  const prefixed = { ...acl('limited', 'Create', 'Topic', 'team-'), patternType: aclPattern.prefixed };
+  await createAcls(client, [prefixed]).then(settled);
+  await page.goto('#/topics');
+  await page.locator('input[name=name]').fill('other');
+  await page.getByText('You need Create on topic other').waitFor();
+  assert.ok(await page.getByRole('button', { name: 'Create' }).isDisabled());
+  await page.locator('input[name=name]').fill('team-a');
+  await page.getByRole('button', { name: 'Create', disabled: false }).waitFor();
+  assert.deepEqual((await ask('limited', 'GET denied-operations?newTopic=team-a')).body.denied, []);
+  await settled();
+  assert.ok((await client.admin.listTopics()).visible.every(({ name }) => name !== 'team-a'));
+});
+
+inBrowser('Abort needs Write on the transactional ID, and the check fences no producer', 'limited', async (page) => {
+  const before = await describeTransaction(client, 'checkout');
+  await createAcls(client, [acl('limited', 'Describe', 'TransactionalId', 'checkout')]).then(settled);
+  await page.goto('#/transactions');
+  await page.getByTitle('You need Write on transactional ID checkout').waitFor();
+  assert.ok(await page.getByRole('button', { name: 'Abort' }).isDisabled());
+  const prefixed = { ...acl('limited', 'Write', 'TransactionalId', 'check'), patternType: aclPattern.prefixed };
+  await createAcls(client, [prefixed]).then(settled);
+  assert.deepEqual((await ask('limited', 'GET denied-operations?transactionalId=checkout')).body.denied, []);
+  assert.deepEqual(await describeTransaction(client, 'checkout'), before);
+});
+
+inBrowser('a replay needs Write on its transactional ID and on the topic of replays', 'limited', async (page) => {
+  const configs = { [enableKey]: 'true' };
+  await client.admin.createTopic({ name: 'dlq.orders', partitions: 1, replicationFactor: 3, configs });
+  const reading = [acl('limited', 'All', 'Topic', 'dlq.orders'), acl('limited', 'Read', 'Topic', replaysTopic)];
+  await createAcls(client, reading).then(settled);
+  await page.goto('#/dead-letters/dlq.orders');
+  await page.getByText('You need Write on transactional ID millrace-dlq-replay').waitFor();
+  assert.ok(await page.getByRole('button', { name: 'Replay all' }).isDisabled());
+  await createAcls(client, [acl('limited', 'Write', 'TransactionalId', 'millrace-dlq-replay')]).then(settled);
+  await client.admin.createTopic({ name: replaysTopic, partitions: 1, replicationFactor: 3 }).then(settled);
+  await page.reload();
+  await page.getByText(`You need Write on topic ${replaysTopic}`).waitFor();
 });
 
 test('with a broker down, commands name it, and nothing is concluded from what it coordinated', async () => {

@@ -3,6 +3,7 @@ import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
+import { useDenialsOn } from '../../page-access.tsx';
 import { Card, Done, NameLink, Problem, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { purge, sendAll, sendOne } from './actions.tsx';
@@ -17,6 +18,9 @@ interface Letters {
 type ButtonFor = (text: string, action: () => Promise<string>, kind?: string) => preact.JSX.Element;
 
 const first: Spot = { partition: 0, offset: 0 };
+/** Every replay writes with this transactional ID, and to this topic. */
+const replayId = 'millrace-dlq-replay';
+const replaysTopic = '_millrace_replays';
 
 export function DeadLettersPage({ topic }: { readonly topic: string }) {
   const [{ group, from }, setSearch] = useState({ group: '', from: first });
@@ -25,6 +29,9 @@ export function DeadLettersPage({ topic }: { readonly topic: string }) {
   const { value, problem, reload } = useData(() => ask<Letters>(address), [address]);
   const [error, run, isBusy] = useAction();
   const [done, setDone] = useState('');
+  const denialOnId = useDenialsOn('transactionalId', [replayId], 'Write');
+  const denialOnTopic = useDenialsOn('topic', [replaysTopic], 'Write');
+  const denial = denialOnId(replayId) ?? denialOnTopic(replaysTopic);
   const button: ButtonFor = (text, action, kind = '') => {
     const act = async (): Promise<void> => {
       setDone('');
@@ -54,14 +61,14 @@ export function DeadLettersPage({ topic }: { readonly topic: string }) {
           </label>
           <button type="submit">Show</button>
         </form>
-        {problem === '' && <LetterTable topic={topic} letters={value?.letters} button={button} />}
+        {problem === '' && <LetterTable topic={topic} letters={value?.letters} button={button} denial={denial} />}
         {value?.next && (
           <button type="button" onClick={() => setSearch({ group, from: value.next! })}>
             Next page
           </button>
         )}
       </Card>
-      {value !== undefined && <AllLetters topic={topic} group={group} button={button} />}
+      {value !== undefined && <AllLetters topic={topic} group={group} button={button} denial={denial} />}
     </>
   );
 }
@@ -70,9 +77,13 @@ interface TableProps {
   readonly topic: string;
   readonly letters: readonly Letter[] | undefined;
   readonly button: ButtonFor;
+  /** Why the caller may not replay any dead letter. */
+  readonly denial: string | undefined;
 }
 
-function LetterTable({ topic, letters, button }: TableProps) {
+function LetterTable({ topic, letters, button, denial }: TableProps) {
+  const targets = letters?.filter(({ refusal }) => refusal === null).map(({ target }) => target ?? '');
+  const denialOn = useDenialsOn('topic', targets ?? [], 'Write');
   return (
     <Table
       heads={['Time', 'Group', 'Source', '#Deliveries', 'Cause', 'Replayed', 'Target', '']}
@@ -87,7 +98,7 @@ function LetterTable({ topic, letters, button }: TableProps) {
           {letter.target}
           {letter.refusal !== null && <span class="soft"> (refused: {letter.refusal})</span>}
         </span>,
-        <Changes>
+        <Changes denial={denial ?? denialOn(letter.target ?? '')}>
           {letter.refusal === null &&
             button(letter.replayedMs === null ? 'Replay' : 'Replay again', () => sendOne(topic, letter))}
         </Changes>,
@@ -97,12 +108,14 @@ function LetterTable({ topic, letters, button }: TableProps) {
   );
 }
 
-function AllLetters({ topic, group, button }: Omit<TableProps, 'letters'> & { readonly group: string }) {
+function AllLetters({ topic, group, button, denial }: Omit<TableProps, 'letters'> & { readonly group: string }) {
   return (
     <Changes>
       <Card title="Bulk actions">
         <div class="row">
-          {button(group === '' ? 'Replay all' : 'Replay all for this group', () => sendAll(topic, group), 'main')}
+          <Changes denial={denial}>
+            {button(group === '' ? 'Replay all' : 'Replay all for this group', () => sendAll(topic, group), 'main')}
+          </Changes>
           <Changes needs="Delete">
             {button('Delete replayed', () => purge(topic, true))}
             {button('Delete all', () => purge(topic, false), 'danger')}

@@ -3,6 +3,7 @@ import { repeat } from '../base/repeat.ts';
 import type { Slices } from '../base/slices.ts';
 import type { Partition } from './partition.ts';
 import type { ShardReplicas } from './shard-replicas.ts';
+import type { RowQueue } from './sleep/row-queue.ts';
 
 /**
  * Opens logs that are not in use, a few of each directory at a time, passes each to `visit`, and closes it again unless
@@ -11,6 +12,7 @@ import type { ShardReplicas } from './shard-replicas.ts';
  *
  * @param atOnce how many logs of one directory are open at a time.
  * @param directoryDone called for each directory when all of its logs were visited, even if it has none.
+ * @param first by directory: rows that are visited out of turn. More may be added during the walk.
  */
 export function visitLogs(
   replicas: ShardReplicas,
@@ -19,6 +21,7 @@ export function visitLogs(
   atOnce: number,
   visit: (partition: Partition, next: () => void) => void,
   directoryDone: (index: number) => void,
+  first: readonly RowQueue[] = [],
 ): void {
   const { runtime } = replicas.metadata;
   const walk = slices.walk();
@@ -26,10 +29,17 @@ export function visitLogs(
   for (const row of rows) queues[runtime.logDirectory(row)]?.push(row);
   queues.forEach((queue, index) => {
     let at = 0;
+    const visitedEarly = new Set<PartitionRow>();
+    const nextRow = (): PartitionRow | undefined => {
+      const early = first[index]?.shift();
+      if (early !== undefined) visitedEarly.add(early);
+      while (visitedEarly.has(queue[at])) at += 1;
+      return early ?? queue[at++];
+    };
     let runners = atOnce;
     const run = (): void =>
       repeat((again) => {
-        const row = queue[at++];
+        const row = nextRow();
         if (row !== undefined) {
           visitOne(replicas, row, visit, () => walk(again));
           return;

@@ -21,6 +21,7 @@ import { identityOf } from './partition-identity.ts';
 import { usedByReplicasMs } from './partition-usage.ts';
 import { ReplicaHandoff } from './replica-handoff.ts';
 import { ReplicaStorage } from './replica-storage.ts';
+import { RowQueue } from './sleep/row-queue.ts';
 import { SleepManager } from './sleep/sleep-manager.ts';
 import type { SleepOptions } from './sleep/sleep-options.ts';
 
@@ -63,6 +64,8 @@ export class ShardReplicas implements PartitionSource {
   private readonly closedHere = new Set<PartitionRow>();
   /** Logs that a dead process left open. Their replicas are opened after recovery, or when a request names them. */
   private readonly unrecovered = new Set<PartitionRow>();
+  /** By directory: those of them that their leaders have woken. */
+  readonly recoverFirst: readonly RowQueue[];
   readonly names = new NameLocks();
   readonly choice: DirectoryChoice;
   readonly moves: LogMoves;
@@ -80,6 +83,7 @@ export class ShardReplicas implements PartitionSource {
 
   constructor(options: ShardReplicasOptions) {
     this.options = options;
+    this.recoverFirst = options.directories.map(() => new RowQueue());
     const retirement = new LogRetirement(options.host, options.environment.random);
     const { nodeId, metadata, directories, host, environment } = options;
     this.choice = new DirectoryChoice({ nodeId, metadata, directories, isCordoned: (root) => host.isCordoned(root) });
@@ -276,10 +280,10 @@ export class ShardReplicas implements PartitionSource {
     if (term.leader !== this.options.nodeId) this.takeRole(partition, term);
   }
 
-  /** Like `wake`, for a replica that a client waits for: its log does not wait for its turn to be recovered. */
+  /** Like `wake`, for a replica that clients use: if its log needs recovery, that comes before the others. */
   wakeFirst(row: PartitionRow): void {
-    this.unrecovered.delete(row);
-    this.wake(row);
+    if (this.unrecovered.has(row)) this.recoverFirst[this.metadata.runtime.logDirectory(row)]?.add(row);
+    else this.wake(row);
   }
 
   private mayOpen(row: PartitionRow): boolean {

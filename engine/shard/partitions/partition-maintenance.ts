@@ -123,6 +123,7 @@ export class PartitionMaintenance {
         const ms = Math.round(this.clock.monotonicMs() - startedMs);
         if (counts[index]! > 0) this.logger.info({ directory: disk.root, logs: counts[index], ms }, 'logs recovered');
       },
+      this.replicas.recoverFirst,
     );
   }
 

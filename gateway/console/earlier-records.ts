@@ -54,6 +54,11 @@ export async function searchBackward(
   return { matches, scannedCount, unsearched };
 }
 
+/** Later windows hold earlier records, so the order of arrival cannot decide between equal timestamps. */
+function precedes({ record: a }: Match, { record: b }: Match): boolean {
+  return a.timestamp === b.timestamp ? a.offset <= b.offset : a.timestamp < b.timestamp;
+}
+
 /** Keeps the newest matches within the limits, oldest first. */
 class NewestMatches {
   readonly matches: Match[];
@@ -68,7 +73,7 @@ class NewestMatches {
   add(match: Match | null): void {
     if (match === null) return;
     const { matches, limits } = this;
-    matches.splice(matches.findLastIndex(({ record }) => record.timestamp <= match.record.timestamp) + 1, 0, match);
+    matches.splice(matches.findLastIndex((each) => precedes(each, match)) + 1, 0, match);
     let bytes = matches.reduce((sum, each) => sum + each.bytes, 0);
     this.isFull ||= matches.length >= limits.maxRecords || bytes >= limits.maxBytes;
     while (matches.length > limits.maxRecords || (matches.length > 1 && bytes > limits.maxBytes))

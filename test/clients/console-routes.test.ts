@@ -67,6 +67,17 @@ test('a filter searches back to the beginning, and finds each record once', asyn
   assert.deepEqual(await lastRecords('orders', { filter: 'key == "none"' }), []);
 });
 
+test('records with the same timestamp are found in the order of their offsets', async () => {
+  await broker.createTopics({ burst: { partitions: 1 } });
+  const timestampMs = Date.now();
+  await broker.produce(
+    'burst',
+    Array.from({ length: 2000 }, (_, index) => ({ key: `k${index % 400}`, value: 'v', timestampMs })),
+  );
+  const found = await lastRecords('burst', { filter: 'key == "k7"' });
+  assert.deepEqual(found.map(fieldOf('offset')), [7, 407, 807, 1207, 1607]);
+});
+
 test('a record comes with its bytes and its Protobuf message, so that it can be written again', async () => {
   const schema = 'syntax = "proto3"; message A { string a = 1; } message B { int32 b = 1; }';
   const key = { type: 'STRING', data: '{"id": 2970}' };

@@ -4,6 +4,7 @@ import type { Client } from '../../client/client.ts';
 import { refuseError } from '../../client/errors.ts';
 import { backOff } from '../../client/with-retries.ts';
 import { zeroUuid } from '../../engine/base/brands.ts';
+import * as shape from '../../engine/base/json-shapes.ts';
 import {
   type MirrorDefinition,
   mirrorEpochLead,
@@ -20,6 +21,12 @@ import type { SyncContext } from './sync-context.ts';
 const partitionsPerRequest = 9000;
 const timeoutMs = 30_000;
 const metadataTimeoutMs = 10_000;
+/** Room for elections after a partition's progress was last stored. */
+const unstoredEpochs = 1000;
+const storedEpochShape = shape.fields<{ topicId: string; leaderEpoch: number }>({
+  topicId: shape.text,
+  leaderEpoch: shape.number,
+});
 
 export interface NewTopicSettings {
   readonly brokerCount: number;
@@ -53,6 +60,17 @@ function tierConfigs(
   ];
 }
 
+/** A topic that is copied again keeps its ID, so clients would ignore leaders with lower epochs than the earlier copy's. */
+function firstLeaderEpoch({ options }: SyncContext, source: ListedTopic): number {
+  const progress = options.store.table('partitions', storedEpochShape);
+  let epoch = source.maxLeaderEpoch + mirrorEpochLead;
+  for (let partition = 0; partition < source.partitionCount; partition++) {
+    const earlier = progress.get(`${source.name}-${partition}`);
+    if (earlier?.topicId === source.id) epoch = Math.max(epoch, earlier.leaderEpoch + unstoredEpochs);
+  }
+  return epoch;
+}
+
 /** Returns false if a topic of that name exists. */
 export async function createTopic(
   context: SyncContext,
@@ -73,7 +91,7 @@ export async function createTopic(
     restoredTopic: {
       // Remote segments are stored under the topic's ID, and must not mix with the source's or an earlier copy's.
       topicId: tiering.length > 0 ? zeroUuid : (source.id ?? zeroUuid),
-      leaderEpoch: source.maxLeaderEpoch + mirrorEpochLead,
+      leaderEpoch: firstLeaderEpoch(context, source),
       nextProducerId,
     },
   };

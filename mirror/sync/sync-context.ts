@@ -83,7 +83,11 @@ export class SyncContext {
 
   /** Reads what earlier coordinators have stored. Until that succeeds, tasks continue, but a promotion waits. */
   async readStore(findings: Findings): Promise<void> {
-    if (this.isStoreRead) return;
+    if (!this.isStoreRead) await this.refreshStore(findings);
+  }
+
+  /** Also reads what the leaders of partitions have stored since the last read. */
+  async refreshStore(findings: Findings): Promise<void> {
     try {
       await this.unlessClosed(() => this.options.store.refresh());
       this.isStoreRead = true;

@@ -116,6 +116,7 @@ class TopicRun {
     }
     await checkPromoted(context, chosen.promoted, findings);
     if (chosen.create.length > 0) {
+      await context.refreshStore(findings);
       const settings = { brokerCount: await countBrokers(context.local), nextProducerId: this.nextProducerId };
       await this.addEach(chosen.create, (source) => createTopic(context, source, this.copy(source).configs, settings));
     }

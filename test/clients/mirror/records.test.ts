@@ -316,6 +316,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await until(async () => (await west.read(mirrorStateTopic)).some(({ value }) => value?.includes('"compacted"')));
     await west.faults.moveLeader('table', 0);
     await untilFailed(local, 'table', 'table', 'compacted');
+    const [{ leaderEpoch }] = (await local.admin.topic('table')).partitions;
     await millrace.run('mirror recover table --yes');
     const end = await offsetOf(source, 'table', 'latest');
     await until(async () => {
@@ -323,5 +324,7 @@ describe('a mirror', { concurrency: 3 }, () => {
       return 'offset' in found && found.offset === end;
     });
     assert.deepEqual(await keysAt(west), new Map([['kept', '2']]));
+    const [copied] = (await local.admin.topic('table')).partitions;
+    assert.ok(copied.leaderEpoch > leaderEpoch, 'clients that knew the earlier copy accept the new leader');
   });
 });

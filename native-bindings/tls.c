@@ -22,6 +22,7 @@ enum { partial_writes = 1, moving_buffers = 2, released_buffers = 16 };
 enum { error_none, error_ssl, error_want_read, error_want_write, error_lookup, error_system, error_closed };
 /* A record has 16 KB at most. Several are read from the socket at once. */
 enum { record_bytes = 16384, read_buffer_bytes = 4 * (record_bytes + 512) };
+enum { reason_bytes = 160 };
 /* Results beside errors of the system, which are negative */
 enum { wants_read = 1, wants_write = 2, failed = -EPROTO };
 
@@ -29,7 +30,7 @@ typedef struct {
   SSL **connections; /* by slot */
   int slots;
   char gathered[record_bytes];
-  char reason[160];
+  char reason[reason_bytes];
 } Tls;
 
 /*
@@ -92,7 +93,7 @@ static SSL *begin(napi_env env, napi_callback_info info, napi_value *given, size
 }
 
 /* What a call came to: wants_read, wants_write, 0 where the peer is done, or a negative error */
-static int outcome(Tls *tls, SSL *ssl, int result) {
+static int outcome(char why[reason_bytes], SSL *ssl, int result) {
   int error = errno;
   switch (SSL_get_error(ssl, result)) {
     case error_want_read:
@@ -107,9 +108,9 @@ static int outcome(Tls *tls, SSL *ssl, int result) {
     default: {
       const char *reason = ERR_reason_error_string(ERR_peek_last_error());
       long verified = SSL_get_verify_result(ssl);
-      snprintf(tls->reason, sizeof tls->reason, "%s%s%s", reason == NULL ? "unknown reason" : reason,
+      snprintf(why, reason_bytes, "%s%s%s", reason == NULL ? "unknown reason" : reason,
                verified == 0 ? "" : ": ", verified == 0 ? "" : X509_verify_cert_error_string(verified));
-      if (strcmp(tls->reason, "unexpected eof while reading") == 0) return 0;
+      if (strcmp(why, "unexpected eof while reading") == 0) return 0;
       return failed;
     }
   }
@@ -256,21 +257,82 @@ static void clear_errors(void) {
   errno = 0;
 }
 
-/* handshake(slot): 0 when it is done, wants_read, wants_write, or a negative error */
-static napi_value call_handshake(napi_env env, napi_callback_info info) {
-  napi_value given[1];
-  Tls *tls;
-  SSL *ssl = begin(env, info, given, 1, &tls);
-  if (ssl == NULL) return refuse(env, "handshake takes a slot in use");
+/* Returns 0 when the handshake is done, wants_read, wants_write, or a negative error. */
+static int continue_handshake(SSL *ssl, char why[reason_bytes]) {
   clear_errors();
   int result = SSL_do_handshake(ssl);
   if (result == 1) {
     /* Not before: clients that never finish their handshake must not take much memory. */
     SSL_set_default_read_buffer_len(ssl, read_buffer_bytes);
-    return number(env, 0);
+    return 0;
   }
-  int found = outcome(tls, ssl, result);
-  return number(env, found == 0 ? -ECONNRESET : found);
+  int found = outcome(why, ssl, result);
+  return found == 0 ? -ECONNRESET : found;
+}
+
+/* handshake(slot) */
+static napi_value call_handshake(napi_env env, napi_callback_info info) {
+  napi_value given[1];
+  Tls *tls;
+  SSL *ssl = begin(env, info, given, 1, &tls);
+  if (ssl == NULL) return refuse(env, "handshake takes a slot in use");
+  return number(env, continue_handshake(ssl, tls->reason));
+}
+
+/* One step of a handshake in libuv's pool. A thread that ends waits for its steps before it closes their sockets. */
+typedef struct {
+  napi_async_work work;
+  napi_ref done;
+  Tls *tls;
+  SSL *ssl;
+  int32_t slot;
+  int result;
+  char reason[reason_bytes];
+} Step;
+
+static void run_step(napi_env env, void *data) {
+  (void)env;
+  Step *step = data;
+  step->result = continue_handshake(step->ssl, step->reason);
+  /* Node's own jobs use this thread's error queue too. */
+  clear_errors();
+}
+
+static void free_step(napi_env env, Step *step) {
+  if (step->done != NULL) napi_delete_reference(env, step->done);
+  if (step->work != NULL) napi_delete_async_work(env, step->work);
+  free(step);
+}
+
+static void finish_step(napi_env env, napi_status status, void *data) {
+  Step *step = data;
+  napi_value done, global, result = number(env, status == napi_ok ? step->result : -ECANCELED);
+  step->tls->connections[step->slot] = step->ssl;
+  memcpy(step->tls->reason, step->reason, reason_bytes);
+  if (result != NULL && napi_get_reference_value(env, step->done, &done) == napi_ok && napi_get_global(env, &global) == napi_ok)
+    napi_call_function(env, global, done, 1, &result, NULL);
+  free_step(env, step);
+}
+
+/* handshakeInPool(slot, done): the slot is empty meanwhile, so that every other call on it is refused */
+static napi_value call_handshake_in_pool(napi_env env, napi_callback_info info) {
+  napi_value given[2], name;
+  Tls *tls;
+  SSL *ssl = begin(env, info, given, 2, &tls);
+  if (ssl == NULL) return refuse(env, "handshakeInPool takes a slot in use and a function");
+  Step *step = malloc(sizeof *step);
+  if (step == NULL) return refuse(env, "there is no memory for a handshake");
+  *step = (Step){.tls = tls, .ssl = ssl};
+  if (napi_get_value_int32(env, given[0], &step->slot) != napi_ok ||
+      napi_create_reference(env, given[1], 1, &step->done) != napi_ok ||
+      napi_create_string_utf8(env, "handshake", NAPI_AUTO_LENGTH, &name) != napi_ok ||
+      napi_create_async_work(env, NULL, name, run_step, finish_step, step, &step->work) != napi_ok ||
+      napi_queue_async_work(env, step->work) != napi_ok) {
+    free_step(env, step);
+    return refuse(env, "a handshake could not be queued in libuv's pool");
+  }
+  tls->connections[step->slot] = NULL;
+  return NULL;
 }
 
 /* read(slot, into): bytes, 0 at the end, or the negative errno. Less than there is room for: nothing is buffered. */
@@ -292,7 +354,7 @@ static napi_value call_read(napi_env env, napi_callback_info info) {
       if (result < record_bytes / 2 && !SSL_has_pending(ssl)) break;
       continue;
     }
-    int found = outcome(tls, ssl, result);
+    int found = outcome(tls->reason, ssl, result);
     /* What was read comes first. The next call tells the rest again. */
     if (read > 0) break;
     return number(env, found > 0 ? -EAGAIN : found);
@@ -301,21 +363,23 @@ static napi_value call_read(napi_env env, napi_callback_info info) {
 }
 
 /*
- * write(slot, pieces, from, to, skip): encrypts and writes pieces[from .. to) without the first `skip` bytes. Returns the
- * bytes that were taken, or the negative errno. After EAGAIN the same bytes must come again, with or without more.
+ * write(slot, pieces, from, to, skip, max): encrypts and writes pieces[from .. to) without the first `skip` bytes, and
+ * stops after `max` bytes. Returns the bytes that were taken, or the negative errno. After EAGAIN the same bytes must
+ * come again, with or without more.
  */
 static napi_value call_write(napi_env env, napi_callback_info info) {
-  napi_value given[5], piece;
-  uint32_t from, to, skip;
+  napi_value given[6], piece;
+  uint32_t from, to, skip, max;
   size_t length, written = 0, at = 0;
   void *bytes;
   Tls *tls;
-  SSL *ssl = begin(env, info, given, 5, &tls);
+  SSL *ssl = begin(env, info, given, 6, &tls);
   if (ssl == NULL || napi_get_value_uint32(env, given[2], &from) != napi_ok ||
-      napi_get_value_uint32(env, given[3], &to) != napi_ok || napi_get_value_uint32(env, given[4], &skip) != napi_ok)
-    return refuse(env, "write takes a slot in use, pieces, their bounds and what to skip");
+      napi_get_value_uint32(env, given[3], &to) != napi_ok || napi_get_value_uint32(env, given[4], &skip) != napi_ok ||
+      napi_get_value_uint32(env, given[5], &max) != napi_ok)
+    return refuse(env, "write takes a slot in use, pieces, their bounds, what to skip and a limit");
   at = skip;
-  while (from < to) {
+  while (from < to && written < max) {
     /* A TLS record holds several small pieces, or a part of a long one. */
     size_t gathered = 0, next_at = at;
     uint32_t next = from;
@@ -338,7 +402,7 @@ static napi_value call_write(napi_env env, napi_callback_info info) {
       clear_errors();
       int result = SSL_write(ssl, record, (int)gathered);
       if (result <= 0) {
-        int found = outcome(tls, ssl, result);
+        int found = outcome(tls->reason, ssl, result);
         if (written > 0) break;
         return number(env, found > 0 ? -EAGAIN : found == 0 ? -EPIPE : found);
       }
@@ -483,6 +547,7 @@ NAPI_MODULE_INIT() {
       {"write", call_write}, {"hasPending", call_has_pending}, {"certificate", call_certificate}, {"shutDown", call_shut_down},
       {"close", call_close}, {"reason", call_reason}, {"isKnown", call_is_known}, {"offer", call_offer},
       {"hold", call_hold}, {"discard", call_discard}, {"take", call_take}, {"connect", call_connect},
+      {"handshakeInPool", call_handshake_in_pool},
   };
   if (!export_functions(env, exports, functions, sizeof functions / sizeof *functions)) return NULL;
   Tls *tls = calloc(1, sizeof *tls);

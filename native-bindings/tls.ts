@@ -26,10 +26,19 @@ export interface NativeTls {
   connect(slot: number, fd: number, context: unknown, serverName: string): number;
   /** 0 when it is done; `wantsRead` or `wantsWrite` if it must continue when the socket is readable or writable. */
   handshake(slot: number): number;
+  /** The same in libuv's pool. Until `done` is called, the slot must not be used and its socket must stay open. */
+  handshakeInPool(slot: number, done: (result: number) => void): void;
   /** If the room is not filled, an event announces further bytes. */
   read(slot: number, into: Uint8Array): number;
-  /** After EAGAIN, pass the same bytes again, with or without more. */
-  write(slot: number, pieces: readonly unknown[], from: number, to: number, skipBytes: number): number;
+  /** Stops after `maxBytes`. After EAGAIN, pass the same bytes again, with or without more. */
+  write(
+    slot: number,
+    pieces: readonly unknown[],
+    from: number,
+    to: number,
+    skipBytes: number,
+    maxBytes: number,
+  ): number;
   /** 1 if received bytes are left that no read has returned. */
   hasPending(slot: number): number;
   /** The length of the peer's certificate in DER, which is written if there is room; 0: it has none. */

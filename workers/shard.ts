@@ -28,6 +28,7 @@ import { threadSockets, wakeThread } from '../engine/io/net/native-sockets.ts';
 import { handshakeFailed, ThreadTls } from '../engine/io/net/thread-tls.ts';
 import { fetchToken } from '../engine/io/oauth-token.ts';
 import { SystemRandom } from '../engine/io/random.ts';
+import { turnTimer } from '../engine/io/turn-timer.ts';
 import { decodeTopicConfig } from '../engine/metadata/topic-config-bytes.ts';
 import { Shard } from '../engine/shard/shard.ts';
 import type { LoopTimes, ShardEnvironment, WakeUps } from '../engine/shard/shard-start.ts';
@@ -77,7 +78,7 @@ function nativeWakeUps(): WakeUps | undefined {
   return {
     onWake: (woken) => sockets?.onWake(woken) ?? 0,
     wake: wakeThread,
-    deferTurn: sockets?.defer ?? setImmediate,
+    deferTurn: sockets?.defer ?? turnTimer.defer,
   };
 }
 
@@ -122,6 +123,7 @@ class ShardThread {
     this.descriptors = new DescriptorCache(task.descriptorBudget);
     const environment = this.createEnvironment(tier);
     this.shard = new Shard(task.start, overrides.environment?.(environment) ?? environment);
+    turnTimer.onEnd = (durationMs) => this.shard.metrics.countTurn(durationMs);
     overrides.started?.(this.shard);
     this.toMetrics = openMetricsChannel(task.directories, task.start.memory.mesh.self, () => {
       this.toMetrics.postMessage({ kind: 'shares', report: this.shard.shares.report() });
@@ -174,7 +176,7 @@ class ShardThread {
       recordWalk,
       codec: controlCodec(),
       decodeOverrides: decodeTopicConfig,
-      defer: setImmediate,
+      defer: turnTimer.defer,
       wakeUps: nativeWakeUps(),
       jobs: this.jobs,
       lookUp: (host, found) => {

@@ -83,8 +83,11 @@ export const handshakeLimits = {
   begunAtOnce: 1024,
   /** After this time, a handshake gives way to a newcomer. Even a full queue then moves up within the time limit. */
   staleMs: 2000,
-  /** How many handshakes begin before other work has its turn. Each takes up to a millisecond, for the signature. */
-  beginsAtOnce: 4,
+  /**
+   * How many steps of handshakes run in libuv's pool at a time, or, with Node's streams, begin in one turn. Each takes
+   * about a millisecond.
+   */
+  stepsAtOnce: 4,
 } as const;
 
 /** Logs of JSON lines (engine/io/json-log.ts). */

@@ -213,8 +213,8 @@ export const limits = {
   controlPieceBytes: 256 * kib,
   /** InitProducerId requests of a shard that may wait for a block of ids; others are told to try again. */
   waitingForProducerIds: 4096,
-  /** Topics and partitions in one part of a response: a millisecond or two. Longer responses take several turns. */
-  describedAtOnce: 2048,
+  /** Topics and partitions in one part of a response: under a millisecond. Longer responses take several turns. */
+  describedAtOnce: 1024,
   /** How many windows a rate may have. */
   rateWindows: 1024,
 } as const;

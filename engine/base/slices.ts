@@ -1,7 +1,7 @@
 import type { Clock } from './clock.ts';
+import { Fifo } from './fifo.ts';
+import { turnLimits } from './turn-limits.ts';
 
-/** How long one slice may hold its thread. */
-const sliceMs = 2;
 /** How many steps are made between two readings of the clock, if they are short. */
 const maxStepsPerClockRead = 16;
 
@@ -16,9 +16,14 @@ export interface SlicesOptions {
 /**
  * Does work on very many partitions in slices, so that requests and heartbeats have their turn in between. The work is
  * a generator that yields wherever other events may come. What it has read before a `yield` may be outdated after it.
+ * All waiting work shares one slice per turn, in round-robin order.
  */
 export class Slices {
   private readonly options: SlicesOptions;
+  private readonly waiting = new Fifo<() => void>();
+  private isScheduled = false;
+  /** When the running slice of the waiting work ends. */
+  private endMs: number | undefined = undefined;
 
   constructor(options: SlicesOptions) {
     this.options = options;
@@ -28,7 +33,7 @@ export class Slices {
   run<T>(work: Iterator<void, T>, done: (result: T) => void = () => {}): void {
     const goOn = (): void => {
       const end = this.slice(work);
-      if (end === null) this.options.defer(goOn);
+      if (end === null) this.later(goOn);
       else done(end.value);
     };
     goOn();
@@ -45,11 +50,38 @@ export class Slices {
         next();
         return;
       }
-      this.options.defer(() => {
+      this.later(() => {
         mayGoOn = this.begin();
         next();
       });
     };
+  }
+
+  /** Calls `next` in a later turn, after the work that is waiting already. */
+  readonly later = (next: () => void): void => {
+    this.waiting.push(next);
+    if (!this.isScheduled) this.schedule();
+  };
+
+  private schedule(): void {
+    const { clock, defer } = this.options;
+    const sinceMs = clock.monotonicMs();
+    this.isScheduled = true;
+    defer(() => this.runWaiting(sinceMs));
+  }
+
+  private runWaiting(sinceMs: number): void {
+    const { clock } = this.options;
+    const { sliceMs, sliceShare, maxSliceMs } = turnLimits;
+    const nowMs = clock.monotonicMs();
+    const endMs = nowMs + Math.min(Math.max(sliceMs, (nowMs - sinceMs) * sliceShare), maxSliceMs);
+    this.endMs = endMs;
+    let left = this.waiting.length;
+    do this.waiting.shift()!();
+    while (--left > 0 && clock.monotonicMs() < endMs);
+    this.endMs = undefined;
+    this.isScheduled = false;
+    if (this.waiting.length > 0) this.schedule();
   }
 
   /** Works for one slice. Null: there is more to do. */
@@ -67,7 +99,8 @@ export class Slices {
     const { clock, maxSteps } = this.options;
     let stepsLeft = maxSteps?.() ?? Number.POSITIVE_INFINITY;
     let lookedAtMs = clock.monotonicMs();
-    const endMs = lookedAtMs + sliceMs;
+    const { sliceMs } = turnLimits;
+    const endMs = this.endMs ?? lookedAtMs + sliceMs;
     let [untilLook, perLook] = [1, 1];
     return () => {
       if (--stepsLeft <= 0) return false;

@@ -50,6 +50,8 @@ export interface Transport {
    */
   pauseReading(closesWithPeer?: boolean): void;
   resumeReading(): void;
+  /** From now on the connection never waits for bulk connections, however many bytes it moves itself. */
+  prioritize?(): void;
   /** Sends what is queued, then closes the connection. */
   end(): void;
   /**

@@ -1,4 +1,3 @@
-import type { Clock } from '../base/clock.ts';
 import type { Peer, Request } from './request.ts';
 
 /** Builds a response in steps, between which the thread does other work. */
@@ -9,12 +8,13 @@ export type ResponseSteps<T> = Iterator<unknown, T, undefined>;
  * between. Only one is built at a time, because each occupies megabytes until it is sent.
  */
 export class LongResponses {
-  private readonly clock: Clock;
+  /** Calls `next` in a later turn. */
+  readonly later: (next: () => void) => void;
   private isMaking = false;
   private readonly waiting = new Map<Peer, () => void>();
 
-  constructor(clock: Clock) {
-    this.clock = clock;
+  constructor(later: (next: () => void) => void) {
+    this.later = later;
   }
 
   /**
@@ -31,7 +31,7 @@ export class LongResponses {
    */
   make<T>(request: Request, steps: ResponseSteps<T>, done: (made: T) => void, failed: (error: unknown) => void): void {
     this.isMaking = true;
-    this.clock.schedule(0, () => {
+    this.later(() => {
       if (!isDone(request, steps, done, failed)) {
         this.make(request, steps, done, failed);
         return;

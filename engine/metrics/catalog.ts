@@ -187,6 +187,7 @@ millrace_shard_handoffs_total | counter | | Partition handoffs between shards. P
 millrace_shard_load | gauge | shard | The fraction of a core (0 to 1) that the shard used in the last 250 ms.
 millrace_shard_busy_seconds_total | counter | shard | Time that the shard's event loop was busy.
 millrace_shard_idle_seconds_total | counter | shard | Time that the shard's event loop was idle.
+millrace_shard_turn_duration_seconds | histogram | shard | How long the shard worked on socket events or deferred work without polling. Requests that arrive meanwhile wait. Timers are not included.
 millrace_shard_pulse_age_seconds | gauge | shard | Time since the shard's last pulse, which it sends four times a second.
 millrace_shard_restarts_total | counter | shard | Shard restarts after a crash.
 millrace_copied_bytes_total | counter | shard, direction | Bytes copied in memory. in: between socket and log; out: responses too small for zero-copy.

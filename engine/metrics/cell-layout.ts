@@ -153,7 +153,8 @@ const totalTimesAt = listenersAt + countedListeners * listenerCells.each;
 const queueTimesAt = totalTimesAt + countedApis * histogramCell.each;
 const flushTimesAt = queueTimesAt + countedApis * histogramCell.each;
 const commitTimesAt = flushTimesAt + histogramCell.each;
-const topicsAt = commitTimesAt + histogramCell.each;
+const turnTimesAt = commitTimesAt + histogramCell.each;
+const topicsAt = turnTimesAt + histogramCell.each;
 
 /** The first cell of each part. */
 export const cellStart = {
@@ -164,6 +165,7 @@ export const cellStart = {
   queueTimes: queueTimesAt,
   flushTimes: flushTimesAt,
   commitTimes: commitTimesAt,
+  turnTimes: turnTimesAt,
   topics: topicsAt,
 } as const;
 

@@ -6,7 +6,7 @@ import {
   listenerCells,
   scalarCell,
 } from './cell-layout.ts';
-import { sumScalar } from './collect-traffic.ts';
+import { nativeHistogram, sumScalar } from './collect-traffic.ts';
 import type { Exposition } from './exposition.ts';
 import { type MetricsSource, runningShards } from './metrics-source.ts';
 import type { Sums } from './recent.ts';
@@ -22,6 +22,8 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   eachShard(source, (shard) => out.sample(node.ofShard(shard, 'load'), shard));
   counter(out, source, 'millrace_shard_busy_seconds_total', 'busyMs', 1 / 1000);
   counter(out, source, 'millrace_shard_idle_seconds_total', 'idleMs', 1 / 1000);
+  out.begin('millrace_shard_turn_duration_seconds');
+  eachShard(source, (shard, cells) => nativeHistogram(out, cells.subarray(cellStart.turnTimes), String(shard)));
   out.begin('millrace_shard_pulse_age_seconds');
   eachShard(source, (shard) => out.sample(node.ofShard(shard, 'lateMs') / 1000, shard));
   out.begin('millrace_shard_restarts_total');

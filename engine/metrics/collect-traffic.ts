@@ -138,12 +138,12 @@ export function summary(
   out.part('_count', countAll(times), labels);
 }
 
-function nativeHistogram(out: Exposition, times: Float64Array, api: string): void {
-  for (const bits of leBits) out.part('_bucket', countBelow(times, bits), [api], ['le', String(2 ** bits / 1e6)]);
+export function nativeHistogram(out: Exposition, times: Float64Array, label: string): void {
+  for (const bits of leBits) out.part('_bucket', countBelow(times, bits), [label], ['le', String(2 ** bits / 1e6)]);
   const all = countAll(times);
-  out.part('_bucket', all, [api], ['le', '+Inf']);
-  out.part('_sum', times[histogramCell.sumMs]! / 1000, [api]);
-  out.part('_count', all, [api]);
+  out.part('_bucket', all, [label], ['le', '+Inf']);
+  out.part('_sum', times[histogramCell.sumMs]! / 1000, [label]);
+  out.part('_count', all, [label]);
 }
 
 export function countAll(times: Float64Array): number {

@@ -1,6 +1,7 @@
 /** Visits every field `errorCode` of a response, at every level. */
 export function eachErrorCode(message: object, visit: (code: number) => void): void {
   if (Array.isArray(message)) {
+    if (typeof message[0] === 'number') return;
     for (let index = 0; index < message.length; index++) {
       if (isMessage(message[index])) eachErrorCode(message[index], visit);
     }

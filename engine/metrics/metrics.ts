@@ -108,6 +108,10 @@ export class Metrics {
     this.time(cellStart.queueTimes + apiKey * histogramCell.each, queueMs);
   }
 
+  countTurn(ms: number): void {
+    this.time(cellStart.turnTimes, ms);
+  }
+
   countFlush(ms: number): void {
     this.time(cellStart.flushTimes, ms);
   }

@@ -1,6 +1,7 @@
 import type { FileRegion } from '../base/disk.ts';
 import { fetchEntry, fetchEntryWords } from '../base/fetch-entry.ts';
 import { type FetchReader, readerId } from '../base/fetch-reader.ts';
+import { turnLimits } from '../base/turn-limits.ts';
 import { getWide, putWide } from '../base/words.ts';
 import { evaluateEntry, mayRedirect, readBound } from './evaluate-entry.ts';
 import { failEntry, mustReport } from './fetch-entries.ts';
@@ -31,6 +32,7 @@ export class FetchGroup {
   private readonly base: number;
   private readonly reader: FetchReader;
   private readonly source: PartitionSource;
+  private readonly memory: FetchMemory;
   private readonly reads: PartitionReads;
   private readonly watches: SessionWatches;
   private readonly partitions: (Partition | undefined)[];
@@ -55,6 +57,7 @@ export class FetchGroup {
     this.watches = watches;
     this.partitions = new Array(count);
     this.source = source;
+    this.memory = memory;
     this.reads = new PartitionReads(words, reader, memory, sendsFiles);
   }
 
@@ -173,10 +176,20 @@ export class FetchGroup {
       this.pendingReads -= 1;
       if (this.pendingReads === 0) done();
     };
-    for (let index = 0; index < this.count; index++) {
+    this.readFrom(0, finished);
+  }
+
+  private readFrom(firstIndex: number, finished: () => void): void {
+    const yieldAtBytes = this.reads.takenBytes + turnLimits.copiedBytes;
+    for (let index = firstIndex; index < this.count; index++) {
       const at = this.at(index);
       const partition = this.partitions[index];
       if (partition === undefined || this.words[at + fetchEntry.readable] === 0) continue;
+      // Producers wait for a follower's response, whose size the cluster's own configuration limits.
+      if (this.reads.takenBytes >= yieldAtBytes && !this.isOfFollower) {
+        this.memory.copyLater(this.readFrom.bind(this, index, finished));
+        return;
+      }
       // A partition with records stays on the ready list, so a wake-up would be wasted.
       this.watches.watch(this.words[at + fetchEntry.watchId])?.disarm();
       this.pendingReads += 1;

@@ -12,6 +12,8 @@ export interface FetchMemory {
   /** The first `bytes` bytes of the chunk. */
   view(chunk: number, bytes: number): Uint8Array;
   release(chunk: number): void;
+  /** Continues a large read in a later turn. */
+  readonly copyLater: (next: () => void) => void;
   readonly largestChunkBytes: number;
   /** The limit for a single batch, which may be larger than any chunk. */
   readonly largestBatchBytes: number;

@@ -33,7 +33,7 @@ export class PartitionReads {
   private readonly memory: FetchMemory;
   private readonly isOfFollower: boolean;
   /** The memory that was taken since `begin`. */
-  private takenBytes = 0;
+  takenBytes = 0;
   /** The file regions that are sent with sendfile, by entry. */
   private pinnedRegions: Map<number, FileRegion> | undefined;
   private readonly sendsFiles: FileSender;

@@ -33,6 +33,7 @@ import type { ShardEnvironment, ShardStart } from './shard-start.ts';
 /** The parts of a shard that serve its handlers. */
 export interface ServiceParts {
   readonly shard: number;
+  readonly later: LongResponses['later'];
   readonly start: ShardStart;
   readonly environment: ShardEnvironment;
   readonly metadata: SharedMetadata;
@@ -83,7 +84,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     fetch: parts.fetch,
     fetchSessions: parts.fetchSessions,
     shares: parts.shares,
-    longResponses: new LongResponses(environment.clock),
+    longResponses: new LongResponses(parts.later),
     lostClients: new LostClients(parts.start.knownClients),
     metrics: parts.metrics,
     monitoring: parts.monitoring,

@@ -68,7 +68,7 @@ export class Shard {
   readonly metadata: SharedMetadata;
   private readonly mesh: Mesh;
   private readonly turn: Turn;
-  private readonly metrics: Metrics;
+  readonly metrics: Metrics;
   private readonly pulse: Pulse;
   private readonly shortage: MemoryShortage;
   private readonly heapBudget: HeapBudget;
@@ -140,7 +140,8 @@ export class Shard {
     this.groups = createGroups(this.coordinatorParts());
     this.transactions = createTransactions(this.coordinatorParts());
     this.shareState = createShareState(this.coordinatorParts());
-    this.deltas = new ShardDeltas(this, this.slices);
+    // Metadata has a slice of its own, so that a leader change never waits behind maintenance.
+    this.deltas = new ShardDeltas(this, new Slices({ clock, defer, maxSteps: stepsPerSlice }));
     const { memory } = start;
     const heapLimit = this.config.number('queued.max.request.bytes');
     const heapBytes = heapLimit > 0 ? heapLimit : limits.requestHeapBytes;
@@ -149,7 +150,14 @@ export class Shard {
     const waiters = new Waiters(requestTurn);
     this.waiters = waiters;
     const ingress = new ShardIngress(this.mesh.arena, memory.mesh.self, budget, this.metrics, waiters);
-    const fetchMemory = new ShardFetchMemory(this.mesh.arena, memory.mesh.self, budget, this.shortage, waiters);
+    const fetchMemory = new ShardFetchMemory(
+      this.mesh.arena,
+      memory.mesh.self,
+      budget,
+      this.shortage,
+      waiters,
+      slices.later,
+    );
     this.produceRouter = new ProduceRouter(this.mesh, this.replicas, waiters);
     const { placement } = this.metadata;
     this.produce = new PlacedProduce(this.produceRouter, placement, clock);
@@ -397,6 +405,7 @@ export class Shard {
     const { metrics, requests, forwarder, resourceConfigs, credentials, access } = this;
     return shardServices({
       shard: this.mesh.self,
+      later: this.slices.later,
       start,
       environment,
       metadata,

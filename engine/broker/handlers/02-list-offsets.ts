@@ -1,11 +1,15 @@
 import { readerId } from '../../base/fetch-reader.ts';
+import { turnLimits } from '../../base/turn-limits.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ListOffsetsPartition, ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import type { ListOffsetsPartitionResponse } from '../../protocol/generated/list-offsets-response.js';
+import { inParts } from '../../protocol/message-in-parts.ts';
 import type { Init } from '../../protocol/types.ts';
 import { askOwners, locatePartition, type OwnerItem } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { ListOffsetsItem, ListOffsetsResult } from '../partition-requests.ts';
+import type { Request } from '../request.ts';
+import type { BrokerServices } from '../services.ts';
 
 /**
  * ListOffsets, versions 1 to 11. Requests have a timestamp or a special value: latest (-1), earliest (-2), max
@@ -33,51 +37,79 @@ const specialTimestampsSince: ReadonlyMap<bigint, number> = new Map([
 
 type PartitionResult = Init<ListOffsetsPartitionResponse>;
 
+type Lookup = OwnerItem<ListOffsetsItem, ListOffsetsResult>;
+
+interface TopicResult {
+  readonly name: string;
+  readonly partitions: PartitionResult[];
+}
+
+/** The lookups of a large request are spread over several turns. None of them waits for the results of earlier ones. */
 export const handleListOffsets: HandlerOf<'ListOffsets'> = (request, context, services, respond) => {
+  const { replicaId, timeoutMs } = request;
+  const readCommitted = request.isolationLevel === isolation.readCommitted;
+  const topics: TopicResult[] = [];
+  const parts = inParts(lookupsOf(request, context, services, topics), turnLimits.lookedUpPartitions);
+  let pendingParts = 1;
+  const askPart = (): void => {
+    const { done: isLast, value: items } = parts.next();
+    if (isLast !== true) {
+      pendingParts += 1;
+      services.longResponses.later(askPart);
+    }
+    askOwners(services, context, {
+      items,
+      ask: (some) => ({ kind: 'listOffsets', items: some, readCommitted, replicaId, timeoutMs }),
+      done: () => {
+        if (--pendingParts === 0) respond({ topics });
+      },
+    });
+  };
+  askPart();
+};
+
+/** Yields the partitions that have to be looked up, and fills `topics` in the order of the request. */
+function* lookupsOf(
+  request: ListOffsetsRequest,
+  { version }: Request,
+  services: BrokerServices,
+  topics: TopicResult[],
+): Generator<Lookup, void, undefined> {
   const { isolationLevel } = request;
   const onlyOfLeader = request.replicaId !== readerId.comparer;
-  const items: OwnerItem<ListOffsetsItem, ListOffsetsResult>[] = [];
-  const responses = new Map<string, Map<number, PartitionResult>>();
   const isolationIsKnown = isolationLevel === isolation.readUncommitted || isolationLevel === isolation.readCommitted;
-  for (const [name, partitions] of withoutRepetition(request)) {
-    const responded = new Map<number, PartitionResult>();
-    responses.set(name, responded);
-    const topicRow = services.topics.findByNameString(name);
-    for (const [index, asked] of partitions) {
-      const code = isolationIsKnown ? checkTimestamp(asked, context.version) : errorCode.UNKNOWN_SERVER_ERROR;
+  for (const [name, requested] of withoutRepetition(request)) {
+    const partitions: PartitionResult[] = [];
+    topics.push({ name, partitions });
+    let topicRow = services.topics.findByNameString(name);
+    const generation = topicRow < 0 ? -1 : services.topics.generationOf(topicRow);
+    for (const [index, asked] of requested) {
+      // The topic may have been deleted since the last turn, and its row reused.
+      if (topicRow >= 0 && services.topics.generationOf(topicRow) !== generation) topicRow = -1;
+      const code = isolationIsKnown ? checkTimestamp(asked, version) : errorCode.UNKNOWN_SERVER_ERROR;
       const reader = { onlyOfLeader, currentLeaderEpoch: asked?.currentLeaderEpoch };
       const place = code === 0 ? locatePartition(services, topicRow, index, reader) : code;
       if (typeof place === 'number') {
-        responded.set(index, { partitionIndex: index, errorCode: place });
+        partitions.push({ partitionIndex: index, errorCode: place });
         continue;
       }
-      // This reserves its position, so that the response lists partitions in the order of the request.
-      responded.set(index, { partitionIndex: index });
-      items.push({
-        owner: place.owner,
+      const position = partitions.push({ partitionIndex: index }) - 1;
+      const { owner, row, topicGeneration } = place;
+      yield {
+        owner,
         item: {
-          row: place.row,
-          topicGeneration: place.topicGeneration,
+          row,
+          topicGeneration,
           currentLeaderEpoch: asked!.currentLeaderEpoch,
           timestampMs: Number(asked!.timestamp),
         },
-        onResponse: (response) => responded.set(index, responseOf(index, response, context.version)),
-      });
+        onResponse: (response) => {
+          partitions[position] = responseOf(index, response, version);
+        },
+      };
     }
   }
-  askOwners(services, context, {
-    items,
-    ask: (some) => ({
-      kind: 'listOffsets',
-      items: some,
-      readCommitted: isolationLevel === isolation.readCommitted,
-      replicaId: request.replicaId,
-      timeoutMs: request.timeoutMs,
-    }),
-    done: () =>
-      respond({ topics: [...responses].map(([name, responded]) => ({ name, partitions: [...responded.values()] })) }),
-  });
-};
+}
 
 /** The requested partitions by topic, each once; null for one that was named more than once. */
 function withoutRepetition(request: ListOffsetsRequest): Map<string, Map<number, ListOffsetsPartition | null>> {
@@ -105,11 +137,11 @@ function checkTimestamp(asked: ListOffsetsPartition | null, version: number): nu
 function responseOf(partitionIndex: number, response: ListOffsetsResult | undefined, version: number): PartitionResult {
   if (response === undefined) return { partitionIndex, errorCode: errorCode.NOT_LEADER_OR_FOLLOWER };
   const isUnavailable = response.errorCode === errorCode.OFFSET_NOT_AVAILABLE && version < 5;
-  const common = {
+  return {
     partitionIndex,
     errorCode: isUnavailable ? errorCode.LEADER_NOT_AVAILABLE : response.errorCode,
     timestamp: BigInt(response.timestampMs),
     offset: BigInt(response.offset),
+    leaderEpoch: version >= 4 ? response.leaderEpoch : -1,
   };
-  return version >= 4 ? { ...common, leaderEpoch: response.leaderEpoch } : common;
 }

@@ -152,7 +152,7 @@ export function controllerHandlers(services: ControllerServices, metrics: Metric
         request.exchange.abort('a request failed unexpectedly');
       },
       responds: ({ api }, part) => metrics.countErrorsIn(api.key, part),
-      longResponses: new LongResponses(clock),
+      longResponses: new LongResponses((next) => clock.schedule(0, next)),
     },
     { topicName: (id) => services.image.committed.topics.get(id)?.name, refused: refusedNodes(services.logger) },
   );

@@ -28,6 +28,8 @@ export function connect(options: SocketOptions): Transport {
 
 function connectNative({ host, port, events, connected, tls }: SocketOptions, sockets: SocketTable): Transport {
   const transport = new NativeTransport(sockets);
+  // Outbound connections carry replication and control traffic.
+  transport.prioritize();
   const native = tls?.native;
   const socket = connectSocket({ host, port, noDelay: true, keepAlive: true, allowHalfOpen: true });
   // Node must not read the socket's bytes.

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.ts';
+import { Fifo } from '../../base/fifo.ts';
 import { handshakeLimits as limits } from '../../base/io-limits.ts';
 import { systemClock } from '../clock.ts';
 
@@ -22,6 +23,8 @@ export class Handshakes {
   /** Each with the time at which it began. */
   readonly #begun = new Map<Handshake, number>();
   readonly #ready = new Set<Handshake>();
+  readonly #waitingSteps = new Fifo<(stepped: () => void) => void>();
+  #runningSteps = 0;
   #isBeginning = false;
   /** Runs while newcomers wait for the oldest handshake to finish or become stale. */
   #staleTimer: Timer | undefined;
@@ -57,6 +60,21 @@ export class Handshakes {
     if (this.#ready.size > 0) this.#beginSome();
   }
 
+  /** Runs a step on another thread when there is room. Handshakes that have begun go before newcomers. */
+  step(run: (stepped: () => void) => void): void {
+    if (this.#runningSteps === limits.stepsAtOnce) {
+      this.#waitingSteps.push(run);
+      return;
+    }
+    this.#runningSteps += 1;
+    run(() => {
+      this.#runningSteps -= 1;
+      const next = this.#waitingSteps.shift();
+      if (next !== undefined) this.step(next);
+      else if (this.#ready.size > 0) this.#beginSome();
+    });
+  }
+
   #beginSome(): void {
     if (this.#isBeginning) return;
     this.#isBeginning = true;
@@ -65,7 +83,8 @@ export class Handshakes {
       this.#staleTimer?.cancel();
       let begins = 0;
       for (const handshake of this.#ready) {
-        if (begins++ === limits.beginsAtOnce) {
+        if (this.#runningSteps === limits.stepsAtOnce) return;
+        if (begins++ === limits.stepsAtOnce) {
           this.#beginSome();
           return;
         }

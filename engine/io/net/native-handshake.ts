@@ -1,5 +1,5 @@
 import { getSystemErrorName } from 'node:util';
-import { pollIn, pollOut } from '../../../native-bindings/sockets.ts';
+import { pollIn, pollOut, watchNothing } from '../../../native-bindings/sockets.ts';
 import { type NativeTls, tlsFailure, wantsRead, wantsWrite } from '../../../native-bindings/tls.ts';
 import { type Handshake, handshakes } from './handshakes.ts';
 import type { PolledSocket, SocketTable } from './native-sockets.ts';
@@ -22,12 +22,13 @@ export interface NativeHandshakeOptions {
 
 const notStarted = -1;
 
-/** A native socket from its first byte until its TLS handshake is done. */
+/** A native socket from its first byte until its TLS handshake is done. Its cryptography runs in libuv's pool. */
 export class NativeHandshake implements PolledSocket, Beginning, Handshake {
   readonly #options: NativeHandshakeOptions;
   #slot: number = notStarted;
   #isWanted = false;
   #hasBegun = false;
+  #isStepping = false;
   #isOver = false;
 
   constructor(options: NativeHandshakeOptions) {
@@ -57,8 +58,12 @@ export class NativeHandshake implements PolledSocket, Beginning, Handshake {
 
   destroy(): void {
     if (this.#isOver) return;
-    const { sockets, tls } = this.#options;
     this.#over();
+    if (!this.#isStepping) this.#close();
+  }
+
+  #close(): void {
+    const { sockets, tls } = this.#options;
     if (this.#hasBegun) tls.close(this.#slot);
     if (this.#slot >= 0) sockets.close(this.#slot, false);
   }
@@ -70,7 +75,7 @@ export class NativeHandshake implements PolledSocket, Beginning, Handshake {
   readable(): void {
     if (this.#hasBegun) this.#step();
     else if (this.#isWanted) {
-      this.#watch(0);
+      this.#watch(watchNothing);
       handshakes.ready(this);
     } else this.#options.failed('the client closed the connection', false);
   }
@@ -91,9 +96,22 @@ export class NativeHandshake implements PolledSocket, Beginning, Handshake {
   }
 
   #step(): void {
+    if (this.#isStepping) return;
+    this.#isStepping = true;
+    this.#watch(watchNothing);
+    handshakes.step((stepped) =>
+      this.#options.tls.handshakeInPool(this.#slot, (result) => {
+        this.#isStepping = false;
+        this.#afterStep(result);
+        stepped();
+      }),
+    );
+  }
+
+  #afterStep(result: number): void {
     const { tls, secure, failed } = this.#options;
-    const result = tls.handshake(this.#slot);
-    if (result === wantsRead) this.#watch(pollIn);
+    if (this.#isOver) this.#close();
+    else if (result === wantsRead) this.#watch(pollIn);
     else if (result === wantsWrite) this.#watch(pollOut);
     else if (result === tlsFailure) failed(reasonOf(tls.reason()), true);
     else if (result < 0) failed(getSystemErrorName(result), false);

@@ -1,4 +1,3 @@
-import { setImmediate } from 'node:timers';
 import {
   eventsAtOnce,
   type NativeSockets,
@@ -10,11 +9,21 @@ import {
   pollPeerDone,
   wakerSlot,
 } from '../../../native-bindings/sockets.ts';
+import { turnLimits } from '../../base/turn-limits.ts';
+import { turnTimer } from '../turn-timer.ts';
+import { BulkEvents } from './bulk-events.ts';
 
 const looksAtOnce = 3;
 
+/** Whether the current turn has time for more bulk traffic. */
+export function hasTimeForSockets(): boolean {
+  return turnTimer.elapsedMs < turnLimits.socketsMs;
+}
+
 /** A connection that is told when its socket can be read from or written to. */
 export interface PolledSocket {
+  /** The connection moves so many bytes that it waits for the others: see `BulkEvents`. */
+  readonly isBulk?: boolean;
   readable(): void;
   writable(): void;
 }
@@ -30,6 +39,7 @@ class SocketTable {
    * that.
    */
   readonly #freedMeanwhile: number[] = [];
+  readonly #bulkEvents = new BulkEvents((slot, flags) => this.#deliver(slot, flags), hasTimeForSockets);
   #isTelling = false;
   #afterEvents: (() => void) | undefined;
   readonly #wakeListeners: (() => void)[] = [];
@@ -75,7 +85,7 @@ class SocketTable {
   /** Runs a function after the events at hand. That is cheaper than `setImmediate` while they are those of sockets. */
   readonly defer = (run: () => void): void => {
     if (this.#isTelling && this.#afterEvents === undefined) this.#afterEvents = run;
-    else setImmediate(run);
+    else turnTimer.defer(run);
   };
 
   /**
@@ -83,16 +93,20 @@ class SocketTable {
    * half the system calls.
    */
   #happened(count: number): void {
+    turnTimer.begin();
     this.#isTelling = true;
     try {
       let hasSockets = this.#tell(count);
-      for (let looks = 1; hasSockets && looks < looksAtOnce; looks++) hasSockets = this.#tell(this.native.lookAgain());
+      for (let looks = 1; hasSockets && looks < looksAtOnce && hasTimeForSockets(); looks++) {
+        hasSockets = this.#tell(this.native.lookAgain());
+      }
     } finally {
       this.#isTelling = false;
       while (this.#freedMeanwhile.length > 0) this.#free.push(this.#freedMeanwhile.pop()!);
       const run = this.#afterEvents;
       this.#afterEvents = undefined;
       run?.();
+      turnTimer.end();
     }
   }
 
@@ -108,11 +122,17 @@ class SocketTable {
         continue;
       }
       hasSockets = true;
-      // The next read tells the error.
-      if ((flags & (pollIn | pollError | pollHangUp | pollPeerDone)) !== 0) this.#sockets[slot]?.readable();
-      if ((flags & pollOut) !== 0) this.#sockets[slot]?.writable();
+      if (this.#sockets[slot]?.isBulk === true) this.#bulkEvents.add(slot, flags);
+      else this.#deliver(slot, flags);
     }
+    this.#bulkEvents.serve();
     return hasSockets;
+  }
+
+  #deliver(slot: number, flags: number): void {
+    // The next read returns the error.
+    if ((flags & (pollIn | pollError | pollHangUp | pollPeerDone)) !== 0) this.#sockets[slot]?.readable();
+    if ((flags & pollOut) !== 0) this.#sockets[slot]?.writable();
   }
 }
 

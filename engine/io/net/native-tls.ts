@@ -1,5 +1,6 @@
 import { loadNativeTls, type NativeTls, tlsFailure, tlsVersions } from '../../../native-bindings/tls.ts';
 import type { TlsMaterial } from '../../base/tls.ts';
+import { turnLimits } from '../../base/turn-limits.ts';
 import { threadSockets } from './native-sockets.ts';
 import type { ByteWay } from './native-transport.ts';
 
@@ -25,7 +26,8 @@ export function threadTls(): Pick<NativeContext, 'tls' | 'way'> | null {
 function encrypted(tls: NativeTls, shutDown: (slot: number) => number): ByteWay {
   return {
     read: (slot, into) => tls.read(slot, into),
-    write: (slot, pieces, from, to, skipBytes) => tls.write(slot, pieces, from, to, skipBytes),
+    write: (slot, pieces, from, to, skipBytes) =>
+      tls.write(slot, pieces, from, to, skipBytes, turnLimits.encryptedBytes),
     shutDown: (slot) => {
       tls.shutDown(slot);
       return shutDown(slot);

@@ -11,9 +11,11 @@ import {
   type Transport,
   type TransportEvents,
 } from '../../base/transport.ts';
+import { turnLimits } from '../../base/turn-limits.ts';
+import { turnTimer } from '../turn-timer.ts';
 import { Addressed } from './addressed.ts';
 import { closeOffered, descriptorOf } from './hand-over.ts';
-import type { PolledSocket, SocketTable } from './native-sockets.ts';
+import { hasTimeForSockets, type PolledSocket, type SocketTable } from './native-sockets.ts';
 
 type WriteDone = (failed: boolean) => void;
 
@@ -64,8 +66,11 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   #isEnding = false;
   #isClosed = false;
   #isSending = false;
-  /** True before there is a socket, and while the kernel accepts no more bytes. */
+  /** True before there is a socket, while the kernel accepts no more bytes, and after a turn's budget is used. */
   #isBlocked = true;
+  #hasPriority = false;
+  /** What the connection received in its last turn. */
+  #lastReadBytes = 0;
   #error: Error | undefined;
   #unsentBytes = 0;
   /** The parts to send, from `#head` to `#end`, and how much of the first is already sent. */
@@ -79,6 +84,14 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     super();
     this.#table = table;
     this.#way = table.native;
+  }
+
+  get isBulk(): boolean {
+    return !this.#hasPriority && (this.#isBlocked || this.#lastReadBytes >= turnLimits.bulkBytes);
+  }
+
+  prioritize(): void {
+    this.#hasPriority = true;
   }
 
   /** Prepares for a socket that is connecting: `startWith` must be called when it is connected. */
@@ -206,7 +219,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   /** Reads bytes that were decrypted together with earlier ones, because no event announces them. */
   #readPending(): void {
     if (!this.#isReading || this.#isClosed || this.#way.hasPending?.(this.#slot) !== 1) return;
-    setImmediate(() => {
+    turnTimer.defer(() => {
       if (!this.#isClosed && this.#isReading && !this.#hasEnded) this.readable();
     });
   }
@@ -264,9 +277,11 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
         return;
       }
       bytes += length;
+      this.#lastReadBytes = bytes;
       this.#events.received(length);
       // The read returned less than there was room for, so there was no more.
       if (length < into.length || this.#isClosed || !this.#isReading) return;
+      if (!this.#hasPriority && !hasTimeForSockets()) break;
     }
     if (way.hasPending !== undefined) this.#readPending();
   }
@@ -290,11 +305,15 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     if (this.#corks === 0) this.#send();
   }
 
-  /** Sends what is queued, including what callbacks write meanwhile. */
+  /** Sends what is queued, including what callbacks write meanwhile. Beyond the budget, it goes on in a later turn. */
   #send(): void {
     if (this.#isSending || this.#isBlocked || this.#isClosed) return;
     this.#isSending = true;
-    while (this.#head < this.#end && !this.#isBlocked && !this.#isClosed) this.#sendNext();
+    const budgetBytes = this.writeFile === undefined ? turnLimits.encryptedBytes : turnLimits.sentBytes;
+    for (let bytes = 0; this.#head < this.#end && !this.#isBlocked && !this.#isClosed; ) {
+      if (bytes < budgetBytes) bytes += this.#sendNext(budgetBytes);
+      else this.#awaitWritable();
+    }
     this.#isSending = false;
     if (this.#isClosed || this.#isBlocked) return;
     this.#head = 0;
@@ -302,29 +321,35 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     if (this.#isEnding) this.#finish();
   }
 
-  /** Makes one system call: for a part of a file, or for all bytes before the next such part. */
-  #sendNext(): void {
+  #awaitWritable(): void {
+    this.#isBlocked = true;
+    this.#watch(this.#wanted());
+  }
+
+  /** Sends a part of a file, or the bytes before the next such part, up to about `maxBytes`. Returns their number. */
+  #sendNext(maxBytes: number): number {
     const { native } = this.#table;
     const queue = this.#queue;
     const first = queue[this.#head]!;
     const skip = this.#headSentBytes;
     if (!(first instanceof Uint8Array)) {
-      const leftBytes = first.lengthBytes - skip;
+      const leftBytes = Math.min(first.lengthBytes - skip, maxBytes);
       const sent = leftBytes === 0 ? 0 : native.sendFile(this.#slot, first.fd, first.positionBytes + skip, leftBytes);
       if (sent === 0 && leftBytes > 0) this.#fail('send', 0);
       else this.#took(sent, leftBytes);
-      return;
+      return leftBytes;
     }
     let end = this.#head;
     let bytes = -skip;
     const limit = Math.min(this.#end, this.#head + piecesAtOnce);
-    for (; end < limit; end++) {
+    for (; end < limit && bytes < maxBytes; end++) {
       const piece = queue[end]!;
       if (!(piece instanceof Uint8Array)) break;
       bytes += piece.length;
     }
     const more = end < this.#end ? 1 : 0;
     this.#took(this.#way.write(this.#slot, queue, this.#head, end, skip, more), bytes);
+    return bytes;
   }
 
   /** The kernel accepted `sent` of `wanted` bytes, or failed. */
@@ -335,10 +360,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     }
     let left = Math.max(sent, 0);
     this.#unsentBytes -= left;
-    if (left < wanted) {
-      this.#isBlocked = true;
-      this.#watch(this.#wanted());
-    }
+    if (left < wanted) this.#awaitWritable();
     while (this.#head < this.#end) {
       const length = sendableBytes(this.#queue[this.#head]!);
       if (this.#headSentBytes + left < length) break;

@@ -18,6 +18,7 @@ const firstHeapBlock = -3;
 export class ShardFetchMemory implements FetchMemory {
   readonly largestChunkBytes: number;
   readonly largestBatchBytes = limits.oversizeBytes;
+  readonly copyLater: FetchMemory['copyLater'];
   private readonly arena: Arena;
   private readonly self: ThreadIndex;
   private readonly waiters: Waiters;
@@ -26,7 +27,15 @@ export class ShardFetchMemory implements FetchMemory {
   private readonly heap = new Map<number, Uint8Array>();
   private nextHeapBlock = firstHeapBlock;
 
-  constructor(arena: Arena, self: ThreadIndex, budget: HeapBudget, shortage: MemoryShortage, waiters: Waiters) {
+  constructor(
+    arena: Arena,
+    self: ThreadIndex,
+    budget: HeapBudget,
+    shortage: MemoryShortage,
+    waiters: Waiters,
+    copyLater: FetchMemory['copyLater'],
+  ) {
+    this.copyLater = copyLater;
     this.shortage = shortage;
     this.waiters = waiters;
     this.budget = budget;

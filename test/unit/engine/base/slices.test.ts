@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Slices } from '#engine/base/slices.ts';
+import { turnLimits } from '#engine/base/turn-limits.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 const steps = 1000;
@@ -80,4 +81,38 @@ test('a walk in callbacks lets other events come in between', () => {
   for (; waiting.length > 0; turns++) waiting.shift()!();
   assert.equal(made, steps);
   assert.ok(turns > 20, `${turns} turns`);
+});
+
+/** Runs endless jobs for 200 turns, with `otherMs` of other work between two slices. */
+function runJobs(count: number, otherMs: number) {
+  const clock = new SteppedClock();
+  const waiting: (() => void)[] = [];
+  const slices = new Slices({ clock, defer: (run) => waiting.push(run) });
+  const stepsOfJobs: number[] = new Array(count).fill(0);
+  function* job(index: number): Generator<void> {
+    for (; ; stepsOfJobs[index]++) {
+      clock.stall(0.125);
+      yield;
+    }
+  }
+  for (const index of stepsOfJobs.keys()) slices.run(job(index));
+  const turnsMs = Array.from({ length: 200 }, () => {
+    clock.stall(otherMs);
+    const startMs = clock.monotonicMs();
+    for (const run of waiting.splice(0)) run();
+    return clock.monotonicMs() - startMs;
+  });
+  // The first slice also makes up for the time in which the jobs were started.
+  return { stepsOfJobs: stepsOfJobs.slice(1), turnsMs: turnsMs.slice(1) };
+}
+
+test('any number of jobs share one slice per turn equally', () => {
+  const { stepsOfJobs, turnsMs } = runJobs(50, 0);
+  assert.deepEqual(new Set(turnsMs), new Set([turnLimits.sliceMs]));
+  assert.equal(new Set(stepsOfJobs).size, 1);
+});
+
+test('jobs keep their share of a busy thread, up to the longest slice', () => {
+  assert.deepEqual(new Set(runJobs(2, 8).turnsMs), new Set([8 * turnLimits.sliceShare]));
+  assert.deepEqual(new Set(runJobs(2, 1000).turnsMs), new Set([turnLimits.maxSliceMs]));
 });

@@ -99,7 +99,7 @@ function setUp(...rows: ApiHandler[]) {
 }
 
 function responseServices(fail: (error: unknown) => void): ResponseServices {
-  const longResponses = new LongResponses(new SteppedClock());
+  const longResponses = new LongResponses((next) => new SteppedClock().schedule(0, next));
   return { fail: (_context, error) => fail(error), responds: () => {}, longResponses };
 }
 

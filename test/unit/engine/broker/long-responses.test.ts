@@ -13,7 +13,7 @@ function request(): Request {
 
 test('a response that fails in any step fails alone, and the waiting ones proceed', () => {
   const clock = new SteppedClock();
-  const responses = new LongResponses(clock);
+  const responses = new LongResponses((next) => clock.schedule(0, next));
   const told: unknown[] = [];
   const prepare = (name: string, failsAt: number): void => {
     const steps = function* (): Generator<undefined, string, undefined> {

@@ -4,17 +4,21 @@ import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { limits } from '#engine/base/limits.ts';
 import { configResourceType } from '#engine/metadata/config/codes.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { encodeDescribeConfigsRequest } from '#engine/protocol/generated/describe-configs-request.js';
 import { encodeDescribeLogDirsRequest } from '#engine/protocol/generated/describe-log-dirs-request.js';
 import { encodeDescribeTopicPartitionsRequest } from '#engine/protocol/generated/describe-topic-partitions-request.js';
 import { encodeListConfigResourcesRequest } from '#engine/protocol/generated/list-config-resources-request.js';
+import { encodeListOffsetsRequest } from '#engine/protocol/generated/list-offsets-request.js';
+import { decodeListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import { encodeMetadataRequest } from '#engine/protocol/generated/metadata-request.js';
 import { decodeMetadataResponse, type MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import { Reader } from '#engine/protocol/reader.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { requestFrame } from '../../../support/clients/test-connection.ts';
 import { partitionState } from '../../../support/worlds/partition-state.ts';
+import { privateField } from '../../../support/worlds/private-field.ts';
 import { type FakeClient, type GroupTopic, ShardGroup } from '../../../support/worlds/shard-group.ts';
 
 const version = 12;
@@ -41,6 +45,14 @@ const { describedAtOnce } = bounds;
 afterEach(() => {
   bounds.describedAtOnce = describedAtOnce;
 });
+
+/** A shard that runs its next slice only when the clock fires, so that a test can act between two slices. */
+function steppedGroup(): ShardGroup {
+  const group = new ShardGroup(1, topics);
+  const options = privateField<{ defer: unknown }>(group.shards[0].slices, 'options');
+  options.defer = (run: () => void) => group.clock.schedule(0, run);
+  return group;
+}
 
 /** The response as it is made in one turn. */
 async function wholeResponse(group: ShardGroup, request: Uint8Array): Promise<Uint8Array> {
@@ -113,7 +125,7 @@ const requests = {
 };
 
 test('a response about very many partitions is made over many turns, between which other requests are served', async () => {
-  const group = new ShardGroup(1, topics);
+  const group = steppedGroup();
   for (const [what, request] of Object.entries(requests)) {
     bounds.describedAtOnce = Number.MAX_SAFE_INTEGER;
     const whole = await wholeResponse(group, request);
@@ -135,7 +147,7 @@ test('a response about very many partitions is made over many turns, between whi
 });
 
 test('a long response describes each topic as it is when its turn comes', async () => {
-  const group = new ShardGroup(1, topics);
+  const group = steppedGroup();
   const { metadata } = group;
   bounds.describedAtOnce = 16;
   const asking = group.connect(0);
@@ -162,7 +174,7 @@ test('a long response describes each topic as it is when its turn comes', async 
 });
 
 test('long responses are made one after the other, and those for closed connections are skipped', async () => {
-  const group = new ShardGroup(1, topics);
+  const group = steppedGroup();
   // One response has not begun when its connection closes, the other has.
   for (const request of [describeTopics(), describeLogDirs()]) {
     bounds.describedAtOnce = Number.MAX_SAFE_INTEGER;
@@ -177,4 +189,35 @@ test('long responses are made one after the other, and those for closed connecti
     assert.ok(responded[1]!.turns > responded[0]!.turns + 20);
     assert.deepEqual([first!.respondsTo().length, gone!.respondsTo().length], [0, 0]);
   }
+});
+
+test('a long response needs no timer between its parts', async () => {
+  bounds.describedAtOnce = 16;
+  const response = await wholeResponse(new ShardGroup(1, topics), describeTopics());
+  assert.equal(described(response).topics.length, topics.length);
+});
+
+test('ListOffsets for many partitions takes several turns, keeps their order, and notices a deletion', async () => {
+  const group = steppedGroup();
+  const asked = topics.map(({ name, partitions: length }) => ({
+    name,
+    partitions: Array.from({ length }, (_, index) => ({ partitionIndex: length - 1 - index, timestamp: -1n })),
+  }));
+  const writer = new Writer();
+  encodeListOffsetsRequest(writer, { replicaId: -1, topics: asked }, 7);
+  const client = group.connect(0);
+  client.send(requestFrame(apiKey.ListOffsets, 7, 1, writer.toBytes()));
+  const [{ responses, turns }] = await responsesOf(group, [client], (turn) => {
+    if (turn === 0) group.metadata.removeTopic(group.metadata.topics.findByNameString('topic-20'), 1);
+  });
+  const found = decodeListOffsetsResponse(new Reader(responses[0], 5), 7).topics;
+  const order = (list: typeof asked | typeof found) =>
+    list.map(({ name, partitions }) => [name, partitions.map(({ partitionIndex }) => partitionIndex)]);
+  assert.ok(turns >= 2, `${turns} turns`);
+  assert.deepEqual(order(found), order(asked));
+  assert.equal(found[20].partitions.at(-1)!.errorCode, errorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  assert.deepEqual(
+    new Set(found.toSpliced(20, 1).flatMap(({ partitions }) => partitions.map(({ offset }) => offset))),
+    new Set([0n]),
+  );
 });

@@ -40,3 +40,33 @@ test('a client is served behind any number of handshakes that never finish', () 
     assert.deepEqual([outcomes.pop(), new Set(outcomes)], ['served', new Set(['closed'])]);
   }
 });
+
+test('only a few steps run at a time, and handshakes that have begun go before newcomers', () => {
+  const clock = new SteppedClock();
+  const handshakes = new Handshakes(clock, (run) => void clock.schedule(1, run));
+  let [running, begun, served] = [0, 0, 0];
+  const step = (next: () => void): void =>
+    handshakes.step((stepped) => {
+      assert.ok(++running <= handshakeLimits.stepsAtOnce);
+      clock.schedule(5, () => {
+        running -= 1;
+        next();
+        stepped();
+      });
+    });
+  for (let client = 0; client < 2000; client++) {
+    const finish = (): void => {
+      served += 1;
+      handshakes.done(handshake);
+    };
+    const begin = (): void => {
+      assert.ok(++begun - served <= 2 * handshakeLimits.stepsAtOnce);
+      step(() => clock.schedule(2, () => step(finish)));
+    };
+    const handshake: Handshake = { begin, giveUp: assert.fail };
+    handshakes.add(handshake);
+    handshakes.ready(handshake);
+  }
+  while (handshakes.size > 0) clock.advance(1);
+  assert.equal(served, 2000);
+});

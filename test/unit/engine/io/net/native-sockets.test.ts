@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { turnLimits } from '#engine/base/turn-limits.ts';
 import { threadSockets } from '#engine/io/net/native-sockets.ts';
+import { turnTimer } from '#engine/io/turn-timer.ts';
 import { createDoorbells, ringDoorbell } from '#engine/ring/doorbell.ts';
 import { Sleeper } from '#engine/ring/wait.ts';
 import { acceptedConnection } from '../../../../support/worlds/accepted-connection.ts';
@@ -74,4 +76,50 @@ test('a thread that sleeps is woken through its token each time, and takes its t
     assert.equal(turns, round);
   }
   assert.throws(() => sockets!.native.wake(4000), /the token of a thread/);
+});
+
+test('a turn without time serves small and prioritized connections, then one bulk connection', { skip }, async (t) => {
+  t.mock.property(turnLimits, 'socketsMs', 0);
+  t.mock.property(turnLimits, 'bulkBytes', 10);
+  const names = ['bulk 1', 'bulk 2', 'bulk 3', 'follower', 'small'];
+  const textOf = (name: string): string => 'x'.repeat(name === 'small' ? 1 : 10);
+  const peers = [];
+  for (const name of names) {
+    const events = new MemoryEvents();
+    peers.push({ name, events, ...(await acceptedConnection(t, events, textOf(name))) });
+  }
+  peers[3].server.prioritize!();
+  await new Promise(setImmediate);
+  const turns: string[][] = [[]];
+  const served = Promise.withResolvers<void>();
+  t.mock.property(turnTimer, 'onEnd', () => (turns.flat().length === names.length ? served.resolve() : turns.push([])));
+  for (const { name, events, client } of peers) {
+    events.onEvent = () => turns.at(-1)!.push(name.split(' ')[0]);
+    client.write(textOf(name));
+  }
+  // The kernel delivers all writes before this thread polls.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+  await served.promise;
+  assert.deepEqual(
+    turns.map((turn) => [turn.length, turn.at(-1)]),
+    [
+      [3, 'bulk'],
+      [1, 'bulk'],
+      [1, 'bulk'],
+    ],
+  );
+  for (const { server } of peers) server.destroy();
+});
+
+test('a connection sends no more than its budget in one turn, and the rest later', { skip }, async (t) => {
+  t.mock.property(turnLimits, 'sentBytes', 1000);
+  const { server, client } = await acceptedConnection(t, new MemoryEvents(), 'here');
+  const pieces = Array.from({ length: 20 }, (_, index) => Buffer.alloc(500, index));
+  let sentCount = 0;
+  server.cork();
+  for (const piece of pieces) server.write(piece, () => sentCount++);
+  server.uncork();
+  assert.equal(sentCount, 2);
+  server.end();
+  assert.deepEqual(Buffer.concat(await client.toArray()), Buffer.concat(pieces));
 });

@@ -5,8 +5,10 @@ import { connect as connectTls } from 'node:tls';
 import { handshakeLimits } from '#engine/base/io-limits.ts';
 import type { TlsMaterial } from '#engine/base/tls.ts';
 import type { Listener, Transport } from '#engine/base/transport.ts';
+import { turnLimits } from '#engine/base/turn-limits.ts';
 import { connect } from '#engine/io/net/connect.ts';
 import { listen } from '#engine/io/net/listener.ts';
+import { threadTls } from '#engine/io/net/native-tls.ts';
 import { TlsClient } from '#engine/io/net/tls-client.ts';
 import { TlsServer } from '#engine/io/net/tls-server.ts';
 import { tlsSettings } from '#engine/security/tls-settings.ts';
@@ -259,5 +261,40 @@ describe('TLS', () => {
     }
     const isOpen = ({ events }: (typeof accepted)[number]): boolean => events.closedWith === null;
     assert.ok(accepted.filter(isOpen).length <= handshakeLimits.atOnce + 5);
+  });
+});
+
+describe('native TLS', { skip: threadTls() === null && 'tls.c was not compiled' }, () => {
+  it('encrypts a large response over many turns', async (t) => {
+    const { listener, accepted } = await served(t);
+    const client = await connected(t, listener.port, certificates.material(null));
+    const [{ transport, events }] = accepted;
+    await events.until(() => events.subject !== undefined);
+    const sent = Buffer.alloc(40 * turnLimits.encryptedBytes + 1);
+    new SeededRandom(2).fill(sent);
+    transport.write(sent);
+    assert.ok(transport.unsentBytes() >= sent.length - turnLimits.encryptedBytes);
+    await client.events.until(() => client.events.receivedBytes === sent.length);
+    assert.ok(client.events.bytes().equals(sent));
+  });
+
+  it('closes a connection whose handshake is running in the pool, and serves the next', async (t) => {
+    const { listener, accepted } = await served(t);
+    const { tls } = threadTls()!;
+    const { handshakeInPool } = tls;
+    const count = 2 * handshakeLimits.stepsAtOnce;
+    const closeMeanwhile: typeof handshakeInPool = (slot, done) => {
+      handshakeInPool(slot, done);
+      accepted.at(-1)!.transport.destroy();
+    };
+    t.mock.method(tls, 'handshakeInPool', closeMeanwhile, { times: count });
+    for (let client = 0; client < count; client++) {
+      const { events } = await connected(t, listener.port, certificates.material(null));
+      await events.until(() => events.hasEnded || events.closedWith !== null);
+    }
+    await connected(t, listener.port, certificates.material(null));
+    const { events } = accepted[count];
+    await events.until(() => events.subject !== undefined);
+    assert.equal(accepted.filter((each) => each.events.subject !== undefined).length, 1);
   });
 });

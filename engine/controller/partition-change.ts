@@ -83,8 +83,7 @@ export function changePartition(
       lists.elr = [];
       if (partition.leaderRecoveryState === 0) change.leaderRecoveryState = 1;
     } else if (lists.elr.includes(elected.leader)) {
-      lists.isr = [elected.leader];
-      lists.elr = without(lists.elr, elected.leader);
+      restoreIsr(partition, lists, elected.leader, rules);
     }
   }
   if (!rules.elrEnabled) lists.elr = [];
@@ -135,6 +134,22 @@ function eligibleLeaders(
     (id) => replicas.includes(id) && !isr.includes(id) && id !== target.uncleanBroker,
   );
   return left.sort((a, b) => a - b);
+}
+
+/**
+ * An eligible leader replica was elected. Others that returned while the partition had no leader enter the ISR with it,
+ * because they have every committed record too. That only happens where elections lag behind unfencing, as in the
+ * restart of a large cluster (docs/decisions/0052).
+ */
+function restoreIsr(partition: PartitionState, lists: Lists, leader: NodeId, rules: PartitionRules): void {
+  const mayJoin = rules.elrEnabled && partition.leader === noLeader;
+  const isr = lists.replicas.filter(
+    (id) => id === leader || (mayJoin && lists.elr.includes(id) && rules.isAcceptableLeader(id)),
+  );
+  // With enough replicas in sync, the high watermark advances without the absent ones.
+  const isEnough = isr.length >= rules.minInsyncReplicas;
+  lists.elr = isEnough ? [] : lists.elr.filter((id) => !isr.includes(id));
+  lists.isr = isr;
 }
 
 interface Elected {
@@ -220,8 +235,4 @@ function noteDirectories(
 
 function containsAll(list: readonly NodeId[], wanted: readonly NodeId[]): boolean {
   return wanted.every((id) => list.includes(id));
-}
-
-function without(list: readonly NodeId[], id: NodeId): readonly NodeId[] {
-  return list.filter((member) => member !== id);
 }

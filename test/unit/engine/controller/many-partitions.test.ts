@@ -165,6 +165,28 @@ describe('a controller of very many partitions', () => {
     assert.equal(cluster.line('p'), '11 isr 11 elr  last ');
   });
 
+  it('restores the preferred leader and the ISR in one change when the brokers return together', () => {
+    for (const [returning, expected] of [
+      [[11, 12, 13], '12 isr 12,11,13 elr  last '],
+      [[11, 13], '11 isr 11,13 elr  last '],
+      // With min.insync.replicas=1, the absent brokers miss committed records from now on.
+      [[13], '13 isr 13 elr  last '],
+    ] as const) {
+      const cluster = new FakeBrokers({ changesPerPart: 3 });
+      cluster.start(11, 12, 13);
+      for (const topic of ['first', 'last']) cluster.createTopic(topic, new Array(30).fill([12, 11, 13]));
+      cluster.createTopic('others', [
+        [11, 12],
+        [13, 12],
+      ]);
+      for (const id of [11, 12, 13, 11, 12, 13]) cluster.heartbeat(id, { shutDown: true });
+      for (const id of returning) while (cluster.register(id, 1, true) === errorCode.REQUEST_TIMED_OUT);
+      for (const id of returning) cluster.heartbeat(id);
+      cluster.clock.advance(50);
+      assert.deepEqual([cluster.line('last'), cluster.partition('last').partitionEpoch], [expected, 2]);
+    }
+  });
+
   it('fences the brokers that it let go if it outlives them', () => {
     const cluster = largeCluster([11, 12]);
     for (const topic of ['g', 'h', 'i', 'j', 'k', 'l']) {

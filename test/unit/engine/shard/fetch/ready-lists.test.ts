@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
+import type { FetchMemory } from '#engine/replica/fetch-memory.ts';
 import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
+import type { DelayedFetches } from '#engine/shard/fetch/delayed-fetches.ts';
 import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
+import { privateField } from '../../../../support/worlds/private-field.ts';
 import { allowAll, clusterTopic, ReplicaCluster, withAcls } from '../../../../support/worlds/replica-cluster.ts';
 import { SessionConsumer } from '../../../../support/worlds/session-consumer.ts';
 
@@ -157,4 +160,15 @@ test('sessions agree with the full scan in random histories, and no wake-up is l
     for (const node of cluster.nodes.values()) comparedCount += node.fullScan.comparedCount;
   }
   assert.ok(comparedCount > 1000, `only ${comparedCount} idle partitions were compared`);
+});
+
+test('a fetch that copies much yields between partitions, and still responds once with all of them', async (t) => {
+  const cluster = await ReplicaCluster.start({ nodes: 1, shards: 1, partitions });
+  for (const index of all) await cluster.produceAndWait(1, index, testBatch({ valueBytes: 900_000 }));
+  const [shard] = cluster.nodes.get(1)!.shards;
+  const { router } = privateField<DelayedFetches>(shard, 'fetch').options;
+  const copyLater = t.mock.method(privateField<FetchMemory>(router, 'memory'), 'copyLater');
+  const consumer = new SessionConsumer(cluster, 1, all.slice(0, 3));
+  await cluster.until(() => consumer.responseCount === 1, 'a response');
+  assert.deepEqual([consumer.served, copyLater.mock.callCount()], [[0, 1, 2], 2]);
 });

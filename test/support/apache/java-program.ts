@@ -8,6 +8,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } 
 import { basename, dirname, join, resolve } from 'node:path';
 
 const cache = resolve(import.meta.dirname, '../../../.cache/java-programs');
+/** These halve the CPU time for one small file. */
+const quickCompiler = ['-proc:none', '-J-XX:TieredStopAtLevel=1', '-J-XX:+UseSerialGC'];
 
 /** Arguments of `java` that run the program of a source file, before its own. The class path may be empty. */
 export function javaProgram(source: string, classpath = ''): string[] {
@@ -23,7 +25,7 @@ function compile(source: string, classpath: string, classes: string): void {
   mkdirSync(dirname(classes), { recursive: true });
   const partial = mkdtempSync(`${classes}.`);
   try {
-    const args = [...(classpath === '' ? [] : ['-cp', classpath]), '-d', partial, source];
+    const args = [...quickCompiler, ...(classpath === '' ? [] : ['-cp', classpath]), '-d', partial, source];
     const { status, stderr, error } = spawnSync('javac', args, { encoding: 'utf8' });
     if (error !== undefined) throw error;
     if (status !== 0) throw new Error(`javac could not compile ${source}: ${stderr}`);

@@ -79,7 +79,7 @@ test('a thread that sleeps is woken through its token each time, and takes its t
 });
 
 test('a turn without time serves small and prioritized connections, then one bulk connection', { skip }, async (t) => {
-  t.mock.property(turnLimits, 'socketsMs', 0);
+  t.mock.property(turnLimits as { socketsMs: number }, 'socketsMs', 0);
   t.mock.property(turnLimits, 'bulkBytes', 10);
   const names = ['bulk 1', 'bulk 2', 'bulk 3', 'follower', 'small'];
   const textOf = (name: string): string => 'x'.repeat(name === 'small' ? 1 : 10);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { turnLimits } from '#engine/base/turn-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { FetchMemory } from '#engine/replica/fetch-memory.ts';
 import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
@@ -164,7 +165,8 @@ test('sessions agree with the full scan in random histories, and no wake-up is l
 
 test('a fetch that copies much yields between partitions, and still responds once with all of them', async (t) => {
   const cluster = await ReplicaCluster.start({ nodes: 1, shards: 1, partitions });
-  for (const index of all) await cluster.produceAndWait(1, index, testBatch({ valueBytes: 900_000 }));
+  t.mock.property(turnLimits, 'copiedBytes', 1);
+  for (const index of all) await produce(cluster, index);
   const [shard] = cluster.nodes.get(1)!.shards;
   const { router } = privateField<DelayedFetches>(shard, 'fetch').options;
   const copyLater = t.mock.method(privateField<FetchMemory>(router, 'memory'), 'copyLater');

@@ -23,6 +23,7 @@ export const commandWords = new Set([
   'node',
   'produce',
   'remote',
+  'scrub',
   'status',
   'stop',
   'top',

@@ -43,6 +43,7 @@ import { controlCodec } from './control-codec.ts';
 import { type MetricsChannel, openMetricsChannel } from './metrics-channel.ts';
 import { mirrorThreadCalls } from './mirror-channel.ts';
 import { ClientPatterns } from './patterns.ts';
+import { ScrubThread } from './scrub-thread.ts';
 
 const idleCheckMs = 1000;
 
@@ -89,6 +90,7 @@ class ShardThread {
   private readonly shard: Shard;
   private readonly descriptors: DescriptorCache;
   private readonly jobs: BackgroundPool;
+  private readonly scrubThread = new ScrubThread();
   private readonly idleTimer: NodeJS.Timeout;
   private readonly pulseTimer: NodeJS.Timeout;
   private readonly resolve: () => void;
@@ -150,12 +152,6 @@ class ShardThread {
     const appended = (): void => {
       for (const disk of disks) disk.flushWrites();
     };
-    const fatal = (error: unknown): void => {
-      // Thrown from the event loop and not caught here, because the thread's state can no longer be trusted.
-      setImmediate(() => {
-        throw error;
-      });
-    };
     return {
       clock,
       sharedMs,
@@ -167,6 +163,7 @@ class ShardThread {
       },
       assignPartitions: (assignor, task) => this.jobs.assignPartitions(assignor, task),
       assignTasks: (input) => this.jobs.assignTasks(input),
+      verifySegment: this.scrubThread.verify,
       random: new SystemRandom(),
       logger,
       clientLog,
@@ -362,7 +359,7 @@ class ShardThread {
       clearInterval(this.idleTimer);
       clearInterval(this.pulseTimer);
       this.report({ kind: 'closed', failedDirectories: [...failedDirectories] });
-      this.jobs.close().then(() => {
+      Promise.all([this.jobs.close(), this.scrubThread.close()]).then(() => {
         this.task.port.close();
         this.resolve();
       }, this.reject);
@@ -376,3 +373,10 @@ class ShardThread {
 
 // For the pool, which uses `require`: Node aborts if the process ends while `require` wraps a default export.
 export { runShard as 'module.exports' };
+
+/** Throws from the event loop, where nothing catches it, because the thread's state can no longer be trusted. */
+function fatal(error: unknown): void {
+  setImmediate(() => {
+    throw error;
+  });
+}

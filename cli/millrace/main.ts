@@ -22,6 +22,7 @@ import { addNodeLife } from './commands/node-life.ts';
 import { addNodes } from './commands/nodes.ts';
 import { addProduce } from './commands/produce.ts';
 import { addRemote } from './commands/remote.ts';
+import { addScrub } from './commands/scrub.ts';
 import { addStatus } from './commands/status.ts';
 import { addTop } from './commands/top.ts';
 import { addTopic } from './commands/topic.ts';
@@ -72,6 +73,7 @@ export function makeProgram(context: Context): Commander {
     addBackup,
     addMirror,
     addRemote,
+    addScrub,
     addCertificate,
     addTop,
     addBench,

@@ -13,6 +13,7 @@ import type { ClusterView } from '../metadata/delta.ts';
 import type { CreatableTopicResult } from '../protocol/generated/create-topics-response.js';
 import type { MirrorThreadCalls } from '../protocol/mirror-report.ts';
 import type { Reader } from '../protocol/reader.ts';
+import type { AlterScrubRequest, ScrubStatus } from '../protocol/scrub-report.ts';
 import type { ShareStateService } from '../protocol/share-state.ts';
 import type { Init } from '../protocol/types.ts';
 import type { Writer } from '../protocol/writer.ts';
@@ -92,6 +93,8 @@ export interface BrokerServices {
     request: WakeListQuery,
     onResponse: (response: WakeListResult) => void,
   ): { cancel(): void };
+  /** There is no status if the scrubber, or the log that the request names, is not available. */
+  askScrubber(request: AlterScrubRequest, onResponse: (status: ScrubStatus | null | undefined) => void): void;
   /** Creates an internal topic. Calls back with the error code; 0 also if the topic exists already. */
   createInternalTopic(topic: InternalTopic, request: Request, created: (errorCode: number) => void): void;
   /**

@@ -13,6 +13,7 @@ import type { LogFailure } from './log-error.ts';
 import { PositionCache } from './position-cache.ts';
 import type { ProducerSnapshotEncoder } from './producer-snapshot.ts';
 import { ProducerState } from './producer-state.ts';
+import type { CorruptRanges } from './scrub/corrupt-ranges.ts';
 import type { Segment } from './segment.ts';
 
 /** What a log needs from its environment; one object serves all logs of a thread. */
@@ -92,6 +93,10 @@ export class LogState {
   cleaning: ActiveCleaning | null = null;
   /** How many operations currently forbid cleanings. */
   cleaningPauseCount = 0;
+  /** How many repairs are in progress. */
+  repairCount = 0;
+  /** Null unless a verification has found corruption. */
+  corruption: CorruptRanges | null = null;
   /** Wall clock of the last flush. */
   lastFlushMs: number;
   /** Bytes that this process has appended. */

@@ -78,6 +78,15 @@ export class LogStatus {
     return this.state.failure;
   }
 
+  /** It is being repaired, or has corrupt ranges that only this object knows, so it must stay open. */
+  get isUnderRepair(): boolean {
+    return this.state.repairCount > 0 || this.state.corruption?.isEmpty === false;
+  }
+
+  isKnownCorrupt(offset: number): boolean {
+    return this.state.corruption?.containing(offset) !== undefined;
+  }
+
   get isBeingCleaned(): boolean {
     return this.state.cleaning !== null;
   }

@@ -259,7 +259,7 @@ class Opening {
     if (!this.#options.cleanShutdown) {
       return this.#recoverFrom(Math.max(0, segmentIndexFor(state.segments, this.#options.recoveryPoint)), done);
     }
-    return findEnd(state, (error, isWhole) => {
+    return findEnd(state, this.#options.highWatermark, (error, isWhole) => {
       if (error !== null || isWhole) return done(error);
       return this.#recoverFrom(state.segments.length - 1, done);
     });

@@ -21,6 +21,7 @@ import { LogReader, type ReadLocation, type ReadResult } from './reader.ts';
 import { beginEpoch } from './restored-producers.ts';
 import { advanceLogStart, largestTimestampMs, loadLargestTimestamp, retain, retentionDueMs } from './retention.ts';
 import { retryIfSegmentGone } from './retry-if-segment-gone.ts';
+import { LogRepair } from './scrub/log-repair.ts';
 import { SealedSegments } from './sealed-segments.ts';
 import { pinRecords } from './sendfile.ts';
 import { keepUp, renameDirectory, takeOver } from './take-over.ts';
@@ -53,6 +54,13 @@ export class PartitionLog extends LogStatus {
 
   sealedSegments(): SealedSegments {
     return new SealedSegments(this.state, () => this.#flusher.flushSealed());
+  }
+
+  forRepair(): LogRepair {
+    return new LogRepair(this.state, {
+      exclusively: (task, done) => this.#exclusively(task, done),
+      flush: (done) => this.flush(done),
+    });
   }
 
   /** Nothing is staged, in flight or waiting. */

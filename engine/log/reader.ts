@@ -1,9 +1,9 @@
 import { assert } from '../base/assert.ts';
 import { logLimits } from '../base/limits.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
-import { batchLastOffset, batchSizeBytes } from '../protocol/records/batch-view.ts';
-import { hasBatchHeader, minBatchBytes, storedLastOffset } from '../protocol/records/old-batches.ts';
-import { scanOrFail, scanRequest } from './batch-scanner.ts';
+import { batchBaseOffset, batchSizeBytes } from '../protocol/records/batch-view.ts';
+import { hasBatchHeader, isOldBatch, minBatchBytes, storedLastOffset } from '../protocol/records/old-batches.ts';
+import { corruptAt, findBatch, offsetAt, readLimit } from './find-batch.ts';
 import { loadIndexes } from './index-loader.ts';
 import { closedError, type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
@@ -64,6 +64,11 @@ export class LogReader {
     if (offset < state.localLogStartOffset || offset > state.logEndOffset) return done(null, outOfRange);
     const bound = Math.min(upToOffset, state.logEndOffset);
     if (offset >= bound) return done(null, nothing);
+    const known = state.corruption?.containing(offset);
+    if (known !== undefined) {
+      const offsets = `offsets ${known.firstOffset} to ${known.nextOffset - 1} of ${state.directory}`;
+      return done(new LogError('corrupt', offsets), nothing);
+    }
     const positions = state.positions;
     if (positions.find(offset)) {
       return this.#settle(positions.segment!, positions.positionBytes, 0, offset, maxBytes, bound, minOneBatch, done);
@@ -125,35 +130,56 @@ export class LogReader {
   #wholeBatches(location: ReadLocation, segment: Segment, bytes: Uint8Array, read: number, done: LogDone<ReadResult>) {
     let at = 0;
     let nextOffset = location.fetchOffset;
+    // Where the last batch begins, if a gap precedes it, and the offset at which that gap begins.
+    let gapAt = -1;
+    let gapOffset = -1;
     while (hasBatchHeader(bytes, at, read)) {
       const size = batchSizeBytes(bytes, at);
       const lastOffset = storedLastOffset(bytes, at);
       if (at + size > read || lastOffset >= location.upToOffset) break;
-      if (size < minBatchBytes(bytes, at) || lastOffset < nextOffset) {
+      const baseOffset = batchBaseOffset(bytes, at);
+      if (size < minBatchBytes(bytes, at) || (at > 0 ? baseOffset : lastOffset) < nextOffset) {
         // The good batches before this one are returned. The next read begins here and reports the problem.
         if (at > 0) break;
-        return done(new LogError('corrupt', `${segment.file.path} at ${location.positionBytes}`), noResult);
+        return done(corruptAt(segment, location.positionBytes), noResult);
       }
+      gapAt = baseOffset > nextOffset && !isOldBatch(bytes, at) ? at : -1;
+      gapOffset = nextOffset;
       nextOffset = lastOffset + 1;
       at += size;
     }
-    if (at > 0) {
-      this.#state.positions.remember(nextOffset, segment, location.positionBytes + at);
-      return done(null, { lengthBytes: at, nextOffset, requiredBytes: 0 });
-    }
-    return this.#tooSmall(location, segment, bytes, read, done);
+    if (at === 0) return this.#tooSmall(location, segment, bytes, read, done);
+    if (gapAt < 0) return this.#endRead(location, at, nextOffset, done);
+    // No checksum covers a base offset, so only the next batch shows that the gap is real.
+    return offsetAt(this.#state, segment, location.positionBytes + at, bytes.subarray(at, read), (error, following) => {
+      if (error !== null) done(error, noResult);
+      else if (following >= nextOffset) this.#endRead(location, at, nextOffset, done);
+      else if (gapAt > 0) this.#endRead(location, gapAt, gapOffset, done);
+      else done(corruptAt(segment, location.positionBytes), noResult);
+    });
+  }
+
+  #endRead(
+    { segment, positionBytes }: ReadLocation,
+    lengthBytes: number,
+    nextOffset: number,
+    done: LogDone<ReadResult>,
+  ) {
+    this.#state.positions.remember(nextOffset, segment!, positionBytes + lengthBytes);
+    done(null, { lengthBytes, nextOffset, requiredBytes: 0 });
   }
 
   /** Not even the first batch fits: it extends beyond the bound, is larger than the target, or is not a batch. */
   #tooSmall(location: ReadLocation, segment: Segment, bytes: Uint8Array, read: number, done: LogDone<ReadResult>) {
     const rest = segment.sizeBytes - location.positionBytes;
-    const corrupt = () => done(new LogError('corrupt', `${segment.file.path} at ${location.positionBytes}`), noResult);
+    const corrupt = () => done(corruptAt(segment, location.positionBytes), noResult);
     if (!hasBatchHeader(bytes, 0, read)) {
       const headerBytes = Math.min(batchHeaderBytes, rest);
       return read < headerBytes ? done(null, { ...noResult, requiredBytes: headerBytes }) : corrupt();
     }
     const size = batchSizeBytes(bytes, 0);
-    if (size < minBatchBytes(bytes, 0) || size > rest) return corrupt();
+    if (size < minBatchBytes(bytes, 0) || size > rest || storedLastOffset(bytes, 0) >= this.#state.logEndOffset)
+      return corrupt();
     if (size <= read) return done(null, noResult);
     return done(null, { ...noResult, requiredBytes: size });
   }
@@ -176,7 +202,7 @@ export class LogReader {
       if (segment.isGone) return again();
       if (loadError !== null) return done(loadError, nothing);
       if (segment.indexes === null) return done(new LogError('gone', segment.file.path), nothing);
-      findBatch(state, segment, segment.indexes.offsets.positionFor(offset), offset, (error, batch) => {
+      findBatch(state, segment, segment.indexes.offsets, offset, (error, batch) => {
         if (segment.isGone) return again();
         if (error !== null) return done(error, nothing);
         if (batch.sizeBytes > 0)
@@ -218,10 +244,15 @@ export class LogReader {
       positionBytes = 0;
       state.positions.remember(offset, segment, 0);
     }
-    let limitBytes = segment.sizeBytes;
+    let limitBytes = readLimit(state, segment, positionBytes);
+    if (limitBytes <= positionBytes) return done(corruptAt(segment, positionBytes), nothing);
     let endOffset = -1;
-    if (state.positions.find(bound) && state.positions.segment === segment) {
-      limitBytes = Math.min(limitBytes, state.positions.positionBytes);
+    if (
+      state.positions.find(bound) &&
+      state.positions.segment === segment &&
+      state.positions.positionBytes <= limitBytes
+    ) {
+      limitBytes = state.positions.positionBytes;
       endOffset = bound;
     }
     const rest = limitBytes - positionBytes;
@@ -255,29 +286,4 @@ export function isRecent(state: LogState, segment: Segment, positionBytes: numbe
   if (positionBytes < segment.warmFromBytes) return false;
   const writtenBefore = segment.appendedBefore + positionBytes - segment.warmFromBytes;
   return state.appendedBytes - writtenBefore <= logLimits.recentBytes;
-}
-
-/** The result of `findBatch`; `sizeBytes` 0 means nothing was found. */
-interface FoundBatch {
-  readonly positionBytes: number;
-  readonly sizeBytes: number;
-}
-
-const noBatch: FoundBatch = { positionBytes: -1, sizeBytes: 0 };
-
-/** Finds the first batch at or after `fromBytes` whose last offset is at or after `offset`. */
-function findBatch(state: LogState, segment: Segment, fromBytes: number, offset: number, respond: LogDone<FoundBatch>) {
-  const done = segment.held(respond);
-  let found = noBatch;
-  const request = scanRequest(segment, fromBytes, logLimits.lookupChunkBytes);
-  scanOrFail(
-    state.disk,
-    request,
-    (bytes, at, sizeBytes, positionBytes) => {
-      if (batchLastOffset(bytes, at) < offset) return true;
-      found = { positionBytes, sizeBytes };
-      return false;
-    },
-    (error) => done(error, found),
-  );
 }

@@ -192,7 +192,7 @@ function removeIndexFiles(state: LogState, segment: Segment, done: Finished): vo
  * Finds the log end after a clean shutdown, beginning at the last index entry of the last segment. Reports whether
  * everything is as a clean shutdown leaves it.
  */
-export function findEnd(state: LogState, done: LogDone<boolean>): void {
+export function findEnd(state: LogState, highWatermark: number, done: LogDone<boolean>): void {
   const segment = state.activeSegment!;
   loadIndexes(state, segment, (loadError) => {
     if (loadError !== null) return done(null, false);
@@ -200,7 +200,10 @@ export function findEnd(state: LogState, done: LogDone<boolean>): void {
     const last = indexes.offsets.table.count - 1;
     const fromBytes = last < 0 ? 0 : indexes.offsets.positionAt(last);
     let endOffset = segment.baseOffset;
+    // The last batch ends after this offset, according to its predecessor or the index.
+    let minEndOffset = last < 0 ? endOffset : indexes.offsets.offsetAt(last);
     const visit: BatchVisitor = (bytes, at) => {
+      minEndOffset = Math.max(minEndOffset, endOffset);
       endOffset = batchLastOffset(bytes, at) + 1;
       if (batchMaxTimestamp(bytes, at) > segment.maxTimestampMs) {
         segment.maxTimestampMs = batchMaxTimestamp(bytes, at);
@@ -214,7 +217,9 @@ export function findEnd(state: LogState, done: LogDone<boolean>): void {
       visit,
       (error, endBytes, outcome) => {
         if (error !== null || outcome !== 'end') return done(error, false);
-        state.logEndOffset = endOffset;
+        // No batch follows the last one to contradict its offsets, but the snapshot and the checkpoint of the close do.
+        const isClosedThere = state.snapshotOffsets.at(-1) === highWatermark && highWatermark > minEndOffset;
+        state.logEndOffset = isClosedThere ? Math.min(endOffset, highWatermark) : endOffset;
         segment.bytesSinceIndexEntry = endBytes - fromBytes;
         if (segment.sizeBytes === 0) return done(null, true);
         return loadFirstTimestamp(state, segment, (readError) => done(readError, true));

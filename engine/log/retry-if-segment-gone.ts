@@ -1,8 +1,8 @@
 import { type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 
-/** How often a lookup is repeated because segments were replaced meanwhile. */
-const maxTries = 4;
+/** How often a lookup is repeated because segments were replaced meanwhile. A cleaning replaces many in a row. */
+const maxTries = 16;
 
 /** Retries a lookup if segments were replaced or deleted while it ran. */
 export function retryIfSegmentGone<T>(

@@ -74,6 +74,8 @@ function regionEndAt(
   const lastOffset = storedLastOffset(header, 0);
   const isSane = size >= batchHeaderBytes && at + size <= segmentBytes && lastOffset >= fetchOffset;
   if (!isSane || lastOffset >= upToOffset) return null;
+  // A lone batch after a gap is read, so that the next one confirms its base offset.
+  if (at === positionBytes && batchBaseOffset(header, 0) > fetchOffset) return null;
   const isWhole = at + size <= positionBytes + lengthBytes || (at === positionBytes && minOneBatch);
   const regionEnd = isWhole
     ? { endBytes: at + size, nextOffset: lastOffset + 1 }

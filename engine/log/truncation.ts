@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts';
+import type { Checksum } from '../base/codec.ts';
 import { logLimits } from '../base/limits.ts';
 import { batchBaseOffset, batchLastOffset, batchMaxTimestamp } from '../protocol/records/batch-view.ts';
 import { scanBatches, scanOrFail, scanRequest } from './batch-scanner.ts';
@@ -14,7 +15,7 @@ import type { Segment } from './segment.ts';
 import { syncNames, writeSnapshots } from './state-files.ts';
 
 /**
- * Log truncation: makes `offset` the log end offset; a batch that contains it is removed as a whole. Runs with `writes`
+ * Log truncation: removes the batches that reach `offset`, and ends the log after the last one left. Runs with `writes`
  * and `flushes` held and nothing staged.
  */
 export function truncateLog(state: LogState, offset: number, done: Finished) {
@@ -138,7 +139,8 @@ function dropDurably(state: LogState, segment: Segment, done: Finished) {
 /** Where the first batch that is removed begins. */
 interface TruncationPoint {
   readonly positionBytes: number;
-  readonly baseOffset: number;
+  /** The offset after the last batch that is kept. */
+  readonly endOffset: number;
 }
 
 function truncateSegment(state: LogState, segment: Segment, offset: number, done: Finished) {
@@ -146,8 +148,8 @@ function truncateSegment(state: LogState, segment: Segment, offset: number, done
     if (error !== null) return done(error);
     const left = segment.truncateTo(point?.positionBytes ?? segment.sizeBytes);
     state.segments[state.segments.length - 1] = left;
-    // A batch that contains the offset is removed as a whole.
-    state.logEndOffset = point === null ? offset : Math.max(state.logStartOffset, Math.min(offset, point.baseOffset));
+    // The log ends with its last batch: a gap before the removed one may come from a corrupt base offset.
+    state.logEndOffset = point === null ? offset : Math.max(state.logStartOffset, Math.min(offset, point.endOffset));
     return point === null ? done(null) : segment.whenFree(() => truncateFiles(state, left, offset, done));
   });
 }
@@ -163,23 +165,31 @@ function findTruncationPoint(
   segment: Segment,
   offset: number,
   respond: LogDone<TruncationPoint | null>,
-) {
+  checksum: Checksum | null = null,
+): void {
   const done = segment.held(respond);
   const fromBytes = segment.indexes!.offsets.positionFor(offset - 1);
   let keptEndOffset = fromBytes === 0 ? segment.baseOffset : -1;
   let point: TruncationPoint | null = null;
+  let endsAtGap = false;
   scanOrFail(
     state.disk,
-    scanRequest(segment, fromBytes, logLimits.lookupChunkBytes),
+    scanRequest(segment, fromBytes, logLimits.lookupChunkBytes, checksum),
     (bytes, at, _sizeBytes, positionBytes) => {
       // The scanner has confirmed that this batch begins after the previous one.
       if (point !== null) return false;
       const endOffset = batchLastOffset(bytes, at) + 1;
       if (endOffset <= offset) keptEndOffset = endOffset;
-      else point = { positionBytes, baseOffset: batchBaseOffset(bytes, at) };
+      else point = { positionBytes, endOffset: keptEndOffset < 0 ? batchBaseOffset(bytes, at) : keptEndOffset };
+      endsAtGap = point !== null && point.endOffset < Math.min(offset, batchBaseOffset(bytes, at));
       return point === null || keptEndOffset !== offset;
     },
-    (error) => done(error, point),
+    (error) => {
+      // A corrupt offset delta looks like a gap too, and would make the log end too early.
+      if (error === null && endsAtGap && checksum === null)
+        findTruncationPoint(state, segment, offset, done, state.environment.checksum);
+      else done(error, point);
+    },
   );
 }
 

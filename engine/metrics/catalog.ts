@@ -68,6 +68,10 @@ kafka_server_replicamanager_isrshrinks_total | counter | | ISR shrinks in partit
 kafka_server_replicamanager_isrexpands_total | counter | | ISR expansions in partitions that this node leads.
 kafka_server_replicamanager_failedisrupdates_total | counter | | ISR changes that the controller rejected.
 millrace_damaged_logs_total | counter | | Logs on this node that were found to have lost records, because their files were removed or truncated.
+millrace_scrubbed_bytes_total | counter | | Bytes of segments that the scrubber of this node has verified.
+millrace_corrupt_ranges_total | counter | | Corrupt offset ranges and indexes that were found on this node. The log names the partition and offsets.
+millrace_repaired_ranges_total | counter | | Corrupt offset ranges and indexes that this node has repaired.
+millrace_unrepaired_ranges | gauge | | Corrupt offset ranges on this node that are lost, or cannot be repaired yet.
 millrace_corrupt_replica_fetches_total | counter | | Fetches in which a follower of this node got a corrupt batch from its leader. The log names the leader, partition and offset.
 millrace_refused_truncations_total | counter | | Fetches in which a leader told an in-sync follower of this node to truncate committed records. The leader has lost them.
 kafka_server_leaderreplication_byte_rate | gauge | | Bytes per second sent to throttled replicas, averaged over the replication quota window.

@@ -34,6 +34,9 @@ export const counterNames = [
   'damagedLogs',
   'refusedTruncations',
   'corruptReplicaFetches',
+  'corruptRanges',
+  'repairedRanges',
+  'scrubbedBytes',
   'shareEvictions',
   'shareAccepts',
   'shareReleases',
@@ -100,6 +103,7 @@ export const gaugeNames = [
   'delayedRecords',
   'retryDeadLetters',
   'schemaTopicRefused',
+  'unrepairedRanges',
   ...groupGauges,
   ...cleanerGauges,
 ] as const;
@@ -114,7 +118,7 @@ export const scalarCell = Object.fromEntries(scalars.map((name, index) => [name,
 >;
 
 /** How many APIs (by key), versions and error codes are counted individually; higher numbers are not counted. */
-export const countedApis = 113;
+export const countedApis = 115;
 /**
  * These use the places of API keys that do not exist. Fetch is also counted separately for consumers and replicas, as
  * in Apache Kafka.

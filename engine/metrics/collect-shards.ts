@@ -63,6 +63,10 @@ function collectReplication(out: Exposition, source: MetricsSource): void {
   out.single('kafka_server_replicamanager_isrexpands_total', sumScalar(source, 'isrExpands'));
   out.single('kafka_server_replicamanager_failedisrupdates_total', sumScalar(source, 'failedIsrUpdates'));
   out.single('millrace_damaged_logs_total', sumScalar(source, 'damagedLogs'));
+  out.single('millrace_scrubbed_bytes_total', sumScalar(source, 'scrubbedBytes'));
+  out.single('millrace_corrupt_ranges_total', sumScalar(source, 'corruptRanges'));
+  out.single('millrace_repaired_ranges_total', sumScalar(source, 'repairedRanges'));
+  out.single('millrace_unrepaired_ranges', sumGauge(source, 'unrepairedRanges'));
   out.single('millrace_corrupt_replica_fetches_total', sumScalar(source, 'corruptReplicaFetches'));
   out.single('millrace_refused_truncations_total', sumScalar(source, 'refusedTruncations'));
   out.single('kafka_server_leaderreplication_byte_rate', source.throttled.leader());

@@ -18,6 +18,7 @@ type OwnGauges = Pick<
   | 'delayedRecords'
   | 'retryDeadLetters'
   | 'schemaTopicRefused'
+  | 'unrepairedRanges'
   | GroupGauge
   | CleanerGauge
 >;

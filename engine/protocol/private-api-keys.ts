@@ -12,6 +12,8 @@ export const privateApiKey = {
   AlterMirroredLogs: 108,
   DescribeMirrors: 109,
   PrepareMirrorPromotion: 110,
+  AlterScrub: 111,
+  DescribeScrub: 112,
 } as const;
 
 /** The longest time for which HoldCommits delays commits, in case the backup that sent it dies. */

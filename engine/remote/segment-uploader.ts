@@ -5,6 +5,7 @@ import { markedSegmentId } from '../base/segment-mark.ts';
 import { Semaphore } from '../base/semaphore.ts';
 import { formatEpochs } from '../log/epoch-checkpoint.ts';
 import type { SealedSegment } from '../log/sealed-segments.ts';
+import { BatchStreamCheck } from '../protocol/records/batch-stream-check.ts';
 import { randomUuid } from '../protocol/uuid.ts';
 import { epochsBetween } from './lineage.ts';
 import type { Link } from './link.ts';
@@ -197,6 +198,8 @@ export class SegmentUploader {
     const { baseOffset, nextOffset, sizeBytes } = sealed;
     const ofSegment = { ...term, segment: { baseOffset, nextOffset, sizeBytes } };
     let confirmedMs: number | undefined;
+    const batches = new BatchStreamCheck(baseOffset, nextOffset, this.parts.checksum);
+    let leftBytes = sizeBytes;
     try {
       for await (const piece of readSegment(sealed)) {
         // The first confirmation also proves that the open file is the segment that was described, and not a compacted
@@ -204,6 +207,12 @@ export class SegmentUploader {
         if (confirmedMs === undefined || clock.monotonicMs() - confirmedMs > confirmEveryMs) {
           if (!(await link.call(services.confirm, confirmedMs === undefined ? ofSegment : term))) throw new Overtaken();
           confirmedMs = clock.monotonicMs();
+        }
+        leftBytes -= piece.length;
+        // The check precedes the last piece, so the store never has a complete object with a corrupt batch.
+        if (!batches.take(piece) || (leftBytes === 0 && !batches.isAtBoundary)) {
+          await link.call(services.suspectSegment, { ...term, baseOffset });
+          throw new Error(`${sealed.path} is corrupt near offset ${batches.nextOffset}, and must be repaired first`);
         }
         watchdog.suspend();
         const waitedMs = await this.rateLimiter.acquire(piece.length, (ms) => pause(clock, ms));

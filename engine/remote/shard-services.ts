@@ -54,6 +54,11 @@ export const nextSealed: Service<PartitionInEpoch, SealedSegment | null> = { nam
 /** Whether the replica still leads and, if one is named, still has the segment. */
 export const confirm: Service<PartitionInEpoch & { readonly segment?: SegmentBounds }, boolean> = { name: 'confirm' };
 
+/** Has a leader verify and repair a segment. */
+export const suspectSegment: Service<PartitionInEpoch & { readonly baseOffset: number }, boolean> = {
+  name: 'suspectSegment',
+};
+
 /** Raises a leader's log start to at least `offset`. True when that is durable. */
 export const raiseLogStart: Service<PartitionInEpoch & { readonly offset: number }, boolean> = {
   name: 'raiseLogStart',

@@ -1,6 +1,7 @@
 /** How a leader appends another cluster's batches unchanged, for a restore or a mirror (docs/decisions/0047). */
 import type { Checksum } from '../base/codec.ts';
 import type { Finished } from '../log/log-error.ts';
+import { isContradicted } from '../protocol/records/batch-neighbours.ts';
 import * as view from '../protocol/records/batch-view.ts';
 import { hasDelayMark } from '../protocol/records/delay-marks.ts';
 import { isIntactStoredBatch, StoredHeader } from '../protocol/records/old-batches.ts';
@@ -79,6 +80,7 @@ export function faultOf(batches: Uint8Array, fromOffset: number, epochLimit: num
   const header = new StoredHeader();
   const walk = walkStored(batches);
   let nextOffset = fromOffset;
+  let previousEpoch = -1;
   while (walk.next()) {
     if (!isIntactStoredBatch(batches, walk.at, checksum)) return `the one after offset ${nextOffset} has a wrong CRC`;
     const { bytes, at, isOld } = header.open(batches, walk.at, nextOffset);
@@ -88,6 +90,10 @@ export function faultOf(batches: Uint8Array, fromOffset: number, epochLimit: num
     }
     const epoch = view.batchPartitionLeaderEpoch(bytes, at);
     if (!isOld && epoch >= epochLimit) return `leader epoch ${epoch} is not below the partition's ${epochLimit}`;
+    if (isContradicted(batches, walk.at, baseOffset, previousEpoch)) {
+      return `leader epoch ${epoch} at offset ${baseOffset} contradicts the neighbouring batches`;
+    }
+    previousEpoch = epoch;
     const fault = isOld ? null : recordFault(bytes, at);
     if (fault !== null) return `the one at offset ${baseOffset} has bad records (${fault})`;
     nextOffset = view.batchNextOffset(bytes, at);

@@ -16,6 +16,7 @@ import type { PartitionLog } from '../log/partition-log.ts';
 import { areOtherReplicasLost, assignedDirectory } from '../metadata/columns/assigned-directory.ts';
 import { unknownSize } from '../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
+import { errorCode } from '../protocol/errors.ts';
 import { directoryId } from '../protocol/uuid.ts';
 import type { ReplicaHost } from './host.ts';
 import type { LogRetirement } from './log-retirement.ts';
@@ -28,7 +29,33 @@ export interface DamagedLogsOptions {
   readonly retirement: LogRetirement;
 }
 
+/** What a repair leaves free, as a share of its own size, for indexes and for the records that arrive meanwhile. */
+const spareShare = 0.1;
+const spaceRetryMs = 5000;
+
+/** Whether the disk has room for `bytes` more. If that cannot be measured now, it has not. */
+export function checkSpace(
+  { volumeSpace }: ReplicaHost,
+  disk: Disk,
+  bytes: number,
+  done: (fits: boolean) => void,
+): void {
+  if (volumeSpace === undefined) done(true);
+  else volumeSpace(disk.root, (space) => done(space !== undefined && space.usableBytes >= bytes * (1 + spareShare)));
+}
+
+/** Takes an open replica offline, so that it leaves the ISR and is replicated again. */
+export function resignDamaged(partition: Partition): void {
+  partition.host.replication.countLoss('damagedLogs');
+  partition.markDamaged();
+  partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
+  partition.reportLost();
+}
+
 export class DamagedLogs {
+  private readonly space = new WeakMap<Partition, 'measuring' | 'lacking' | 'enough'>();
+  /** The sizes of logs that were found damaged when they were opened. */
+  private readonly foundBytes = new WeakMap<Partition, number>();
   private readonly options: DamagedLogsOptions;
 
   constructor(options: DamagedLogsOptions) {
@@ -44,6 +71,7 @@ export class DamagedLogs {
     const { row } = partition.identity;
     const missing = this.whatIsMissing(row, log, isClosedWell);
     if (missing === null) return null;
+    this.foundBytes.set(partition, log.sizeBytes);
     host.replication.countLoss('damagedLogs');
     // A restart is how an operator accepts the loss when no other replica can have the records.
     const isFirstOpen = metadata.runtime.sizeBytes(row) === unknownSize;
@@ -73,6 +101,32 @@ export class DamagedLogs {
     if (leader < 0 || isr.includes(nodeId) || !replicas.includes(nodeId)) return false;
     const isReported = assignedDirectory(metadata.partitions, row, nodeId) === directoryId.lost;
     return isReported || !host.moves.areDirectoriesAssigned();
+  }
+
+  /** Whether a new copy fits beside the damaged one. If that is not known yet, or not so, `retry` is called later. */
+  hasSpace(partition: Partition, disk: Disk, retry: () => void): boolean {
+    const { host, metadata } = this.options;
+    const known = this.space.get(partition);
+    if (known === 'enough' || host.volumeSpace === undefined) return true;
+    if (known === 'measuring') return false;
+    this.space.set(partition, 'measuring');
+    const neededBytes = Math.max(
+      metadata.runtime.sizeBytes(partition.identity.row),
+      this.foundBytes.get(partition) ?? 0,
+    );
+    checkSpace(host, disk, neededBytes, (fits) => {
+      if (!fits && known === undefined) {
+        host.logger.error(
+          { partition: partition.name, directory: `${disk.root}/${partition.name}`, neededBytes },
+          'a damaged replica stays offline until a second copy fits on its disk; free some space, or stop the broker and delete the directory once `millrace scrub` finds the other replicas intact',
+        );
+      }
+      host.clock.schedule(fits ? 0 : spaceRetryMs, () => {
+        this.space.set(partition, fits ? 'enough' : 'lacking');
+        retry();
+      });
+    });
+    return false;
   }
 
   /** Renames the closed log of a damaged replica, so that it opens empty. The caller holds the lock of its name. */

@@ -7,7 +7,7 @@ import { isOldBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
 import type { FetchWaiter } from './fetch-waiters.ts';
 import type { Partition } from './partition.ts';
-import { beginsBefore, checkGap, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
+import { beginsBefore, isUnconfirmed, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
 import { restartLog } from './restart-log.ts';
 
 /**
@@ -191,10 +191,8 @@ export class FollowedPartition implements FollowedLog {
     while (walk.next()) {
       const { at, sizeBytes } = walk;
       if (!isValidBatch(log, this.checksum, records, at)) return false;
-      const gap = checkGap(log, records, at);
-      if (gap === 'contradicted') return false;
       // The next response begins with this batch, so it has room for the following one.
-      if (gap === 'unconfirmed' && at > 0) return true;
+      if (at > 0 && isUnconfirmed(log, records, at)) return true;
       // This follower does not know the batch's epoch yet. It fetches the batch again when it does.
       const isFromLaterEpoch = !isOldBatch(records, at) && batchPartitionLeaderEpoch(records, at) > this.leaderEpoch;
       if (isFromLaterEpoch) return true;
@@ -213,7 +211,7 @@ export class FollowedPartition implements FollowedLog {
     this.reportedCorruptOffset = log.nextOffset;
     host.logger.error(
       { partition: name, leader: this.leader?.id, offset: log.nextOffset },
-      'the leader has sent a corrupt batch, so this replica cannot catch up; move the leadership to another in-sync replica',
+      'the leader has sent a corrupt batch, so this replica cannot catch up until the leader is repaired or replaced',
     );
   }
 

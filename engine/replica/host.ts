@@ -1,6 +1,7 @@
 import type { NodeId, PartitionRow, TopicId, TopicRow } from '../base/brands.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Checksum, Compression } from '../base/codec.ts';
+import type { VolumeSpace } from '../base/disk.ts';
 import type { LogConfig } from '../base/log-config.ts';
 import type { Logger } from '../base/logger.ts';
 import type { PartitionLines } from '../base/partition-lines.ts';
@@ -135,6 +136,10 @@ export interface ReplicaHost {
    * A log is unusable although its directory works. The controller is notified soon, so that it elects another leader.
    */
   logLost(row: PartitionRow): void;
+  /** Has the segment with `offset` verified and repaired; with -1, the whole log. */
+  suspectLog?(log: { readonly topic: string; readonly partition: number }, offset: number): void;
+  /** Absent if free space cannot be measured. */
+  readonly volumeSpace?: ((root: string, done: (space: VolumeSpace | undefined) => void) => void) | undefined;
   /** Whether a log directory takes no new logs (cordoned.log.dirs). */
   isCordoned(root: string): boolean;
   /** Counts what was appended. */

@@ -72,6 +72,8 @@ export class PartitionReads {
       return;
     }
     const { log } = partition;
+    if (this.isOfFollower || this.reader.isMirror === true)
+      partition.readFailures.fetched(this.reader.replicaId, fetchOffset);
     const bound = readBound(partition, this.reader);
     // Uncommitted records may be truncated and replaced while their pages wait in a socket, so they are not sent with
     // sendfile.
@@ -252,7 +254,7 @@ export class PartitionReads {
   }
 
   private failRead(at: number, partition: Partition, error: Error, finished: () => void): void {
-    failEntry(this.words, at, partition.readFailed(error));
+    failEntry(this.words, at, partition.readFailed(error, getWide(this.words, at + fetchEntry.fetchOffset)));
     this.hasFailed = true;
     finished();
   }

@@ -58,7 +58,7 @@ export class Partition implements AppendTarget {
   private readonly runtime: PartitionRuntime;
   private readonly queue: AppendQueue;
   private readonly gate = new Gate();
-  private readonly readFailures = new ReadFailures(this);
+  readonly readFailures = new ReadFailures(this);
   private settings: TopicSettings;
   private validationConfig: ValidationConfig;
   private openLog: PartitionLog | undefined;
@@ -174,7 +174,7 @@ export class Partition implements AppendTarget {
   /** Nothing is waiting or in flight, so its log could be closed and reopened unnoticed. */
   get isIdle(): boolean {
     if (!this.gate.isOpen || !this.waiters.isEmpty || this.replication.hasWaitingRequests) return false;
-    if (this.move !== null || this.delays?.isIdle === false) return false;
+    if (this.move !== null || this.delays?.isIdle === false || this.openLog?.isUnderRepair === true) return false;
     if (!this.queue.isIdle || (this.hasOtherReplicas && !this.sleepState.allowsClosing)) return false;
     return this.openLog === undefined || (this.openLog.isIdle && !this.openLog.hasOpenTransaction);
   }
@@ -373,8 +373,8 @@ export class Partition implements AppendTarget {
   }
 
   /** A read failed for a reason that is not the reader's fault. Returns the error code for it. */
-  readFailed(error: Error): number {
-    return this.published.isForgotten ? this.errorCode : this.readFailures.codeOf(error);
+  readFailed(error: Error, offset = -1): number {
+    return this.published.isForgotten ? this.errorCode : this.readFailures.codeOf(error, offset);
   }
 
   /** The topic's configuration changed. */

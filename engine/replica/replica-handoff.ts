@@ -102,7 +102,8 @@ export class ReplicaHandoff {
   }
 
   private isPinned(partition: Partition): boolean {
-    if (!partition.isOnline || partition.move !== null || partition.delays !== null) return true;
+    if (!partition.isOnline || partition.log.isUnderRepair || partition.move !== null || partition.delays !== null)
+      return true;
     const { log, logConfig, identity } = partition;
     if (log.failure !== null || log.isBeingCleaned || logConfig.isTiered) return true;
     if (log.producers.size > handoffLimits.producers || partition.hasRefusedProducers) return true;

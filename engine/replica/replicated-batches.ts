@@ -1,5 +1,6 @@
 import type { Checksum } from '../base/codec.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
+import { isContradicted } from '../protocol/records/batch-neighbours.ts';
 import {
   batchBaseOffset,
   batchLastOffset,
@@ -11,9 +12,10 @@ import { hasBatchHeader, isIntactStoredBatch, isOldBatch, StoredHeader } from '.
 
 const header = new StoredHeader();
 
-/** Whether the batch, which is complete in `bytes`, is intact and comes after everything in `log`. */
+/** Whether the batch, which is complete in `bytes`, is intact, follows `log` and agrees with the next one. */
 export function isValidBatch(log: PartitionLog, checksum: Checksum, bytes: Uint8Array, at: number): boolean {
   if (!isIntactStoredBatch(bytes, at, checksum)) return false;
+  if (isContradicted(bytes, at, log.nextOffset, log.epochForOffset(log.nextOffset - 1))) return false;
   header.open(bytes, at, log.nextOffset);
   if (!batchOffsetsAreSafe(header.bytes, header.at)) return false;
   return (
@@ -21,19 +23,10 @@ export function isValidBatch(log: PartitionLog, checksum: Checksum, bytes: Uint8
   );
 }
 
-/**
- * No checksum covers a base offset, so a gap before a valid batch may be the work of compaction or of a flipped bit. The
- * next batch tells them apart. `unconfirmed`: `bytes` end before its header.
- */
-export function checkGap(
-  log: PartitionLog,
-  bytes: Uint8Array,
-  at: number,
-): 'consistent' | 'unconfirmed' | 'contradicted' {
-  if (isOldBatch(bytes, at) || batchBaseOffset(bytes, at) === log.nextOffset) return 'consistent';
-  const next = at + batchSizeBytes(bytes, at);
-  if (!hasBatchHeader(bytes, next, bytes.length)) return 'unconfirmed';
-  return batchBaseOffset(bytes, next) > batchLastOffset(bytes, at) ? 'consistent' : 'contradicted';
+/** Whether the batch follows a gap, and `bytes` end before the header that could contradict its base offset. */
+export function isUnconfirmed(log: PartitionLog, bytes: Uint8Array, at: number): boolean {
+  if (isOldBatch(bytes, at) || batchBaseOffset(bytes, at) === log.nextOffset) return false;
+  return !hasBatchHeader(bytes, at + batchSizeBytes(bytes, at), bytes.length);
 }
 
 /**

@@ -262,6 +262,7 @@ export class ShardReplicas implements PartitionSource {
     const partition = this.partitions.get(row);
     if (partition?.isDamaged !== true || this.isClosing || !this.damaged.mayReplicateAgain(row)) return;
     const { disk } = this.options.directories[partition.logDirectory];
+    if (!this.damaged.hasSpace(partition, disk, () => this.replicateAgainIfDamaged(row))) return;
     this.partitions.delete(row);
     this.options.followers?.remove(row);
     this.closeLog(

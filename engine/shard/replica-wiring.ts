@@ -5,7 +5,7 @@ import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { isCordoned } from '../metadata/config/cordoned.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import type { Metrics } from '../metrics/metrics.ts';
-import type { CheckpointFiles, DeadLetterSink } from '../replica/host.ts';
+import type { CheckpointFiles, DeadLetterSink, ReplicaHost } from '../replica/host.ts';
 import { ShardReplicas } from '../replica/shard-replicas.ts';
 import type { ReplicaTier } from '../replica/tier.ts';
 import type { CheckpointRequests } from './partitions/checkpoint-requests.ts';
@@ -24,6 +24,7 @@ export interface ReplicaParts {
   readonly replication: ShardReplication;
   readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
   readonly deadLetters: DeadLetterSink;
+  readonly suspectLog: NonNullable<ReplicaHost['suspectLog']>;
   /** It is made after the replicas. */
   readonly tier: () => ReplicaTier | undefined;
   readonly cluster: () => ClusterView;
@@ -78,6 +79,8 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       fileDeleteDelayMs: () => config.number('log.segment.delete.delay.ms'),
       writeCheckpoints: (which, done) => checkpoints[which].write(done),
       logLost: (row) => environment.logLost?.(row),
+      suspectLog: parts.suspectLog,
+      volumeSpace: environment.volumeSpace,
       isCordoned: (root) => isCordoned(config.effective.values, root),
       countAppended: (topicRow, generation, bytes, records) =>
         metrics.countAppended(topicRow, generation, bytes, records),

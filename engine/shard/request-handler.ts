@@ -1,6 +1,7 @@
 import { respondToCallRequest } from './partitions/partition-requests.ts';
 import type { ShardRequest } from './partitions/shard-requests.ts';
 import type { ProduceRouter } from './produce/produce-router.ts';
+import { isScrubRequest } from './scrub/shard-scrubbing.ts';
 import type { Shard } from './shard.ts';
 
 /** Routes each request to the part of the shard that handles it. The handler may return a function that cancels it. */
@@ -12,6 +13,7 @@ export function requestHandler(shard: Shard, produceRouter: ProduceRouter, share
     if (request.kind === 'share') return shard.shares.respond(request, respond);
     if (request.kind === 'shareState') return shard.shareState.machines.ask(request, respond);
     if (request.kind === 'transactions') return shard.transactions.respond(request, respond);
+    if (isScrubRequest(request)) return shard.scrubbing.respond(request, respond);
     if (request.kind === 'barrier') produceRouter.whenSent(() => respond(true));
     else shard.handoffs.requests.respond(request, respond);
     return undefined;

@@ -26,6 +26,7 @@ import type { DelayedFetches } from './fetch/delayed-fetches.ts';
 import type { ShardRequests } from './partitions/cross-shard-requests.ts';
 import { viewLogDirectories } from './partitions/log-directory-views.ts';
 import type { ResourceConfigTable } from './resource-configs.ts';
+import { scrubberShard } from './scrub/shard-scrubbing.ts';
 import type { ShardAccess } from './shard-access.ts';
 import type { ShardConfig } from './shard-config.ts';
 import type { ShardEnvironment, ShardStart } from './shard-start.ts';
@@ -155,13 +156,14 @@ function requestsToOwners({
   requests,
 }: ServiceParts): Pick<
   BrokerServices,
-  'askPartition' | 'askWakeList' | 'askGroups' | 'askTransactions' | 'writeMarkers'
+  'askPartition' | 'askWakeList' | 'askScrubber' | 'askGroups' | 'askTransactions' | 'writeMarkers'
 > {
   return {
     askPartition: (owner, request, onResponse) => {
       requests.ask(owner, request, onResponse);
     },
     askWakeList: (shard, request, onResponse) => requests.ask(shard, request, onResponse),
+    askScrubber: (request, onResponse) => void requests.ask(scrubberShard, { ...request, kind: 'scrub' }, onResponse),
     askGroups: (owner, request, onResponse) => requests.ask(owner, request, onResponse),
     askTransactions: (owner, request, onResponse) => {
       requests.ask(owner, request, onResponse);

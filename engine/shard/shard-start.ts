@@ -14,6 +14,7 @@ import type { ConnectionMoves } from '../connections/moved-connection.ts';
 import type { AssignedPartitions, AssignmentTask } from '../groups/consumer/assign/types.ts';
 import type { TaskAssignment, TaskTargets } from '../groups/streams/sticky.ts';
 import type { CleaningJobs } from '../log/compaction/cleaning-request.ts';
+import type { VerifySegment } from '../log/scrub/verification.ts';
 import type { MetadataDescription } from '../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import type { ClientPush } from '../protocol/client-push.ts';
@@ -102,6 +103,8 @@ export interface ShardEnvironment {
   ) => Promise<ReadonlyMap<string, AssignedPartitions>>;
   /** The same for streams groups. */
   readonly assignTasks?: (input: TaskAssignment) => Promise<TaskTargets>;
+  /** Verifies a segment on a background thread. Without it, the shard does that itself. */
+  readonly verifySegment?: VerifySegment;
   /** Looks up hosts that the configuration names; absent if names are not looked up. */
   readonly lookUp?: HostLookup;
   /** Connects to other brokers; without it nothing is replicated from them. */

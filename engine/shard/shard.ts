@@ -45,6 +45,7 @@ import type { ShardTier } from './remote/shard-tier.ts';
 import { shardReplicas } from './replica-wiring.ts';
 import { requestHandler } from './request-handler.ts';
 import { ResourceConfigTable } from './resource-configs.ts';
+import { ShardScrubbing } from './scrub/shard-scrubbing.ts';
 import { ShardAccess } from './shard-access.ts';
 import { ShardConfig } from './shard-config.ts';
 import { shardConnections } from './shard-connections.ts';
@@ -80,6 +81,7 @@ export class Shard {
   private readonly fetch: DelayedFetches;
   readonly maintenance: PartitionMaintenance;
   readonly cleaner: LogCleaner;
+  readonly scrubbing: ShardScrubbing;
   readonly groups: GroupMachines;
   readonly groupTopics: ShardTopics;
   readonly transactions: ShardTransactions;
@@ -170,6 +172,7 @@ export class Shard {
     this.forwarder = new Forwarder(this.mesh, start.shards);
     this.monitoring = new ShardMonitor(this, start, environment, () => this.cluster);
     this.shares = this.createShares();
+    this.scrubbing = new ShardScrubbing(this.coordinatorParts());
     this.handoffs = this.createHandoffs();
     this.connections = this.createConnections(ingress, requestTurn);
     this.turn = this.createTurn(requestTurn);
@@ -219,6 +222,7 @@ export class Shard {
       heapBytes: heapBudget.ownBytes,
       replicaMaxLag: this.replication.fetchers?.maxLag() ?? 0,
       schemaTopicRefused: Number(this.config.isSchemaTopicRefused),
+      unrepairedRanges: this.scrubbing.scrubber?.unresolvedCount ?? 0,
       ...countGroups(this.groups),
       ...this.cleaner.gauges(),
       ...this.maintenance.gauges,
@@ -247,6 +251,7 @@ export class Shard {
     this.fetchSessions.suspendUnused(this.environment.clock.monotonicMs() - unusedMs);
     this.maintenance.tick();
     this.cleaner.tick();
+    this.scrubbing.scrubber?.tick();
     this.replication.tick(this.replicas, this.slices);
     this.replicas.moves.tick();
     this.transactions.tick();
@@ -267,6 +272,7 @@ export class Shard {
     this.slices.run(this.replicas.start(directoryIds), () => {
       this.slices.run(this.maintenance.recover());
       this.tier?.start();
+      this.scrubbing.scrubber?.start();
       this.groups.logsFound();
       this.transactions.machines.logsFound();
       this.shareState.machines.logsFound();
@@ -280,6 +286,7 @@ export class Shard {
   close(done: (failedDirectories: ReadonlySet<number>) => void): void {
     this.connections.closeAll();
     this.cleaner.close();
+    this.scrubbing.close();
     this.tier?.close();
     this.groups.close();
     this.transactions.close();
@@ -349,6 +356,7 @@ export class Shard {
       cluster: () => this.cluster,
       tier: () => this.tier?.reads,
       deadLetters: { write: (...what) => this.shares.deadLetters.write(...what) },
+      suspectLog: (log, offset) => this.scrubbing.suspect(log, offset),
       needsSubmit: (submittable) => {
         this.dirty.push(submittable);
         this.ensureTurn();

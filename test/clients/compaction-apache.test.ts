@@ -15,6 +15,7 @@ import { NodeClient } from '../support/clients/calls.ts';
 import { type KeyedRecord, readKeyed } from '../support/clients/read-partition.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
+import { scrubBroker } from '../support/nodes/scrub.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
 import { compacted, quickCleaner } from '../support/samples/quick-compaction.ts';
@@ -175,6 +176,7 @@ test('Apache Kafka goes on cleaning a directory of ours, and we one of its own',
   assert.ok(theirsUpTo > oursUpTo, `${theirsUpTo} after ${oursUpTo}`);
 
   await node.restart();
+  assert.deepEqual(await scrubBroker(node.port), []);
   assertNewest(await readAll(node.port));
   await produce(node.port, [0, 3]);
   await fewerThan(node.port, 500);

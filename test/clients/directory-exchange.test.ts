@@ -6,6 +6,7 @@ import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { type KafkaRelease, requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
+import { scrubBroker } from '../support/nodes/scrub.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
 const tools = new ApacheTools();
@@ -58,6 +59,7 @@ async function changeHands(t: TestContext, release: KafkaRelease, level: string)
   assert.ok(!node.output().includes('formatted '));
   assert.equal(await describe(node.bootstrap), described);
   assert.equal(await consume(node.bootstrap, 500), numbers(0, 500));
+  assert.deepEqual(await scrubBroker(node.port), []);
   const features = await tools.output(tool.features, ['--bootstrap-server', node.bootstrap, 'describe']);
   assert.match(features, new RegExp(`metadata\\.version .* FinalizedVersionLevel: ${level}`));
   await produce(node.bootstrap, 500, 1000);

@@ -21,6 +21,7 @@ import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { awaitCoordinator, bytes, joining, Listener } from '../support/apache/group-listener.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
+import { scrubBroker } from '../support/nodes/scrub.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
@@ -210,6 +211,7 @@ test('groups, offsets and transactions of offsets go from Apache Kafka to us, ov
   assert.deepEqual(await offsetsOf(ours), expected);
   await isStillMember(ours, member);
   await areStillConsumers(ours, members, shared);
+  assert.deepEqual(await scrubBroker(node.port), []);
   members.push(...consumers('three'));
   const sharedAgain = await share(ours, members);
   assert.deepEqual(await stability(ours, [0, 2]), [0, errorCode.UNSTABLE_OFFSET_COMMIT]);

@@ -44,6 +44,7 @@ const shardLoad = {
   clients: [{ user: 'zoë', clientId: 'c', host: '::1', requests: 4, bytesIn: 10, bytesOut: 20 }],
   groups: [{ group: 'g', isShare: false, members: null, records: 3, seconds: null }],
 };
+const lostOffsets = { topic: 'a', partition: 1, firstOffset: 2, lastOffset: 3 };
 const tierStatus = {
   address: 's3://bucket/',
   prefix: 'a/',
@@ -162,6 +163,26 @@ export const extensionSamples: readonly (readonly [title: string, name: string, 
   ['describe-load', 'DescribeLogDirsRequest', 5, { topics: [], describeLoad: { includeGroups: false } }],
   ['describe-load-groups', 'DescribeLogDirsRequest', 2, { topics: [], describeLoad: { includeGroups: true } }],
   ['load', 'DescribeLogDirsResponse', 5, { load: { shards: [shardLoad, null] } }],
+  ['describe-scrub', 'DescribeLogDirsRequest', 5, { topics: [], describeScrub: true }],
+  [
+    'alter-scrub',
+    'DescribeLogDirsRequest',
+    5,
+    { topics: [], alterScrub: { start: { topics: ['a'], bytesPerSecond: 5 }, acceptLoss: lostOffsets } },
+  ],
+  [
+    'scrub',
+    'DescribeLogDirsResponse',
+    5,
+    {
+      scrub: {
+        pass: null,
+        completedMs: 1,
+        unresolvedCount: 1,
+        corruptions: [{ ...lostOffsets, state: 'lost', detail: 'd' }],
+      },
+    },
+  ],
   ['describe-tier-status', 'DescribeLogDirsRequest', 5, { topics: [], describeTierStatus: true }],
   ['tier-status', 'DescribeLogDirsResponse', 5, { tierStatus }],
   ['tier-silent', 'DescribeLogDirsResponse', 5, { tierStatus: 'silent' }],

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
+import { scrubBroker } from '../support/nodes/scrub.ts';
 import { readStored } from '../support/nodes/stored-data.ts';
 import { checkStoredDelays } from '../support/nodes/stored-delays.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
@@ -37,6 +38,7 @@ for (const name of commits.flatMap((commit) => [`${commit}-clean`, `${commit}-ki
     const node = await startMillrace({ directory: join(home, 'data'), properties }, t);
     const expected: unknown = JSON.parse(readFileSync(join(stored, `${name}.json`), 'utf8'));
     assert.deepEqual(await readStored(node.port, t), expected);
+    assert.deepEqual(await scrubBroker(node.port), []);
     if (withDelays.includes(name.slice(0, 7))) {
       await checkStoredDelays(node.bootstrap);
       assert.doesNotMatch(node.output(), /checkpoint of delayed records/);

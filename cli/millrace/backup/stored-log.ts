@@ -6,6 +6,7 @@ import { withRetries } from '../../../client/with-retries.ts';
 import { readerId } from '../../../engine/base/fetch-reader.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
+import { isContradicted } from '../../../engine/protocol/records/batch-neighbours.ts';
 import {
   batchBaseOffset,
   batchNextOffset,
@@ -72,7 +73,9 @@ export class StoredLog {
       let lengthBytes = 0;
       while (next < endOffset && walk.next()) {
         if (!isIntactStoredBatch(bytes, walk.at, checksum)) throw this.damaged(next);
+        if (isContradicted(bytes, walk.at, next, epoch)) throw this.damaged(next);
         header.open(bytes, walk.at, next);
+        if (next > offset && batchBaseOffset(header.bytes, header.at) < next) throw this.damaged(next);
         const isWithin = batchBaseOffset(header.bytes, header.at) < endOffset;
         if (batchNextOffset(header.bytes, header.at) <= next) throw this.damaged(next);
         if (isWithin) lengthBytes = walk.at + walk.sizeBytes;

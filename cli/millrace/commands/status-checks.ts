@@ -3,6 +3,7 @@ import type { Client } from '../../../client/client.ts';
 import type { Obstacle } from '../doctor/advice.ts';
 import { mirrorWarnings } from '../mirror/warnings.ts';
 import { unfinishedRestores } from '../restore/unfinished.ts';
+import { corruptionWarnings } from '../scrub/warnings.ts';
 import { listenerWarnings, schemaWarnings } from './gateway-status.ts';
 import { downBrokers, hiddenTopics, offlineReplicas } from './replica-status.ts';
 import { remoteMetadataReplication } from './tier-status.ts';
@@ -19,6 +20,7 @@ export const statusChecks: readonly StatusCheck[] = [
   { subject: 'for hidden topics', run: hiddenTopics },
   { subject: 'offline replicas', run: offlineReplicas },
   { subject: 'the replication of __remote_log_metadata', run: remoteMetadataReplication },
+  { subject: 'for corrupt records', run: corruptionWarnings },
   { subject: 'unfinished restores', run: unfinishedRestores },
   { subject: 'mirrors', run: mirrorWarnings },
   { subject: 'the schema topic', run: schemaWarnings },

@@ -175,6 +175,23 @@ export const alerts: readonly Alert[] = [
     action: 'Run `millrace status` to see whether the replica was rebuilt, and find out what changed its files.',
   },
   {
+    name: 'MillraceCorruptionFound',
+    severity: 'warning',
+    expression:
+      'increase(millrace_corrupt_ranges_total[10m]) > 0 or increase(millrace_corrupt_replica_fetches_total[10m]) > 0',
+    forMinutes: 0,
+    summary: '{{ $labels.instance }} has found a corrupt batch in its own log or in that of a leader.',
+    action: 'Run `millrace scrub`, and check the disk and memory of the broker that had the batch.',
+  },
+  {
+    name: 'MillraceCorruptionUnrepaired',
+    severity: 'critical',
+    expression: 'millrace_unrepaired_ranges > 0',
+    forMinutes: 1,
+    summary: 'A log on {{ $labels.instance }} has corrupt records that cannot be repaired.',
+    action: 'Run `millrace status` to see the offsets, the cause and the way out.',
+  },
+  {
     name: 'MillraceLeaderLostRecords',
     severity: 'critical',
     expression: 'increase(millrace_refused_truncations_total[5m]) > 0',

@@ -8,6 +8,7 @@ import { describeMembers } from '../../../client/quorum.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { mirrorWarnings } from '../mirror/warnings.ts';
+import { warningsOf } from '../scrub/warnings.ts';
 import { nameAddress, type Obstacle, obstacleAt, type PropertyLine } from './advice.ts';
 import { kerberosAdvice } from './kerberos-advice.ts';
 import { type Protection, probeTimeoutMs, reach, resolveName } from './probe.ts';
@@ -76,9 +77,35 @@ async function* examineMembers(
   yield good(
     `cluster ${clusterId ?? '(without an id)'} has ${members.length} ${members.length === 1 ? 'broker' : 'brokers'}`,
   );
-  for (const member of members) yield await examineMember(address, member, clusterId, placeOf, protection);
+  const reachable: Member[] = [];
+  for (const member of members) {
+    const finding = await examineMember(address, member, clusterId, placeOf, protection);
+    if (finding.isGood) reachable.push(member);
+    yield finding;
+  }
   yield* examineQuorum(address, broker);
   yield* examineMirrors(address, broker, protection);
+  for (const member of reachable) yield* examineLogs(member, protection);
+}
+
+/** Says nothing unless the broker has found corruption, and the caller may describe the cluster. */
+async function* examineLogs(member: Member, protection: Protection): AsyncGenerator<Finding, void, void> {
+  const reached = await reach(member, protection);
+  if (reached.kind !== 'kafka') return;
+  const { broker } = reached;
+  try {
+    if (!broker.serves(apiKey.DescribeLogDirs) || broker.versionOf(apiKey.DescribeLogDirs) < 2) return;
+    const request = { topics: [], describeScrub: true as const };
+    const { scrub } = await broker.call(apiKey.DescribeLogDirs, request, { timeoutMs: probeTimeoutMs });
+    for (const warning of scrub ? warningsOf(member.nodeId, scrub) : [])
+      yield { isGood: true, isWarning: true, ...warning };
+  } catch (error) {
+    if (!(error instanceof KafkaError) && !(error instanceof NoResponse)) throw error;
+    const what = `the logs of broker ${member.nodeId} cannot be examined (${error.message})`;
+    yield { isGood: true, isWarning: true, what, advice: 'Run `millrace scrub status`.' };
+  } finally {
+    await broker.connection.close();
+  }
 }
 
 /** Says nothing unless the cluster has mirrors that the caller may describe. */

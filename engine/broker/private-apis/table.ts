@@ -21,6 +21,7 @@ import { handleFetchWakeList } from './fetch-wake-list.ts';
 import { handleHoldCommits } from './hold-commits.ts';
 import { handleAlterMirroredLogs, handleDescribeMirrors, handlePreparePromotion } from './mirrors.ts';
 import { handleRestoreBatches } from './restore-batches.ts';
+import { handleScrub } from './scrub.ts';
 
 type Row<Carrier extends keyof typeof apiKey> = PrivateApi<
   BrokerServices,
@@ -109,5 +110,19 @@ export const privateApis: readonly PrivateApi<BrokerServices>[] = [
     matches: ({ preparePromotion }) => preparePromotion !== undefined,
     authorize: alterCluster,
     handle: handlePreparePromotion,
+  }),
+  carriedBy('DescribeLogDirs', {
+    name: 'AlterScrub',
+    about: "Starts a scrub of the broker's logs, or discards corrupt records that no replica has.",
+    matches: ({ alterScrub }) => alterScrub !== undefined,
+    authorize: alterCluster,
+    handle: handleScrub,
+  }),
+  carriedBy('DescribeLogDirs', {
+    name: 'DescribeScrub',
+    about: "Describes the progress of the broker's scrubber, and the corruption that it has found.",
+    matches: ({ describeScrub, alterScrub }) => describeScrub === true && alterScrub === undefined,
+    authorize: describeCluster,
+    handle: handleScrub,
   }),
 ];

@@ -24,6 +24,11 @@ export function replaceSegments(state: LogState, cleaned: CleanedSegment, done: 
     return done(null, isAnySourcePresent(state, cleaned) ? 'stop' : 'gone');
   const endOffset = state.segments[first + cleaned.sources.length].baseOffset;
   assert(endOffset <= state.highWatermark, 'only committed records may be compacted');
+  return swapInSegment(state, cleaned, first, done);
+}
+
+/** The swap itself. The sources are sealed, and begin at index `first` of the log's segments. */
+export function swapInSegment(state: LogState, cleaned: CleanedSegment, first: number, done: LogDone<ReplaceVerdict>) {
   const segment = segmentOf(state, cleaned);
   const suffixes = dataSuffixes.filter((suffix) => suffix !== fileSuffix.transactionIndex || cleaned.hasAborts);
   return loadCleaned(state, segment, suffixes, (error) => {

@@ -82,6 +82,10 @@ export class LogCleaner {
     this.isClosed = true;
   }
 
+  repaired(row: PartitionRow): void {
+    this.uncleanable.delete(row);
+  }
+
   checkSoon(): void {
     this.nextCheckMs = 0;
   }
@@ -294,6 +298,7 @@ export class LogCleaner {
     } else if (status === 'corrupt' || status === 'too-large') {
       this.uncleanable.set(partition.identity.row, partition.identity.topicGeneration);
       logger.error({ partition: name, status, detail }, 'a log cannot be cleaned, and stays as it is');
+      if (status === 'corrupt') partition.readFailures.suspect(-1);
     } else if (status === 'failed') {
       logger.warn({ partition: name, detail }, 'the cleaning of a log failed; it is tried again');
     }

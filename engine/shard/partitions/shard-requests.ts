@@ -7,12 +7,16 @@ import type {
   WakeListResult,
 } from '../../broker/partition-requests.ts';
 import type { MarkerRequest, TransactionRequest, TransactionResponse } from '../../broker/transaction-requests.ts';
+import type { ScrubbedSegment } from '../../log/scrub/verification.ts';
 import type { ShardLoad } from '../../protocol/load-report.ts';
+import type { ScrubStatus } from '../../protocol/scrub-report.ts';
 import type { SharePartitionRequest, ShareResponses } from '../../protocol/share-calls.ts';
 import type { StateResult } from '../../protocol/share-state.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
+import type { RepairOutcome } from '../../replica/repair/segment-repair.ts';
 import type { BarrierRequest } from '../handoff/handoff-messages.ts';
 import type { UnreadResponse } from '../monitoring/local-unread.ts';
+import type { ScrubRequest } from '../scrub/shard-scrubbing.ts';
 import type { ShareStateRequest } from '../share-state/local-coordinators.ts';
 import type { MachineResponse } from '../topic-machines/machine-kind.ts';
 
@@ -29,6 +33,7 @@ export type ShardRequest =
   | ShareStateRequest
   | SharePartitionRequest
   | MonitoringRequest
+  | ScrubRequest
   | BarrierRequest;
 
 type PartitionResponses = { readonly [Kind in keyof PartitionResults]: readonly PartitionResults[Kind][] };
@@ -41,6 +46,10 @@ interface ShardResponses extends PartitionResponses {
   readonly markers: readonly number[];
   readonly shareState: MachineResponse<readonly StateResult[]>;
   readonly barrier: true;
+  readonly scrub: ScrubStatus | null;
+  readonly suspectLog: true;
+  readonly describeSegments: readonly ScrubbedSegment[] | null;
+  readonly repairLog: readonly RepairOutcome[] | null;
 }
 
 interface MonitoringResponses {

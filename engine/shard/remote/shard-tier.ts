@@ -62,6 +62,12 @@ export class ShardTier {
         reply(null, partition !== null && (segment === undefined || partition.log.sealedSegments().has(segment)));
       });
     });
+    link.serve(services.suspectSegment, ({ baseOffset, ...term }, reply) => {
+      this.leading(term, (partition) => {
+        partition?.readFailures.suspect(baseOffset);
+        reply(null, partition !== null);
+      });
+    });
     link.serve(services.recoverEpochs, ({ epochs, ...term }, reply) => {
       this.leading(term, (partition) => {
         partition?.log.prependEpochs(epochs);

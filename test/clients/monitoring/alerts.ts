@@ -195,6 +195,8 @@ test('each alert fires when its trouble comes, and goes out when it is repaired'
     'MillraceMirrorLagging',
     'MillraceMirrorFailed',
     'MillraceLogDamaged',
+    'MillraceCorruptionFound',
+    'MillraceCorruptionUnrepaired',
     'MillraceLeaderLostRecords',
     'MillraceSchemaTopicRefused',
     'MillraceBackupLate',

@@ -125,7 +125,8 @@ export function drawSetup(random: SeededRandom, withData: boolean): Setup {
 const idleKey = 'millrace.partition.idle.ms';
 
 /** Most of these runs let partitions sleep, and move leaders seldom enough for that. */
-export function withDamage(setup: Setup, random: SeededRandom): Setup {
+export function withDamage(plain: Setup, random: SeededRandom): Setup {
+  const setup = { ...plain, properties: new Map([...plain.properties, ['millrace.scrub.interval.ms', '4000']]) };
   if (random.oneIn(4) || setup.transactions > 0) return { ...setup, hasDamage: true };
   const properties = new Map([...setup.properties, [idleKey, String(100 + random.below(200))]]);
   return {

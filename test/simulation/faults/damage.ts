@@ -1,5 +1,5 @@
 /**
- * Removes or truncates the files of one replica at a time: of the data topic or an internal one, of a leader or a
+ * Removes, truncates or corrupts the files of one replica at a time: of the data topic or an internal one, of a leader or a
  * follower, asleep, awake or stopped. The other replicas are intact, so the usual checkers must still hold.
  */
 import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
@@ -23,6 +23,7 @@ export const damagePaths = [
   'damage is found when a log is opened',
   'damage is found when a log is read',
   'a damaged replica is refilled',
+  'a corrupt range is repaired',
 ] as const;
 
 /** After the last fault, brokers have this long to find damage themselves. */
@@ -120,9 +121,14 @@ export class Damage {
     return segments.size === 0 ? undefined : { node, topic, index, directory, segments };
   }
 
-  private stepFor({ directory, segments }: Victim): StoreStep {
+  private stepFor({ node, directory, segments }: Victim): StoreStep {
     const [path, sizeBytes] = this.random.oneIn(2) ? [...segments].at(-1)! : pick(this.random, [...segments]);
     if (this.random.oneIn(3)) return { kind: 'removeDirectory', path: directory };
+    if (this.random.oneIn(3)) {
+      // The last byte belongs to a record, so clients detect the change. test/simulation/corruption flips all others.
+      const bytes = Uint8Array.of(node.disk.contents(directory)[path]![sizeBytes - 1]! ^ 0x10);
+      return { kind: 'write', path, positionBytes: sizeBytes - 1, bytes };
+    }
     return { kind: 'truncate', path, sizeBytes: this.random.oneIn(4) ? 0 : this.random.below(sizeBytes) };
   }
 }

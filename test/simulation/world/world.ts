@@ -70,6 +70,7 @@ const pathsByMessage: Readonly<Record<string, string>> = {
   'a log starts after the tiered segments': 'a follower begins behind the tier',
   'groups are loaded': 'a coordinator has read its groups',
   'a member gave no sign of life': 'a member times out',
+  'a corrupt part of a log was repaired': 'a corrupt range is repaired',
   'a log was cleaned': 'offsets are compacted',
   'the log of a leader is damaged; a replica that is in sync takes over': 'damage is found when a log is read',
   'a damaged replica is replicated again from its leader; remove the stray log when it is in sync':

@@ -368,6 +368,7 @@ export class FakeBroker {
         logger.error({ err: error }, 'a request failed');
         request.exchange.abort(String(error));
       },
+      askScrubber: (_, onResponse) => onResponse(null),
       askWakeList: () => ({ cancel: () => {} }),
       askPartition: (owner, request, onResponse) => {
         this.requests.push({ owner, request });

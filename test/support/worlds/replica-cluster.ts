@@ -90,6 +90,9 @@ export class ReplicaCluster {
   /** The log directories of nodes with several. */
   readonly #scoped = new Map<number, readonly ScopedDisk[]>();
   readonly failures: unknown[] = [];
+  /** The free space of every disk. */
+  usableBytes = 2 ** 40;
+  features: ClusterView['features'] = [];
   readonly #options: Required<ReplicaClusterOptions>;
   readonly #clients = new Map<number, RpcClient>();
   #deferred: (() => void)[] = [];
@@ -184,6 +187,7 @@ export class ReplicaCluster {
       // Of the moment: more is decided while it starts.
       topics: this.controller.topics.map((topic) => ({ ...topic, partitions: [...topic.partitions] })),
       cluster: this.view(),
+      usableBytes: () => this.usableBytes,
       defer: (run) => this.#deferred.push(run),
       failed: (error) => this.failures.push(error),
       askController: (body, onResponse) => {
@@ -210,7 +214,7 @@ export class ReplicaCluster {
       logDirs: [],
       endpoints: [{ listener: 'PLAINTEXT', host: String(id), port: 9092, securityProtocol: 0 }],
     }));
-    return { clusterId: 'test', brokers, features: [], featuresEpoch: this.controller.offset };
+    return { clusterId: 'test', brokers, features: this.features, featuresEpoch: this.controller.offset };
   }
 
   /** Each node hears of it when it does. */
@@ -238,10 +242,10 @@ export class ReplicaCluster {
   }
 
   /** Changes a bit of a file behind the node's back. */
-  turnBit(id: number, path: string, positionBytes: number): void {
+  turnBit(id: number, path: string, positionBytes: number, bit = 0): void {
     const disk = this.disks.get(id)!;
     const file = disk.file(path);
-    const byte = Uint8Array.of(disk.contents()[path]![positionBytes]! ^ 1);
+    const byte = Uint8Array.of(disk.contents()[path]![positionBytes]! ^ (1 << bit));
     disk.write(file, positionBytes, [byte], (error) => disk.close(file, () => assert.ifError(error)));
   }
 

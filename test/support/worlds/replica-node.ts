@@ -28,6 +28,7 @@ import type { ModelTopic } from './replica-controller.ts';
 import { codecsOfShard, sharedByShards, startCoordinatorEnd } from './shard-surroundings.ts';
 
 export interface ReplicaNodeOptions {
+  usableBytes(): number;
   readonly id: number;
   readonly shards: number;
   readonly clock: Clock;
@@ -170,6 +171,7 @@ export class ReplicaNode {
             logs: new Int32Array(logsWord),
           })),
           askForCheckpoints: (which) => this.#writeFor(this.shards[shard]!, which),
+          volumeSpace: (_, done) => done({ totalBytes: 2 ** 40, usableBytes: options.usableBytes() }),
           fatal: (error) => options.failed(error),
           connect: (host, _port, events, connected) =>
             options.network.connect(String(this.id), host, events, connected),

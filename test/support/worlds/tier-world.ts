@@ -15,6 +15,8 @@ import * as services from '#engine/remote/shard-services.ts';
 import { Tier } from '#engine/remote/tier.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
+import { batchHeaderBytes } from '../../../engine/protocol/batch-layout.ts';
+import { emptyBatchFor } from '../../../engine/replica/repair/made-batches.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { MemoryBucket } from './memory-bucket.ts';
 import { MemoryLogger } from './memory-logger.ts';
@@ -32,8 +34,19 @@ const config = parseBrokerConfig(
 );
 
 /** A record is one byte, which tells its offset. */
-function records(baseOffset: number, length: number): Uint8Array {
-  return Uint8Array.from({ length }, (_, at) => (baseOffset + at) % 251);
+export const bytesPerOffset = batchHeaderBytes;
+
+function records(baseOffset: number, sizeBytes: number): Uint8Array {
+  const offsets = Array.from({ length: sizeBytes / bytesPerOffset }, (_, at) => baseOffset + at);
+  return Buffer.concat(
+    offsets.map((firstOffset) => emptyBatchFor({ firstOffset, nextOffset: firstOffset + 1 }, 0, checksum)),
+  );
+}
+
+async function* readRecords(baseOffset: number, sizeBytes: number, isCorrupt: boolean) {
+  const bytes = records(baseOffset, sizeBytes);
+  if (isCorrupt) bytes[sizeBytes - 1]! ^= 1;
+  yield bytes;
 }
 
 export class TierWorld {
@@ -53,6 +66,9 @@ export class TierWorld {
   isLeader = true;
   fate: services.Fate = 'kept';
   fateOfOthers: services.Fate = 'kept';
+  /** The base offsets of corrupt segments, and of those that the tier has asked to be repaired. */
+  readonly corrupt = new Set<number>();
+  readonly suspected = new Set<number>();
   rules = { retentionMs: -1, retentionBytes: -1, cleanupDelete: true, isCopyDisabled: false };
   dynamicConfigs: [string, string][] = [];
   controllerOffset = 0;
@@ -67,7 +83,7 @@ export class TierWorld {
     for (let left = segmentCount; left > 0; left--) {
       const baseOffset = this.logEndOffset;
       this.logEndOffset += recordCount;
-      this.onDisk.push({ baseOffset, nextOffset: this.logEndOffset, sizeBytes: recordCount });
+      this.onDisk.push({ baseOffset, nextOffset: this.logEndOffset, sizeBytes: recordCount * bytesPerOffset });
     }
   }
 
@@ -155,9 +171,7 @@ export class TierWorld {
       logger: this.logger,
       store: new LocalLayout(mortal(this.bucket, ['put', 'delete'])),
       topic: mortal(this.topic, ['append', 'deleteBefore']),
-      readSegment: async function* ({ path, sizeBytes }) {
-        yield records(Number(path), sizeBytes);
-      },
+      readSegment: ({ path, sizeBytes }) => readRecords(Number(path), sizeBytes, this.corrupt.has(Number(path))),
     });
     ofShard.open();
     this.tier.start();
@@ -198,6 +212,7 @@ export class TierWorld {
       this.epochs = [...epochs, ...this.epochs.filter(({ epoch }) => epoch > epochs.at(-1)!.epoch)];
       return true;
     });
+    link.serveAsync(services.suspectSegment, async ({ baseOffset }) => this.suspected.add(baseOffset).size > 0);
     link.serveAsync(services.confirm, async (term) => leads(term));
     link.serveAsync(services.raiseLogStart, async ({ offset, ...term }) => {
       if (leads(term)) this.logStartOffset = Math.max(this.logStartOffset, offset);

@@ -22,6 +22,7 @@ const leftOutOfLog = {
   ],
   'only a usable log is exported': ['isClosed', 'failure'],
   'a partition with delays is not handed off': ['keptOffset'],
+  'a log under repair is not handed off': ['repairCount', 'corruption'],
   'read only when the log is opened': ['hadDelayFile'],
 };
 

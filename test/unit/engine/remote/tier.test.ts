@@ -5,7 +5,7 @@ import { encodeRemoteEvent, finishedEvents } from '#engine/remote/metadata-recor
 import { segmentState } from '#engine/remote/segment-metadata.ts';
 import { borrowedMetadata } from '../../../../engine/buckets/custom-metadata.ts';
 import type { BucketFault } from '../../../support/worlds/memory-bucket.ts';
-import { TierWorld } from '../../../support/worlds/tier-world.ts';
+import { bytesPerOffset, TierWorld } from '../../../support/worlds/tier-world.ts';
 
 /** More than the time that is left to other brokers for unfinished work. */
 const settleRounds = 14;
@@ -51,7 +51,7 @@ test('uploading loses nothing and leaves no orphan, wherever the thread dies', a
 test('retention by size moves the log start first, wherever the thread dies', async () => {
   const steps = await atEveryCrashPoint(
     () => worldWith(3),
-    (world) => Object.assign(world.rules, { retentionBytes: 10 }),
+    (world) => Object.assign(world.rules, { retentionBytes: 10 * bytesPerOffset }),
     (world) => assert.deepEqual([world.ranges, world.logStartOffset], [['20-29'], 20]),
   );
   assert.ok(steps > 20);
@@ -145,8 +145,8 @@ test('without delete in cleanup.policy nothing expires', async () => {
 test('a follower frees its disk, but neither uploads nor deletes; nor does a leader with uploads disabled upload', async () => {
   const world = await worldWith(1);
   world.onDisk = [
-    { baseOffset: 0, nextOffset: 4, sizeBytes: 4 },
-    { baseOffset: 4, nextOffset: 14, sizeBytes: 10 },
+    { baseOffset: 0, nextOffset: 4, sizeBytes: 4 * bytesPerOffset },
+    { baseOffset: 4, nextOffset: 14, sizeBytes: 10 * bytesPerOffset },
   ];
   Object.assign(world, { isLeader: false, logEndOffset: 14 });
   world.rules.retentionMs = 1;
@@ -215,7 +215,7 @@ for (const fault of ['full', 'forbidden', 'unreachable', 'lost-response', 'forge
       problems.map((each) => [each.work, each.reason]),
       [['copy', reason]],
     );
-    assert.deepEqual([total.copyErrors, total.copyLagSegments, total.copyLagBytes], [300, 2, 20]);
+    assert.deepEqual([total.copyErrors, total.copyLagSegments, total.copyLagBytes], [300, 2, 20 * bytesPerOffset]);
     world.bucket.fault = () => null;
     await world.run(1);
     assert.deepEqual([world.onDisk, world.tier.report().problems], [[], []]);
@@ -268,13 +268,26 @@ test('a borrowed segment leaves the catalog, and its objects stay', async () => 
   await world.assertNothingLost();
 });
 
+test('a corrupt segment is not tiered until it has been repaired', async () => {
+  const world = await worldWith(0);
+  world.corrupt.add(10);
+  world.seal(10, 2);
+  await world.run(3);
+  assert.deepEqual([[...world.suspected], world.onDisk.length], [[10], 1]);
+  assert.match(world.tier.report().problems[0]!.message, /corrupt near offset 19/);
+  world.corrupt.clear();
+  await world.run(settleRounds);
+  assert.deepEqual([world.ranges, world.onDisk], [['0-9', '10-19'], []]);
+  await world.assertNothingLost();
+});
+
 test('uploads keep to their quota, which changes while they wait', async () => {
   const world = await worldWith(0);
-  world.dynamicConfigs = [['remote.log.manager.copy.max.bytes.per.second', '100']];
+  world.dynamicConfigs = [['remote.log.manager.copy.max.bytes.per.second', String(100 * bytesPerOffset)]];
   await world.run(1);
   world.seal(200, 20);
   await world.run(10);
-  assert.equal(world.tier.report().total.copyBytes, 1000);
+  assert.equal(world.tier.report().total.copyBytes, 1000 * bytesPerOffset);
   world.dynamicConfigs = [];
   await world.run(3);
   assert.equal(world.onDisk.length, 0);

@@ -1,0 +1,42 @@
+import { type Command, InvalidArgumentError } from 'commander';
+import { type Context, collect, wholeNumber } from '../context.ts';
+import type { ScrubOptions } from '../scrub/run.ts';
+import { parseRate } from './balance.ts';
+
+export function addScrub(program: Command, context: Context): void {
+  const scrub = program.command('scrub').description('find and repair corrupt records');
+  scrub
+    .command('run', { isDefault: true })
+    .description('verify the logs now, and repair them from other replicas')
+    .option('--topic <name>', 'only this topic; can be repeated', collect)
+    .option('--broker <id>', 'only this broker', wholeNumber(0))
+    .option('--throttle <bytes>', 'the maximum read rate per second of each broker, such as 50MB', parseRate)
+    .action(async (options: ScrubOptions, command: Command) => {
+      const { runScrub } = await import('../scrub/run.ts');
+      await context.withClient(command, (client, { format }) => runScrub(client, { ...options, format }, context));
+    });
+  scrub
+    .command('status')
+    .description('show the progress of each broker, and the corruption that it has found')
+    .action(async (_options: object, command: Command) => {
+      const { showScrubs } = await import('../scrub/run.ts');
+      await context.withClient(command, (client, { format }) => showScrubs(client, { format }, context));
+    });
+  scrub
+    .command('accept-loss <topic>')
+    .description('discard corrupt records that no replica has, so that consumers and followers can continue')
+    .requiredOption('--partition <number>', 'the partition', wholeNumber(0))
+    .requiredOption('--offsets <first-last>', 'the lost offsets; intact records among them are kept', parseOffsets)
+    .action(async (topic: string, options: { partition: number; offsets: [number, number] }, command: Command) => {
+      const { acceptLoss } = await import('../scrub/accept-loss.ts');
+      const [firstOffset, lastOffset] = options.offsets;
+      const range = { topic, partition: options.partition, firstOffset, lastOffset };
+      await context.withClient(command, (client, { format }) => acceptLoss(client, range, format, context));
+    });
+}
+
+function parseOffsets(text: string): [number, number] {
+  const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
+  if (Number.isSafeInteger(Number(last)) && Number(first) <= Number(last)) return [Number(first), Number(last)];
+  throw new InvalidArgumentError('Expected an offset, or a range such as 1200-1249.');
+}

@@ -1,0 +1,58 @@
+import type { Client } from '../../../client/client.ts';
+import { refuseError } from '../../../client/errors.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { type Corruption, isUnresolved, type PartitionOffsets } from '../../../engine/protocol/scrub-report.ts';
+import { CommandError } from '../../kit/command-error.ts';
+import type { CommonOptions, Context, Row } from '../context.ts';
+import { askScrubber, offsetsText } from './ask-scrubber.ts';
+
+/** Each replica verifies the range again, and discards only the records in it that no replica has. */
+export async function acceptLoss(
+  client: Client,
+  range: PartitionOffsets,
+  format: CommonOptions['format'],
+  context: Context,
+): Promise<void> {
+  const { topic, partition, firstOffset, lastOffset } = range;
+  const overlaps = (each: Corruption): boolean =>
+    each.topic === topic &&
+    each.partition === partition &&
+    each.firstOffset <= lastOffset &&
+    firstOffset <= each.lastOffset;
+  const rows: Row[] = [];
+  for (const broker of await replicasOf(client, range)) {
+    const before = await askScrubber(client, broker);
+    if (!before?.corruptions.some((each) => overlaps(each) && isUnresolved(each))) continue;
+    const after = await askScrubber(client, broker, { acceptLoss: range });
+    for (const each of after?.corruptions.filter(overlaps) ?? []) {
+      rows.push({ broker, topic, partition, offsets: offsetsText(each), state: each.state, detail: each.detail });
+      if (isUnresolved(each)) context.status = 1;
+    }
+  }
+  if (rows.length === 0) {
+    throw new CommandError(
+      `No broker reports offsets ${offsetsText(range)} of ${topic}-${partition} as corrupt, so nothing was discarded.`,
+    );
+  }
+  context.print(rows, format);
+  if (context.status === 1 && format === 'table') {
+    context.say(
+      'Some records were kept. The range must cover all lost offsets of their segment, and every replica must be online.',
+    );
+  }
+}
+
+async function replicasOf(client: Client, { topic, partition }: PartitionOffsets): Promise<readonly number[]> {
+  const { topics, brokers } = await client.call(apiKey.Metadata, {
+    topics: [{ name: topic }],
+    allowAutoTopicCreation: false,
+  });
+  refuseError(topics[0]!.errorCode, `topic ${topic}`);
+  const replicas = topics[0]!.partitions.find(({ partitionIndex }) => partitionIndex === partition)?.replicaNodes;
+  if (replicas === undefined) throw new CommandError(`The topic ${topic} has no partition ${partition}.`);
+  const down = replicas.find((id) => !brokers.some(({ nodeId }) => nodeId === id));
+  if (down === undefined) return replicas;
+  throw new CommandError(
+    `Broker ${down} is down, and may have these records. Start it, or reassign the partition without it.`,
+  );
+}

@@ -1,0 +1,30 @@
+import type { Client } from '../../../client/client.ts';
+import { KafkaError, NoResponse, refuseError } from '../../../client/errors.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { AlterScrubRequest, PartitionOffsets, ScrubStatus } from '../../../engine/protocol/scrub-report.ts';
+
+/** Accepting a loss rewrites a segment, and may wait for another repair. */
+const acceptTimeoutMs = 600_000;
+
+/** Null: the broker runs Apache Kafka or a release without a scrubber. Throws KafkaError and NoResponse. */
+export async function askScrubber(
+  client: Client,
+  node: number,
+  alterScrub?: AlterScrubRequest,
+): Promise<ScrubStatus | null> {
+  const request = { topics: [], ...(alterScrub ? { alterScrub } : { describeScrub: true as const }) };
+  const options = { node, ...(alterScrub?.acceptLoss && { timeoutMs: acceptTimeoutMs }) };
+  const response = await client.call(apiKey.DescribeLogDirs, request, options);
+  refuseError(response.errorCode, `the scrubber of broker ${node}`);
+  return response.scrub ?? null;
+}
+
+/** For `catch`: one broker's failure must not hide what the others report. */
+export function failureText(error: unknown): string {
+  if (error instanceof KafkaError || error instanceof NoResponse) return error.message;
+  throw error;
+}
+
+export function offsetsText({ firstOffset, lastOffset }: PartitionOffsets): string {
+  return `${firstOffset}-${lastOffset}`;
+}

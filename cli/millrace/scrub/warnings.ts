@@ -1,0 +1,51 @@
+import type { Client } from '../../../client/client.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { type Corruption, isUnresolved, type ScrubStatus } from '../../../engine/protocol/scrub-report.ts';
+import { countText } from '../../../operations/count-text.ts';
+import type { Obstacle } from '../doctor/advice.ts';
+import { askScrubber, failureText, offsetsText } from './ask-scrubber.ts';
+
+const namedCount = 5;
+
+export async function corruptionWarnings(client: Client): Promise<Obstacle[]> {
+  const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
+  const results = await Promise.all(brokers.map(({ nodeId }) => askScrubber(client, nodeId).catch(failureText)));
+  const warnings = results.flatMap((status, at) =>
+    status === null || typeof status === 'string' ? [] : warningsOf(brokers[at]!.nodeId, status),
+  );
+  const advice = results.find((status) => typeof status === 'string');
+  return advice === undefined ? warnings : [...warnings, { what: 'Could not check for corrupt records.', advice }];
+}
+
+export function warningsOf(broker: number, { corruptions, unresolvedCount }: ScrubStatus): Obstacle[] {
+  const warnings = corruptions
+    .filter(isUnresolved)
+    .slice(0, namedCount)
+    .map((corruption) => ({
+      what: `Broker ${broker} has corrupt data at ${placeOf(corruption)}: ${corruption.detail}.`,
+      advice: adviceFor(corruption),
+    }));
+  if (unresolvedCount > namedCount) {
+    const what = `Broker ${broker} has ${countText(unresolvedCount - namedCount, 'more corrupt range')}.`;
+    warnings.push({ what, advice: 'List them with `millrace scrub status`.' });
+  }
+  const repaired = corruptions.filter(({ state }) => state === 'repaired' || state === 'rebuilding');
+  if (repaired.length > 0) {
+    warnings.push({
+      what: `Broker ${broker} has replaced ${countText(repaired.length, 'corrupt range')}, most recently ${placeOf(repaired.at(-1)!)}.`,
+      advice: 'Check its disk and memory. This warning ends when `millrace scrub` finds nothing more.',
+    });
+  }
+  return warnings;
+}
+
+function placeOf(corruption: Corruption): string {
+  return `offsets ${offsetsText(corruption)} of ${corruption.topic}-${corruption.partition}`;
+}
+
+export function adviceFor(corruption: Corruption): string {
+  const { state, topic, partition } = corruption;
+  if (state !== 'lost')
+    return 'The broker retries the repair. Remove the cause, and run `millrace scrub` to retry at once.';
+  return `Restore the topic from a backup, or give up these records with \`millrace scrub accept-loss ${topic} --partition ${partition} --offsets ${offsetsText(corruption)}\`.`;
+}

@@ -1,0 +1,8 @@
+import { errorCode } from '../../protocol/errors.ts';
+import type { HandlerOf } from '../handler.ts';
+
+/** DescribeScrub and AlterScrub. Both respond with the state of the scrubber, and list no log directories. */
+export const handleScrub: HandlerOf<'DescribeLogDirs'> = ({ alterScrub = {} }, _context, services, respond) =>
+  services.askScrubber(alterScrub, (scrub) =>
+    respond(scrub ? { scrub } : { errorCode: errorCode.REPLICA_NOT_AVAILABLE }),
+  );

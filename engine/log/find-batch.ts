@@ -1,0 +1,91 @@
+/** Finds batches in a segment for readers, without trusting a base offset that its neighbours contradict. */
+import { logLimits } from '../base/limits.ts';
+import { batchBaseOffset, batchLastOffset } from '../protocol/records/batch-view.ts';
+import { type BatchVisitor, scanOrFail, scanRequest } from './batch-scanner.ts';
+import { type LogDone, LogError } from './log-error.ts';
+import type { LogState } from './log-state.ts';
+import type { OffsetIndex } from './offset-index.ts';
+import { type Segment, segmentIndexFor } from './segment.ts';
+
+const offsetBytes = 8;
+
+/** `sizeBytes` 0 means that nothing was found. */
+interface FoundBatch {
+  readonly positionBytes: number;
+  readonly sizeBytes: number;
+  readonly baseOffset: number;
+}
+
+const noBatch: FoundBatch = { positionBytes: -1, sizeBytes: 0, baseOffset: Number.POSITIVE_INFINITY };
+
+export function corruptAt(segment: Segment, positionBytes: number): LogError {
+  return new LogError('corrupt', `${segment.file.path} at ${positionBytes}`);
+}
+
+/** The end of the segment, or the start of the next range that is known to be corrupt. */
+export function readLimit(state: LogState, segment: Segment, positionBytes: number): number {
+  return state.corruption?.readLimit(segment, positionBytes) ?? segment.sizeBytes;
+}
+
+/** Finds the first batch whose last offset is at or after `offset`. */
+export function findBatch(
+  state: LogState,
+  segment: Segment,
+  offsets: OffsetIndex,
+  offset: number,
+  respond: LogDone<FoundBatch>,
+): void {
+  const done = segment.held(respond);
+  const search = (indexedOffset: number, then: LogDone<FoundBatch>): void =>
+    scanFor(state, segment, offsets.positionFor(indexedOffset), offset, then);
+  search(offset, (error, found) => {
+    // The indexed batch may have been skipped because its base offset is too low, which its predecessor would show.
+    if (error === null && found.baseOffset > offset) search(offset - 1, done);
+    else done(error, found);
+  });
+}
+
+function scanFor(state: LogState, segment: Segment, indexedBytes: number, offset: number, done: LogDone<FoundBatch>) {
+  const afterCorruptBytes = state.corruption?.searchStart(segment, offset) ?? 0;
+  const fromBytes = Math.max(indexedBytes, afterCorruptBytes);
+  const request = {
+    ...scanRequest(segment, fromBytes, logLimits.lookupChunkBytes),
+    toBytes: readLimit(state, segment, fromBytes),
+  };
+  let found = noBatch;
+  let expectedOffset = fromBytes === 0 ? segment.baseOffset : Number.POSITIVE_INFINITY;
+  const visit: BatchVisitor = (bytes, at, sizeBytes, positionBytes) => {
+    if (found !== noBatch) return false;
+    const baseOffset = batchBaseOffset(bytes, at);
+    const followsGap = baseOffset > expectedOffset;
+    expectedOffset = batchLastOffset(bytes, at) + 1;
+    if (expectedOffset > offset) found = { positionBytes, sizeBytes, baseOffset };
+    // After a gap, the scanner checks one more batch, which must not overlap this one.
+    return found === noBatch || followsGap;
+  };
+  scanOrFail(state.disk, request, visit, (error) => {
+    const isIndexed = indexedBytes > afterCorruptBytes && found.positionBytes === indexedBytes;
+    done(error ?? (isIndexed && found.baseOffset > offset ? corruptAt(segment, fromBytes) : null), found);
+  });
+}
+
+/** The offset at which the log continues after `positionBytes`. `known` holds the bytes from there on that were read. */
+export function offsetAt(
+  state: LogState,
+  segment: Segment,
+  positionBytes: number,
+  known: Uint8Array,
+  done: LogDone<number>,
+) {
+  if (positionBytes >= readLimit(state, segment, positionBytes)) {
+    const following = state.segments[segmentIndexFor(state.segments, segment.baseOffset) + 1];
+    return done(null, following?.baseOffset ?? state.logEndOffset);
+  }
+  if (known.length >= offsetBytes) return done(null, batchBaseOffset(known, 0));
+  const gone = () => new LogError('gone', `${segment.file.path} is gone`);
+  if (state.isClosed) return done(gone(), -1);
+  const bytes = new Uint8Array(offsetBytes);
+  return state.disk.read(segment.file, positionBytes, bytes, false, (error) =>
+    done(segment.isGone ? gone() : error, batchBaseOffset(bytes, 0)),
+  );
+}

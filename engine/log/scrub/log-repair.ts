@@ -1,0 +1,146 @@
+import { assert } from '../../base/assert.ts';
+import { completed } from '../../base/promised.ts';
+import { inOrder } from '../continuation.ts';
+import { fileSuffix } from '../file-names.ts';
+import { type Finished, LogError } from '../log-error.ts';
+import type { LogState } from '../log-state.ts';
+import { rollSegment } from '../roll.ts';
+import { type Segment, segmentIndexFor } from '../segment.ts';
+import type { AbortedTransaction } from '../transaction-index.ts';
+import { CorruptRanges } from './corrupt-ranges.ts';
+import { type Replacement, readSegment, rewriteSegment } from './rewrite-segment.ts';
+import { parseTransactionIndex } from './transaction-check.ts';
+import type { CorruptRange, ScrubbedSegment } from './verification.ts';
+import { readIndexFile } from './verify-segment.ts';
+
+export interface LogLocks {
+  exclusively(task: (finish: Finished) => void, done: Finished): void;
+  flush(done: Finished): void;
+}
+
+/** What verification and repair need from a log. Operations throw LogError `gone` if their segment has changed. */
+export class LogRepair {
+  private readonly state: LogState;
+  private readonly locks: LogLocks;
+
+  constructor(state: LogState, locks: LogLocks) {
+    this.state = state;
+    this.locks = locks;
+  }
+
+  /** Keeps the log open and uncompacted during `work`. */
+  async hold<T>(work: () => Promise<T>): Promise<T> {
+    const { state } = this;
+    state.repairCount++;
+    state.cleaningPauseCount++;
+    try {
+      await completed((done) => this.locks.exclusively((finish) => finish(null), done));
+      return await work();
+    } finally {
+      state.repairCount--;
+      state.cleaningPauseCount--;
+      if (state.corruption?.isEmpty === true) state.corruption = null;
+    }
+  }
+
+  /** At most `maxCount` segments, from the one with `offset` on. */
+  segmentsFrom(offset: number, maxCount: number): Segment[] {
+    const { segments, logEndOffset, logStartOffset } = this.state;
+    if (Math.max(offset, logStartOffset) >= logEndOffset) return [];
+    const first = Math.max(0, segmentIndexFor(segments, Math.max(offset, logStartOffset)));
+    return segments.slice(first, first + maxCount).filter(({ baseOffset }) => baseOffset < logEndOffset);
+  }
+
+  describe({ baseOffset, sizeBytes, isFlushed }: Segment): ScrubbedSegment {
+    const { segments, disk, directory, logStartOffset, logEndOffset, hasNoGaps, config } = this.state;
+    const following = segments[segmentIndexFor(segments, baseOffset) + 1];
+    const nextOffset = Math.min(following?.baseOffset ?? logEndOffset, logEndOffset);
+    const epochs = this.state.epochs
+      .entries()
+      .filter(({ startOffset }, at, all) => startOffset < nextOffset && !(all[at + 1]?.startOffset <= baseOffset));
+    const endsWithoutGap = hasNoGaps && !config.cleanupCompact && following !== undefined;
+    return {
+      root: disk.root,
+      directory,
+      baseOffset,
+      nextOffset,
+      sizeBytes,
+      logStartOffset,
+      epochs,
+      isFlushed,
+      isCompacted: config.cleanupCompact,
+      endsWithoutGap,
+    };
+  }
+
+  isCurrent(segment: Segment): boolean {
+    return !segment.isGone && !this.state.isClosed;
+  }
+
+  /** Keeps readers out of these ranges, in place of the segment's earlier ones. */
+  quarantine(segment: Segment, ranges: readonly CorruptRange[]): void {
+    const { state } = this;
+    if (ranges.length === 0 && state.corruption === null) return;
+    state.corruption ??= new CorruptRanges();
+    state.corruption.set(segment, ranges);
+    // Positions may have been computed from a corrupt header.
+    state.positions.clear();
+  }
+
+  read(segment: Segment, positionBytes: number, lengthBytes: number): Promise<Uint8Array> {
+    return readSegment(this.state, segment, positionBytes, lengthBytes);
+  }
+
+  /** Overwrites corrupt bytes. A crash can only leave them corrupt, so no second file is needed. */
+  overwrite(segment: Segment, positionBytes: number, buffers: readonly Uint8Array[]): Promise<void> {
+    const { state } = this;
+    const endBytes = buffers.reduce((sum, { length }) => sum + length, positionBytes);
+    assert(endBytes <= segment.sizeBytes, 'repair: a segment must not grow');
+    return this.change(segment, [
+      (next) => state.disk.write(segment.file, positionBytes, buffers, next),
+      (next) => {
+        state.positions.clear();
+        state.disk.sync(segment.file, next);
+      },
+    ]);
+  }
+
+  /** Rolls the segment if it is active, and makes it durable with its indexes. */
+  async seal(segment: Segment): Promise<void> {
+    const { state } = this;
+    const roll = (next: Finished): void => {
+      if (segment !== state.activeSegment) next(null);
+      else {
+        const { file } = rollSegment(state, state.stagedEndOffset, state.environment.clock.wallMs());
+        state.disk.write(file, 0, [new Uint8Array(0)], next);
+      }
+    };
+    await this.change(segment, [roll]);
+    await completed((done) => this.locks.flush(done));
+  }
+
+  /** The entries of a flushed segment's transaction index. */
+  async abortedIn(segment: Segment): Promise<readonly AbortedTransaction[]> {
+    const file = await readIndexFile(this.state.disk, this.describe(segment), fileSuffix.transactionIndex);
+    return parseTransactionIndex(file, segment.baseOffset).entries;
+  }
+
+  rewrite(
+    segment: Segment,
+    replacements: readonly Replacement[],
+    aborted: readonly AbortedTransaction[],
+  ): Promise<void> {
+    assert(segment.isFlushed, 'repair: only a sealed segment is rewritten');
+    // A truncation, close or directory move that has begun would not wait for the rewrite.
+    if (this.state.cleaningPauseCount > this.state.repairCount) throw new LogError('gone', 'the log is being changed');
+    return rewriteSegment(this.state, segment, replacements, aborted);
+  }
+
+  private change(segment: Segment, steps: readonly ((next: Finished) => void)[]): Promise<void> {
+    const task = (finish: Finished): void => {
+      if (this.isCurrent(segment)) inOrder(steps, finish);
+      else finish(new LogError('gone', `${segment.file.path} has changed`));
+    };
+    return completed((done) => this.locks.exclusively(task, done));
+  }
+}

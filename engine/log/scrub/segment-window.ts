@@ -1,0 +1,67 @@
+import type { Checksum } from '../../base/codec.ts';
+import { type Disk, DiskError, type DiskFile } from '../../base/disk.ts';
+import { promised } from '../../base/promised.ts';
+import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
+import { isOldBatch, storedCrc, storedSum, uncheckedBytes } from '../../protocol/records/old-batches.ts';
+
+export const windowBytes = 1024 * 1024;
+
+/** Returns exactly `lengthBytes`, valid until the next call. Bytes that are missing or unreadable are zeros. */
+export type ReadSegment = (positionBytes: number, lengthBytes: number) => Promise<Uint8Array>;
+
+export function readFromDisk(disk: Disk, file: DiskFile): ReadSegment {
+  return async (positionBytes, lengthBytes) => {
+    const bytes = new Uint8Array(lengthBytes);
+    await nullIfMissing(promised<number>((done) => disk.read(file, positionBytes, bytes, false, done)));
+    return bytes;
+  };
+}
+
+export function nullIfMissing<T>(operation: Promise<T>): Promise<T | null> {
+  return operation.catch((error: unknown) => {
+    if (error instanceof DiskError && error.code === 'ENOENT') return null;
+    throw error;
+  });
+}
+
+/** The part of a segment that is in memory. Its size is fixed, whatever lengths the batches claim. */
+export class SegmentWindow {
+  bytes: Uint8Array = new Uint8Array(0);
+  startBytes = 0;
+  private readonly read: ReadSegment;
+  private readonly sizeBytes: number;
+
+  constructor(read: ReadSegment, sizeBytes: number) {
+    this.read = read;
+    this.sizeBytes = sizeBytes;
+  }
+
+  /** Whether the range is in memory, as far as the segment has it. */
+  has(positionBytes: number, lengthBytes: number): boolean {
+    const endBytes = Math.min(positionBytes + lengthBytes, this.sizeBytes);
+    return positionBytes >= this.startBytes && endBytes <= this.startBytes + this.bytes.length;
+  }
+
+  async moveTo(positionBytes: number): Promise<void> {
+    this.bytes = await this.read(positionBytes, Math.min(windowBytes, this.sizeBytes - positionBytes));
+    this.startBytes = positionBytes;
+  }
+
+  /** Verifies the CRC of a batch of any size. Its header is in memory before and afterwards. */
+  async isIntact(positionBytes: number, checksum: Checksum): Promise<boolean> {
+    const at = positionBytes - this.startBytes;
+    const isOld = isOldBatch(this.bytes, at);
+    const crc = storedCrc(this.bytes, at);
+    const sizeBytes = batchSizeBytes(this.bytes, at);
+    if (at > 0 && !this.has(positionBytes, sizeBytes)) await this.moveTo(positionBytes);
+    let sum = 0;
+    for (let from = positionBytes + uncheckedBytes(isOld); from < positionBytes + sizeBytes; ) {
+      if (!this.has(from, 1)) await this.moveTo(from);
+      const end = Math.min(this.bytes.length, positionBytes + sizeBytes - this.startBytes);
+      sum = storedSum(checksum, isOld, this.bytes, sum, from - this.startBytes, end);
+      from = this.startBytes + end;
+    }
+    if (this.startBytes > positionBytes) await this.moveTo(positionBytes);
+    return sum === crc;
+  }
+}

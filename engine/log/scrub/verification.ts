@@ -1,0 +1,84 @@
+/** The input and the result of a segment's verification, as plain data, because another thread performs it. */
+import type { EpochStart } from '../epoch-checkpoint.ts';
+import type { ProducerKey } from '../producer-key.ts';
+import type { AbortedTransaction } from '../transaction-index.ts';
+
+export interface ScrubbedSegment {
+  /** The log directory, and the partition's directory in it. */
+  readonly root: string;
+  readonly directory: string;
+  readonly baseOffset: number;
+  /** The base offset of the next segment, or the log end offset. */
+  readonly nextOffset: number;
+  readonly sizeBytes: number;
+  readonly logStartOffset: number;
+  /** The leader epochs that overlap the segment. */
+  readonly epochs: readonly EpochStart[];
+  /** The segment is sealed, and its index files are complete. */
+  readonly isFlushed: boolean;
+  readonly isCompacted: boolean;
+  /** Its last batch must end at `nextOffset`, because the log was never compacted. */
+  readonly endsWithoutGap: boolean;
+}
+
+export interface OffsetSpan {
+  readonly firstOffset: number;
+  /** Exclusive. */
+  readonly nextOffset: number;
+}
+
+/** The bytes and the offsets between two intact batches. */
+export interface CorruptRange extends OffsetSpan {
+  readonly fromBytes: number;
+  readonly toBytes: number;
+}
+
+/** An intact batch whose header disagrees with the offset index or the leader epoch history. Either may be wrong. */
+export interface DisputedHeader {
+  readonly field: 'baseOffset' | 'leaderEpoch';
+  readonly positionBytes: number;
+  readonly crc: number;
+  /** The values according to the index and the history. */
+  readonly baseOffset: number;
+  readonly leaderEpoch: number;
+}
+
+/** What the earlier segments of a log say about its transactions. */
+export interface TransactionHistory {
+  /** The first offset of each open transaction, in ascending order. */
+  readonly open: Map<ProducerKey, number>;
+  readonly lastMarkers: Map<ProducerKey, number>;
+}
+
+export interface VerificationRequest {
+  readonly segment: ScrubbedSegment;
+  /** Null if the earlier segments were not read. The transaction index is then not verified. */
+  readonly transactions: TransactionHistory | null;
+  /** 0 means no limit. */
+  readonly bytesPerSecond: number;
+  /** Reads what fetches get, instead of what the disk holds. */
+  readonly usesPageCache: boolean;
+  /** Shared memory: the verification fails soon after this word becomes 1. */
+  readonly cancelled?: Int32Array;
+}
+
+export interface SegmentFindings {
+  readonly corrupt: readonly CorruptRange[];
+  readonly disputed: readonly DisputedHeader[];
+  readonly hasCorruptIndex: boolean;
+  /** The correct entries of the transaction index, if its file is wrong. */
+  readonly aborted: readonly AbortedTransaction[] | null;
+  readonly hasTransactions: boolean;
+  /** For the next segment. */
+  readonly transactions: TransactionHistory | null;
+}
+
+export type VerifySegment = (request: VerificationRequest) => Promise<SegmentFindings>;
+
+export function isHealthy({ corrupt, disputed, hasCorruptIndex }: SegmentFindings): boolean {
+  return corrupt.length === 0 && disputed.length === 0 && !hasCorruptIndex;
+}
+
+export function noTransactions(): TransactionHistory {
+  return { open: new Map(), lastMarkers: new Map() };
+}

@@ -1,0 +1,299 @@
+/**
+ * Finds every corrupt range of a segment. The CRC does not cover the first four fields of a batch: a wrong length or
+ * magic makes it fail anyway, and base offsets and leader epochs are compared with the neighbouring batches, the offset
+ * index and the epoch history.
+ */
+import type { Checksum } from '../../base/codec.ts';
+import type { Disk } from '../../base/disk.ts';
+import { logLimits } from '../../base/limits.ts';
+import { completed, promised } from '../../base/promised.ts';
+import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
+import * as view from '../../protocol/records/batch-view.ts';
+import {
+  hasBatchHeader,
+  isIntactStoredBatch,
+  minBatchBytes,
+  StoredHeader,
+  storedLastOffset,
+} from '../../protocol/records/old-batches.ts';
+import { fileSuffix, offsetFileName } from '../file-names.ts';
+import { IndexCheck } from './index-check.ts';
+import { nullIfMissing, type ReadSegment, readFromDisk, SegmentWindow } from './segment-window.ts';
+import { TransactionCheck } from './transaction-check.ts';
+import type {
+  CorruptRange,
+  DisputedHeader,
+  ScrubbedSegment,
+  SegmentFindings,
+  VerificationRequest,
+} from './verification.ts';
+
+/** Beyond this many ranges, the last one is extended. */
+const maxRanges = 1000;
+
+export interface SegmentFiles {
+  readonly read: ReadSegment;
+  /** A missing file is empty. */
+  readIndex(suffix: string): Promise<Uint8Array>;
+}
+
+export function segmentPath({ directory, baseOffset }: ScrubbedSegment, suffix: string): string {
+  return `${directory}/${offsetFileName(baseOffset, suffix)}`;
+}
+
+export async function verifySegment(
+  request: VerificationRequest,
+  files: SegmentFiles,
+  checksum: Checksum,
+): Promise<SegmentFindings> {
+  const { segment, transactions: history } = request;
+  const offsets = await files.readIndex(fileSuffix.offsetIndex);
+  const indexes = new IndexCheck(segment, offsets, await files.readIndex(fileSuffix.timeIndex));
+  const aborts = await files.readIndex(fileSuffix.transactionIndex);
+  const transactions = history && new TransactionCheck(history, aborts, segment.baseOffset, segment.isFlushed);
+  return new SegmentScan(segment, files.read, checksum, indexes, transactions).run();
+}
+
+/** Verifies a segment on the calling thread, without a rate limit. */
+export async function verifyOnDisk(
+  disk: Disk,
+  checksum: Checksum,
+  request: VerificationRequest,
+): Promise<SegmentFindings> {
+  const { segment } = request;
+  const file = disk.file(segmentPath(segment, fileSuffix.log));
+  const readIndex = (suffix: string) => readIndexFile(disk, segment, suffix);
+  try {
+    return await verifySegment(request, { read: readFromDisk(disk, file), readIndex }, checksum);
+  } finally {
+    await completed((done) => disk.close(file, done));
+  }
+}
+
+export async function readIndexFile(disk: Disk, segment: ScrubbedSegment, suffix: string): Promise<Uint8Array> {
+  const maxBytes = Math.max(logLimits.indexFileBytes, segment.sizeBytes);
+  const reading = promised<Uint8Array>((done) => disk.readFile(segmentPath(segment, suffix), maxBytes, done));
+  return (await nullIfMissing(reading)) ?? new Uint8Array(0);
+}
+
+class SegmentScan {
+  private readonly segment: ScrubbedSegment;
+  private readonly window: SegmentWindow;
+  private readonly checksum: Checksum;
+  private readonly indexes: IndexCheck;
+  private readonly transactions: TransactionCheck | null;
+  private readonly header = new StoredHeader();
+  private readonly corrupt: CorruptRange[] = [];
+  private readonly disputed: DisputedHeader[] = [];
+  /** Where the last accepted batch ends. */
+  private endBytes = 0;
+  private nextOffset: number;
+  /** Where that batch begins, and the offset that was expected there. */
+  private lastBytes = 0;
+  private lastExpectedOffset = 0;
+  private lastGap = 0;
+  /** That batch, if the offset index says that it ends at `nextOffset` instead. */
+  private shifted: { readonly header: DisputedHeader; readonly nextOffset: number } | null = null;
+  private extendedBytes = -1;
+  private epochAt = -1;
+  private wrongEpochCount = 0;
+  private hasOldBatches = false;
+  private hasTransactions = false;
+
+  constructor(
+    segment: ScrubbedSegment,
+    read: ReadSegment,
+    checksum: Checksum,
+    indexes: IndexCheck,
+    transactions: TransactionCheck | null,
+  ) {
+    this.segment = segment;
+    this.window = new SegmentWindow(read, segment.sizeBytes);
+    this.checksum = checksum;
+    this.indexes = indexes;
+    this.transactions = transactions;
+    this.nextOffset = segment.baseOffset;
+  }
+
+  async run(): Promise<SegmentFindings> {
+    const { window, segment, checksum } = this;
+    for (let position = 0; position < segment.sizeBytes; ) {
+      if (!window.has(position, batchHeaderBytes)) await window.moveTo(position);
+      const sizeBytes = this.sizeAt(position);
+      const isIntact =
+        sizeBytes > 0 &&
+        (window.has(position, sizeBytes)
+          ? isIntactStoredBatch(window.bytes, position - window.startBytes, checksum)
+          : await window.isIntact(position, checksum));
+      if (isIntact) this.take(position, sizeBytes);
+      position = isIntact ? position + sizeBytes : await this.nextBatchAfter(position);
+    }
+    if (this.endBytes === segment.sizeBytes) this.confirmPrevious(segment.nextOffset);
+    this.settleShift(segment.nextOffset);
+    const isShort = segment.endsWithoutGap && this.nextOffset < segment.nextOffset;
+    if (this.endBytes < segment.sizeBytes || isShort) this.addRange(segment.sizeBytes, segment.nextOffset);
+    return this.result();
+  }
+
+  private result(): SegmentFindings {
+    const { logStartOffset } = this.segment;
+    const isWhole = this.corrupt.length === 0;
+    const aborted = (isWhole && this.transactions?.corrections) || null;
+    return {
+      corrupt: this.corrupt.filter(({ nextOffset }) => nextOffset > logStartOffset),
+      disputed: this.disputed.filter(({ baseOffset }) => isWhole && baseOffset >= logStartOffset),
+      hasCorruptIndex: isWhole && !this.hasOldBatches && (this.indexes.isCorrupt || aborted !== null),
+      aborted,
+      hasTransactions: this.hasTransactions,
+      transactions: (isWhole && this.transactions?.history) || null,
+    };
+  }
+
+  /** The size of the batch whose header is in the window, or 0 if no batch can have that header. */
+  private sizeAt(position: number): number {
+    const { bytes, startBytes } = this.window;
+    const at = position - startBytes;
+    if (!hasBatchHeader(bytes, at, bytes.length) || bytes[at + batchLayout.magic] > view.magicV2) return 0;
+    const sizeBytes = view.batchSizeBytes(bytes, at);
+    return sizeBytes >= minBatchBytes(bytes, at) && position + sizeBytes <= this.segment.sizeBytes ? sizeBytes : 0;
+  }
+
+  private hasOffsetsOfSegment(position: number): boolean {
+    const { bytes, at } = this.header.open(this.window.bytes, position - this.window.startBytes, this.nextOffset);
+    if (!view.batchOffsetsAreSafe(bytes, at) || view.batchLastOffsetDelta(bytes, at) < 0) return false;
+    const { baseOffset, nextOffset } = this.segment;
+    return view.batchBaseOffset(bytes, at) >= baseOffset && view.batchLastOffset(bytes, at) < nextOffset;
+  }
+
+  /** Accepts a batch with a correct CRC, unless its offsets are wrong. */
+  private take(position: number, sizeBytes: number): void {
+    if (!this.hasOffsetsOfSegment(position)) return;
+    const { bytes, at, isOld } = this.header;
+    const baseOffset = view.batchBaseOffset(bytes, at);
+    if (baseOffset < this.nextOffset && !this.blamePrevious(baseOffset)) return;
+    // Corrupt bytes held at least one offset.
+    if (position > this.endBytes && baseOffset === this.nextOffset && !isOld) return;
+    if (position === this.endBytes) this.confirmPrevious(baseOffset);
+    this.settleShift(baseOffset);
+    if (position > this.endBytes) this.addRange(position, baseOffset);
+    this.lastBytes = position;
+    this.lastExpectedOffset = this.nextOffset;
+    this.lastGap = baseOffset - this.nextOffset;
+    this.endBytes = position + sizeBytes;
+    this.nextOffset = view.batchNextOffset(bytes, at);
+    if (isOld) this.hasOldBatches = true;
+    else this.crossCheck(position, bytes, at);
+  }
+
+  /**
+   * A batch overlaps the previous one, which is withdrawn if a gap before it can explain that. Returns whether the gap
+   * explains it exactly; otherwise both batches count as corrupt.
+   */
+  private blamePrevious(baseOffset: number): boolean {
+    const overlap = this.nextOffset - baseOffset;
+    if (overlap > this.lastGap) return false;
+    const isExact = overlap === this.lastGap;
+    this.withdrawPrevious();
+    return isExact;
+  }
+
+  /** Only its successor confirms the base offset of the batch that ends a corrupt range. */
+  private confirmPrevious(followingOffset: number): void {
+    if (followingOffset === this.nextOffset || this.segment.isCompacted) return;
+    const range = this.corrupt.at(-1);
+    // A log that was once compacted has more gaps, so a range is extended only once.
+    if (range?.toBytes !== this.lastBytes || range.fromBytes === this.extendedBytes) return;
+    this.extendedBytes = range.fromBytes;
+    this.withdrawPrevious();
+  }
+
+  private withdrawPrevious(): void {
+    const before = this.corrupt.at(-1)?.toBytes === this.lastBytes ? this.corrupt.pop() : undefined;
+    this.endBytes = before?.fromBytes ?? this.lastBytes;
+    this.nextOffset = before?.firstOffset ?? this.lastExpectedOffset;
+    this.lastGap = 0;
+  }
+
+  private crossCheck(position: number, bytes: Uint8Array, at: number): void {
+    const { epochs, logStartOffset } = this.segment;
+    const baseOffset = view.batchBaseOffset(bytes, at);
+    const lastOffset = this.nextOffset - 1;
+    const epoch = view.batchPartitionLeaderEpoch(bytes, at);
+    const indexed = this.indexes.add(position, baseOffset, lastOffset, view.batchMaxTimestamp(bytes, at));
+    if (indexed >= 0 && indexed !== lastOffset && lastOffset - indexed <= this.lastGap) {
+      const header = this.dispute('baseOffset', baseOffset + indexed - lastOffset, epoch);
+      this.shifted = { header, nextOffset: indexed + 1 };
+    }
+    while (this.epochAt + 1 < epochs.length && epochs[this.epochAt + 1].startOffset <= baseOffset) this.epochAt++;
+    const expected = this.epochAt < 0 || epoch === -1 ? epoch : epochs[this.epochAt].epoch;
+    this.wrongEpochCount = epoch === expected ? 0 : this.wrongEpochCount + 1;
+    // Consecutive mismatches are the history's fault, as in a log that was adopted from another cluster.
+    if (this.wrongEpochCount === 2 && this.disputed.at(-1)?.field === 'leaderEpoch') this.disputed.pop();
+    if (this.wrongEpochCount === 1) this.addDispute(this.dispute('leaderEpoch', baseOffset, expected));
+    if (!view.batchIsTransactional(bytes, at) || lastOffset < logStartOffset) return;
+    this.hasTransactions = true;
+    this.transactions?.add(bytes, at);
+  }
+
+  private dispute(field: DisputedHeader['field'], baseOffset: number, leaderEpoch: number): DisputedHeader {
+    const crc = view.batchCrc(this.header.bytes, this.header.at);
+    return { field, positionBytes: this.lastBytes, crc, baseOffset, leaderEpoch };
+  }
+
+  private addDispute(header: DisputedHeader): void {
+    if (this.disputed.length < maxRanges) this.disputed.push(header);
+  }
+
+  /** In a compacted log, a wrong base offset may move a batch within the gaps around it. */
+  private settleShift(followingOffset: number): void {
+    if (this.shifted !== null && this.shifted.nextOffset <= followingOffset) this.addDispute(this.shifted.header);
+    this.shifted = null;
+  }
+
+  private addRange(toBytes: number, nextOffset: number): void {
+    const own = { fromBytes: this.endBytes, firstOffset: this.nextOffset };
+    this.corrupt.push({ ...(this.corrupt.length < maxRanges ? own : this.corrupt.pop()!), toBytes, nextOffset });
+  }
+
+  /**
+   * Finds the next batch after a corrupt one, whose length cannot be trusted. A record may contain batches too, so a
+   * candidate counts only if that length points at it, or if its successors lead to an index entry or the end.
+   */
+  private async nextBatchAfter(corruptBytes: number): Promise<number> {
+    const { window, segment } = this;
+    const claimedEnd = corruptBytes + this.sizeAt(corruptBytes);
+    for (let candidate = corruptBytes + 1; candidate < segment.sizeBytes; candidate++) {
+      if (!window.has(candidate, batchHeaderBytes)) await window.moveTo(candidate);
+      if (this.sizeAt(candidate) === 0 || !this.hasOffsetsOfSegment(candidate)) continue;
+      if (candidate === claimedEnd) return candidate;
+      // Zeros followed by a small number look like the header of an old batch.
+      if ((this.header.isOld && !this.hasOldBatches) || !(await window.isIntact(candidate, this.checksum))) continue;
+      const brokenAt = await this.followLengths(candidate);
+      if (brokenAt < 0) return candidate;
+      candidate = brokenAt;
+    }
+    return segment.sizeBytes;
+  }
+
+  /** Returns -1 if the batches from `start` on reach a known boundary, and otherwise the position of the last one. */
+  private async followLengths(start: number): Promise<number> {
+    let last = start;
+    let nextOffset = -1;
+    for (let position = start; position < this.segment.sizeBytes && !this.indexes.pointsAt(position); ) {
+      if (!this.window.has(position, batchHeaderBytes)) await this.window.moveTo(position);
+      const sizeBytes = this.sizeAt(position);
+      // A second corrupt length still has the offset that continues the previous batch.
+      if (sizeBytes === 0) return this.continuesAt(position, nextOffset) ? -1 : last;
+      nextOffset = storedLastOffset(this.window.bytes, position - this.window.startBytes) + 1;
+      last = position;
+      position += sizeBytes;
+    }
+    return -1;
+  }
+
+  private continuesAt(position: number, offset: number): boolean {
+    const { bytes, startBytes } = this.window;
+    const at = position - startBytes;
+    return at + batchHeaderBytes <= bytes.length && view.batchBaseOffset(bytes, at) === offset;
+  }
+}

@@ -1,0 +1,23 @@
+import { batchBaseOffset, batchPartitionLeaderEpoch, batchSizeBytes } from './batch-view.ts';
+import { hasBatchHeader, isOldBatch, storedLastOffset } from './old-batches.ts';
+
+/**
+ * Whether the next batch, if `bytes` have its header, shows that the base offset or the leader epoch of the batch at
+ * `at` is corrupt. No checksum covers these fields. A gap is otherwise normal after compaction, and so is a lasting
+ * drop of the epoch in a log that was adopted from another cluster.
+ */
+export function isContradicted(bytes: Uint8Array, at: number, expectedOffset: number, previousEpoch: number): boolean {
+  const epoch = batchPartitionLeaderEpoch(bytes, at);
+  const followsGap = batchBaseOffset(bytes, at) > expectedOffset;
+  if ((!followsGap && epoch === previousEpoch) || isOldBatch(bytes, at)) return false;
+  const next = at + batchSizeBytes(bytes, at);
+  if (!hasBatchHeader(bytes, next, bytes.length) || isOldBatch(bytes, next)) return false;
+  if (followsGap && batchBaseOffset(bytes, next) <= storedLastOffset(bytes, at)) return true;
+  return isEpochOutlier(previousEpoch, epoch, batchPartitionLeaderEpoch(bytes, next));
+}
+
+/** An epoch of -1 is unknown. */
+export function isEpochOutlier(previousEpoch: number, epoch: number, nextEpoch: number): boolean {
+  const areNeighboursInOrder = previousEpoch >= 0 && previousEpoch <= nextEpoch;
+  return areNeighboursInOrder && epoch !== -1 && (epoch < previousEpoch || epoch > nextEpoch);
+}

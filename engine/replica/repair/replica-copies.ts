@@ -1,0 +1,138 @@
+import type { NodeId } from '../../base/brands.ts';
+import type { OffsetSpan } from '../../log/scrub/verification.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import * as view from '../../protocol/records/batch-view.ts';
+import { isIntactStoredBatch, StoredHeader, storedLastOffset } from '../../protocol/records/old-batches.ts';
+import { walkStored } from '../../protocol/records/split-batches.ts';
+import type { Partition } from '../partition.ts';
+
+export interface FetchedCopy {
+  readonly errorCode: number;
+  readonly highWatermark: number;
+  readonly records: Uint8Array;
+}
+
+/** Reads from any replica, leader or follower. Null: its broker did not respond. */
+export type FetchCopy = (node: NodeId, offset: number) => Promise<FetchedCopy | null>;
+
+export interface ReplicaSet {
+  readonly leader: NodeId;
+  readonly replicas: readonly NodeId[];
+  readonly isr: readonly NodeId[];
+}
+
+/** How many offsets of a range are tried after one that no replica has. */
+const maxProbes = 256;
+
+/** The copies of a partition's records on its other replicas. Every batch is verified here, on arrival. */
+export class ReplicaCopies {
+  /** The replicas that could not say whether they have a record. */
+  readonly unavailable = new Set<NodeId>();
+  /** The replicas whose batches were used. */
+  readonly sources = new Set<NodeId>();
+  readonly others: readonly NodeId[];
+  private readonly partition: Partition;
+  private readonly isr: readonly NodeId[];
+  private readonly fetch: FetchCopy;
+
+  constructor(partition: Partition, { replicas, isr }: ReplicaSet, fetch: FetchCopy) {
+    this.partition = partition;
+    this.isr = isr;
+    this.fetch = fetch;
+    this.others = [...new Set([...isr, ...replicas])].filter((id) => id !== partition.host.replication.nodeId);
+  }
+
+  /** Yields the batches of a range in order, each from any of `nodes`, and the ranges that none of them has. */
+  async *read({ firstOffset, nextOffset }: OffsetSpan, nodes = this.others): AsyncGenerator<Uint8Array | OffsetSpan> {
+    for (let offset = Math.max(firstOffset, this.partition.log.logStartOffset); offset < nextOffset; ) {
+      const batches = await this.fromAny(nodes, offset);
+      if (batches.length === 0) {
+        const missing = { firstOffset: offset, nextOffset: await this.nextAvailable(nodes, offset, nextOffset) };
+        yield missing;
+        offset = missing.nextOffset;
+      }
+      for (const batch of batches) {
+        const baseOffset = baseOffsetOf(batch, offset);
+        if (baseOffset >= nextOffset) return;
+        const endOffset = storedLastOffset(batch, 0) + 1;
+        // Replicas have the same batch boundaries, so a batch that crosses those of the range has a wrong offset.
+        const fits = baseOffset >= firstOffset && endOffset <= nextOffset;
+        yield fits ? batch : { firstOffset: offset, nextOffset: Math.min(endOffset, nextOffset) };
+        offset = endOffset;
+      }
+    }
+  }
+
+  /** Whether a replica has an intact copy of all local committed records. */
+  async isWhole(node: NodeId): Promise<boolean> {
+    const { localLogStartOffset, highWatermark } = this.partition.log;
+    for (let offset = localLogStartOffset; offset < highWatermark; ) {
+      const last = (await this.from(node, offset)).at(-1);
+      if (last === undefined) return false;
+      offset = storedLastOffset(last, 0) + 1;
+    }
+    return true;
+  }
+
+  /** The verified batches of one response, from the one with `offset` on. */
+  async from(node: NodeId, offset: number): Promise<Uint8Array[]> {
+    const response = this.unavailable.has(node) ? null : await this.fetch(node, offset);
+    if (response?.errorCode === 0) return this.verified(node, offset, response);
+    const code = response?.errorCode;
+    if (code !== errorCode.CORRUPT_MESSAGE && code !== errorCode.OFFSET_OUT_OF_RANGE) this.unavailable.add(node);
+    return [];
+  }
+
+  private async fromAny(nodes: readonly NodeId[], offset: number): Promise<Uint8Array[]> {
+    for (const node of nodes) {
+      const batches = await this.from(node, offset);
+      if (batches.length === 0) continue;
+      this.sources.add(node);
+      return batches;
+    }
+    return [];
+  }
+
+  private async nextAvailable(nodes: readonly NodeId[], missingOffset: number, endOffset: number): Promise<number> {
+    const stride = Math.ceil((endOffset - missingOffset) / maxProbes);
+    let found = missingOffset + stride;
+    while (found < endOffset && (await this.fromAny(nodes, found)).length === 0) found += stride;
+    for (found = Math.min(found, endOffset); found - 1 > missingOffset; ) {
+      const [previous] = await this.fromAny(nodes, found - 1);
+      if (previous === undefined) break;
+      found = Math.max(missingOffset + 1, Math.min(found - 1, baseOffsetOf(previous, found - 1)));
+    }
+    return found;
+  }
+
+  private verified(node: NodeId, offset: number, { records, highWatermark }: FetchedCopy): Uint8Array[] {
+    const { log, host, logConfig, mirror } = this.partition;
+    const areInSync = this.isr.includes(node) && this.isr.includes(host.replication.nodeId);
+    const committedOffset = areInSync ? Math.min(highWatermark, log.highWatermark) : 0;
+    const mayHaveGaps = logConfig.cleanupCompact || log.cleanedOffset > 0 || mirror !== undefined;
+    const batches: Uint8Array[] = [];
+    const header = new StoredHeader();
+    const walk = walkStored(records);
+    let isContinuation = false;
+    for (let nextOffset = offset; walk.next() && isIntactStoredBatch(records, walk.at, host.checksum); ) {
+      const { bytes, at } = header.open(records, walk.at, nextOffset);
+      const [baseOffset, lastOffset] = [view.batchBaseOffset(bytes, at), view.batchLastOffset(bytes, at)];
+      if (!view.batchOffsetsAreSafe(bytes, at) || lastOffset < offset) break;
+      // Either of two overlapping batches may have the wrong offset, unless the first continued an earlier one.
+      if (batches.length > 0 && baseOffset < nextOffset) return isContinuation ? batches : batches.slice(0, -1);
+      if (baseOffset > nextOffset && !mayHaveGaps) break;
+      // Records with the same offset and leader epoch are the same, and so are the committed records of the ISR.
+      const isSameEpoch = view.batchPartitionLeaderEpoch(bytes, at) === log.epochForOffset(lastOffset);
+      if (lastOffset >= log.logEndOffset || !(isSameEpoch || lastOffset < committedOffset)) break;
+      isContinuation = baseOffset === nextOffset;
+      batches.push(records.subarray(walk.at, walk.at + walk.sizeBytes));
+      nextOffset = lastOffset + 1;
+    }
+    return batches;
+  }
+}
+
+function baseOffsetOf(batch: Uint8Array, fromOffset: number): number {
+  const { bytes, at } = new StoredHeader().open(batch, 0, fromOffset);
+  return view.batchBaseOffset(bytes, at);
+}

@@ -1,0 +1,85 @@
+import type { Clock } from '../../base/clock.ts';
+import { pause } from '../../base/pause.ts';
+import type { PartitionItem } from '../../broker/partition-requests.ts';
+import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
+import type { ShardResponse } from '../partitions/shard-requests.ts';
+import type { DescribeSegmentsRequest, RepairLogRequest } from './replica-scrubs.ts';
+
+/** A request is repeated, because its replica may be on its way to another shard. */
+const maxAttempts = 3;
+const retryMs = 100;
+
+export interface LogName {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+export function nameOf({ topic, partition }: LogName): string {
+  return `${topic}-${partition}`;
+}
+
+/** The logs of this broker by name, whichever shards own them. */
+export class LocalLogs {
+  private readonly metadata: SharedMetadata;
+  private readonly requests: ShardRequests;
+  private readonly clock: Clock;
+
+  constructor(metadata: SharedMetadata, requests: ShardRequests, clock: Clock) {
+    this.metadata = metadata;
+    this.requests = requests;
+    this.clock = clock;
+  }
+
+  /** Lists the logs by topic name and partition. This is work for `Slices`. */
+  *list(only: readonly string[] | null): Generator<void, LogName[]> {
+    const { topics } = this.metadata;
+    const names = new Set(only);
+    for (let row = 0; only === null && row < topics.rowCount; row++) {
+      if (topics.isLive(row)) names.add(topics.nameOf(row));
+      yield;
+    }
+    const logs: LogName[] = [];
+    for (const topic of [...names].sort()) {
+      const topicRow = topics.findByNameString(topic);
+      const count = topicRow < 0 ? 0 : topics.partitionCountOf(topicRow);
+      for (let partition = 0; partition < count; partition++) {
+        if (this.has({ topic, partition })) logs.push({ topic, partition });
+        yield;
+      }
+    }
+    return logs;
+  }
+
+  has(log: LogName): boolean {
+    return this.rowOf(log) >= 0;
+  }
+
+  /** Null: the log is gone or offline. */
+  async ask<Request extends DescribeSegmentsRequest | RepairLogRequest>(
+    log: LogName,
+    request: (item: PartitionItem) => Request,
+  ): Promise<ShardResponse<Request> | null> {
+    const { placement, partitions } = this.metadata;
+    for (let attempt = 0; attempt < maxAttempts; attempt++) {
+      if (attempt > 0) await pause(this.clock, retryMs);
+      const row = this.rowOf(log);
+      if (row < 0) break;
+      const owner = placement.settledOwnerOf(placement.slotOfRow(row));
+      if (owner < 0) continue;
+      const message = request({ row, topicGeneration: partitions.topicGeneration(row) });
+      const response = await new Promise<ShardResponse<Request> | undefined>((resolve) =>
+        this.requests.ask(owner, message, resolve),
+      );
+      if (response !== undefined && response !== null) return response;
+    }
+    return null;
+  }
+
+  private rowOf({ topic, partition }: LogName): number {
+    const { topics, runtime } = this.metadata;
+    const topicRow = topics.findByNameString(topic);
+    const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
+    return row >= 0 && runtime.logDirectory(row) !== -1 ? row : -1;
+  }
+}

@@ -1,0 +1,141 @@
+/** The part of scrubbing that runs on the shard that owns a replica. */
+
+import { countdown } from '../../base/countdown.ts';
+import { DiskError } from '../../base/disk.ts';
+import { readerId } from '../../base/fetch-reader.ts';
+import type { Slices } from '../../base/slices.ts';
+import type { PartitionItem } from '../../broker/partition-requests.ts';
+import { LogError } from '../../log/log-error.ts';
+import type { OffsetSpan, ScrubbedSegment, VerifySegment } from '../../log/scrub/verification.ts';
+import { apiKey } from '../../protocol/generated/api-rows.js';
+import { encodeFetchRequest } from '../../protocol/generated/fetch-request.js';
+import { decodeFetchResponse } from '../../protocol/generated/fetch-response.js';
+import { visitLogs } from '../../replica/log-visits.ts';
+import type { Partition } from '../../replica/partition.ts';
+import { repairLog } from '../../replica/repair/repair-log.ts';
+import type { FetchedCopy } from '../../replica/repair/replica-copies.ts';
+import type { RepairOutcome } from '../../replica/repair/segment-repair.ts';
+import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { BrokerCalls } from '../broker-calls.ts';
+
+export const segmentsPerResponse = 64;
+const maxOutcomes = 200;
+const fetchBytes = 1024 * 1024;
+/** These versions name topics by ID. */
+const fetchCodecs = {
+  apiKey: apiKey.Fetch,
+  lowestVersion: 13,
+  highestVersion: 13,
+  encode: encodeFetchRequest,
+  decode: decodeFetchResponse,
+};
+
+export interface DescribeSegmentsRequest extends PartitionItem {
+  readonly kind: 'describeSegments';
+  readonly fromOffset: number;
+}
+
+export interface RepairLogRequest extends PartitionItem {
+  readonly kind: 'repairLog';
+  /** Null: the whole log. */
+  readonly offsets: readonly number[] | null;
+  readonly usesPageCache: boolean;
+  readonly acceptedLoss: OffsetSpan | null;
+}
+
+export interface ReplicaScrubsOptions {
+  readonly replicas: ShardReplicas;
+  readonly slices: Slices;
+  readonly verify: VerifySegment;
+  readonly calls: BrokerCalls | undefined;
+  repaired(row: number): void;
+}
+
+/** Results are null if the replica is offline, or has moved to another shard. */
+export class ReplicaScrubs {
+  private readonly options: ReplicaScrubsOptions;
+
+  constructor(options: ReplicaScrubsOptions) {
+    this.options = options;
+  }
+
+  describe(request: DescribeSegmentsRequest): Promise<ScrubbedSegment[] | null> {
+    return this.visit(request, async (partition) => {
+      const log = partition.log.forRepair();
+      return log.segmentsFrom(request.fromOffset, segmentsPerResponse).map((segment) => log.describe(segment));
+    });
+  }
+
+  repair({ offsets, usesPageCache, acceptedLoss, ...item }: RepairLogRequest): Promise<RepairOutcome[] | null> {
+    const { replicas, verify } = this.options;
+    const { partitions, topics } = replicas.metadata;
+    return this.visit(item, async (partition) => {
+      const options = {
+        partition,
+        log: partition.log.forRepair(),
+        verify,
+        usesPageCache,
+        acceptedLoss,
+        mayQuarantine: partition.hasOtherReplicas || !topics.isInternal(partition.identity.topicRow),
+        replicaSet: () => partitions.leaderAndIsrOf(item.row),
+        fetch: (node: number, offset: number) => this.fetch(partition, node, offset),
+      };
+      try {
+        const outcomes = await repairLog(options, offsets);
+        if (outcomes.some(({ state }) => state === 'repaired' || state === 'discarded'))
+          this.options.repaired(item.row);
+        const rank = ({ state }: RepairOutcome): number => Number(state !== 'pending' && state !== 'lost');
+        return outcomes.sort((a, b) => rank(a) - rank(b)).slice(0, maxOutcomes);
+      } catch (error) {
+        if (!(error instanceof LogError || error instanceof DiskError)) throw error;
+        partition.host.logger.info(
+          { partition: partition.name, reason: error.message },
+          'the verification of a log was interrupted',
+        );
+        return null;
+      }
+    });
+  }
+
+  /** A sleeping replica is opened for the work, without waking its partition. */
+  private visit<T>({ row, topicGeneration }: PartitionItem, work: (partition: Partition) => Promise<T | null>) {
+    const { replicas, slices } = this.options;
+    return new Promise<T | null>((resolve) => {
+      let result: Promise<T | null> | null = null;
+      const isCurrent =
+        replicas.hasStarted(row) && replicas.metadata.partitions.topicGeneration(row) === topicGeneration;
+      const visit = (partition: Partition, next: () => void): void => {
+        result = work(partition);
+        result.then(next, next);
+      };
+      visitLogs(
+        replicas,
+        slices,
+        isCurrent ? [row] : [],
+        1,
+        visit,
+        countdown(replicas.directories.length, () => resolve(result)),
+      );
+    });
+  }
+
+  /** Every release, and Apache Kafka, serves the replica ID of kafka-replica-verification.sh from followers too. */
+  private fetch({ identity, isOnline }: Partition, node: number, offset: number): Promise<FetchedCopy | null> {
+    const { calls } = this.options;
+    if (calls === undefined || !isOnline) return Promise.resolve(null);
+    const partitions = [{ partition: identity.partition, fetchOffset: BigInt(offset), partitionMaxBytes: fetchBytes }];
+    const topics = [{ topicId: identity.topicId, partitions }];
+    const request = { replicaId: readerId.comparer, maxWaitMs: 500, minBytes: 1, maxBytes: fetchBytes, topics };
+    return new Promise((resolve) =>
+      calls.call(node, fetchCodecs, request, (response) => {
+        const data = response?.responses[0]?.partitions[0];
+        if (data === undefined) return resolve(null);
+        const highWatermark = Number(data.highWatermark);
+        const records = new Uint8Array(data.records ?? []);
+        // A throttled broker, or one that is short of memory, returns nothing although it has the records.
+        const isWithheld = data.errorCode === 0 && records.length === 0 && offset < highWatermark;
+        resolve(isWithheld ? null : { errorCode: data.errorCode, highWatermark, records });
+      }),
+    );
+  }
+}

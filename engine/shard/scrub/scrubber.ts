@@ -1,0 +1,158 @@
+import type { Disk } from '../../base/disk.ts';
+import type { AlterScrubRequest, ScrubStatus } from '../../protocol/scrub-report.ts';
+import type { ShardConfig } from '../shard-config.ts';
+import type { LogName } from './local-logs.ts';
+import { RepairQueue } from './repair-queue.ts';
+import { readCheckpoint, type ScrubCheckpoint, writeCheckpoint } from './scrub-checkpoint.ts';
+import { type ScrubParts, type ScrubPlan, ScrubRun } from './scrub-run.ts';
+
+/** A broker that has just started is busy with recovery and with catching up. */
+const startDelayMs = 600_000;
+const checkpointIntervalMs = 60_000;
+const maxReported = 100;
+const maxStored = 1000;
+
+export interface ScrubberOptions extends ScrubParts {
+  readonly config: ShardConfig;
+  readonly disks: readonly Disk[];
+  fatal(error: unknown): void;
+}
+
+/** Schedules the scrubbing and the repairs of a whole broker. It lives on the first shard, and reads no records. */
+export class Scrubber {
+  private readonly options: ScrubberOptions;
+  private readonly repairs: RepairQueue;
+  private checkpoint: ScrubCheckpoint = { startedMs: -1, completedMs: -1, position: null, unresolved: [] };
+  private run: ScrubRun | null = null;
+  private readonly createdMs: number;
+  private loading: Promise<void> | undefined;
+  private isReady = false;
+  private isClosed = false;
+  private isSaving = false;
+  private saveAtMs = Number.POSITIVE_INFINITY;
+  /** An operator's command has until then to fetch the result of its pass. */
+  private keptUntilMs = 0;
+
+  constructor(options: ScrubberOptions) {
+    this.options = options;
+    this.createdMs = options.clock.monotonicMs();
+    this.repairs = new RepairQueue({ ...options, changed: () => this.saveWithin(0) });
+  }
+
+  /** The broker's logs have been found. */
+  start(): void {
+    this.loading ??= this.load().catch(this.options.fatal);
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.run?.cancel();
+  }
+
+  get unresolvedCount(): number {
+    return this.repairs.unresolved.length;
+  }
+
+  tick(): void {
+    if (!this.isReady || this.isClosed) return;
+    const { clock, config, fatal } = this.options;
+    const nowMs = clock.monotonicMs();
+    this.repairs.runDue().catch(fatal);
+    if (nowMs >= this.saveAtMs && !this.isSaving) this.save().catch(fatal);
+    const bytesPerSecond = (): number => config.number('millrace.scrub.bytes.per.second');
+    if (bytesPerSecond() === 0 && this.running?.isRequested === false) {
+      this.run?.cancel();
+      this.run = null;
+    }
+    if (this.running !== null || bytesPerSecond() === 0 || nowMs < this.keptUntilMs) return;
+    const intervalMs = config.number('millrace.scrub.interval.ms');
+    const { position: from, startedMs } = this.checkpoint;
+    // The absolute value keeps a clock that was set back from postponing the pass.
+    const isDue = from !== null || startedMs < 0 || Math.abs(clock.wallMs() - startedMs) >= intervalMs;
+    if (!isDue || nowMs - this.createdMs < Math.min(startDelayMs, intervalMs)) return;
+    const advanced: ScrubPlan['advanced'] = (position) => {
+      this.checkpoint.position = position;
+      this.saveWithin(Math.min(checkpointIntervalMs, intervalMs));
+    };
+    this.begin({ isRequested: false, topics: null, from, bytesPerSecond, advanced });
+  }
+
+  suspect(log: LogName, offset: number): void {
+    this.repairs.suspect(log, offset);
+    if (this.isReady && !this.isClosed) this.repairs.runDue().catch(this.options.fatal);
+  }
+
+  /** Null: the broker is starting, or the log whose loss is accepted is not available. */
+  async respond({ start, acceptLoss }: AlterScrubRequest): Promise<ScrubStatus | null> {
+    await this.loading;
+    if (!this.isReady) return null;
+    if (start !== undefined && this.running?.isRequested !== true) {
+      this.run?.cancel();
+      this.repairs.resolved = [];
+      const { topics, bytesPerSecond } = start;
+      this.begin({ isRequested: true, topics, from: null, bytesPerSecond: () => bytesPerSecond, advanced: () => {} });
+    }
+    if (acceptLoss !== undefined) {
+      const { firstOffset, lastOffset } = acceptLoss;
+      if (!(await this.repairs.repair(acceptLoss, [firstOffset], { firstOffset, nextOffset: lastOffset + 1 })))
+        return null;
+    }
+    const { unresolved, resolved } = this.repairs;
+    return {
+      pass: this.run && { ...this.run.progress },
+      completedMs: this.checkpoint.completedMs,
+      unresolvedCount: unresolved.length,
+      corruptions: [...unresolved.slice(0, maxReported), ...resolved],
+    };
+  }
+
+  private get running() {
+    return this.run?.progress.endedMs === -1 ? this.run.progress : null;
+  }
+
+  private get disk(): Disk | undefined {
+    return this.options.disks.find((disk) => disk.isOnline());
+  }
+
+  private begin(plan: ScrubPlan): void {
+    const { clock, logger, fatal } = this.options;
+    const run = new ScrubRun(this.options, this.repairs, plan);
+    const { progress } = run;
+    this.run = run;
+    const ended = (): void => {
+      if (run.isCancelled) return;
+      progress.endedMs = clock.wallMs();
+      const { verifiedLogs, verifiedBytes, skippedLogs, startedMs, endedMs } = progress;
+      logger.info({ verifiedLogs, verifiedBytes, skippedLogs, ms: endedMs - startedMs }, 'a scrub has ended');
+      if (plan.isRequested) this.keptUntilMs = clock.monotonicMs() + checkpointIntervalMs;
+      if (plan.topics !== null) return;
+      const completedMs = skippedLogs === 0 ? endedMs : this.checkpoint.completedMs;
+      this.checkpoint = { ...this.checkpoint, startedMs, completedMs, position: null };
+      this.saveWithin(0);
+    };
+    run.run().then(ended, fatal);
+  }
+
+  private async load(): Promise<void> {
+    const { disk } = this;
+    this.checkpoint = (disk && (await readCheckpoint(disk, this.options.logger))) ?? this.checkpoint;
+    this.repairs.restore(this.checkpoint.unresolved);
+    this.isReady = true;
+  }
+
+  private saveWithin(ms: number): void {
+    this.saveAtMs = Math.min(this.saveAtMs, this.options.clock.monotonicMs() + ms);
+  }
+
+  private async save(): Promise<void> {
+    const { disk } = this;
+    if (disk === undefined) return;
+    this.isSaving = true;
+    this.saveAtMs = Number.POSITIVE_INFINITY;
+    await writeCheckpoint(disk, this.options.logger, {
+      ...this.checkpoint,
+      unresolved: this.repairs.unresolved.slice(0, maxStored),
+    });
+    this.isSaving = false;
+  }
+}

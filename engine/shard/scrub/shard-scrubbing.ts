@@ -1,0 +1,80 @@
+import { loggerOf } from '../../base/logger.ts';
+import type { VerifySegment } from '../../log/scrub/verification.ts';
+import { verifyOnDisk } from '../../log/scrub/verify-segment.ts';
+import type { AlterScrubRequest } from '../../protocol/scrub-report.ts';
+import { BrokerCalls } from '../broker-calls.ts';
+import type { CoordinatorParts } from '../coordinator-wiring.ts';
+import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
+import { LocalLogs, type LogName } from './local-logs.ts';
+import { type DescribeSegmentsRequest, type RepairLogRequest, ReplicaScrubs } from './replica-scrubs.ts';
+import { Scrubber } from './scrubber.ts';
+
+/** The first shard always runs. */
+export const scrubberShard = 0;
+
+export type ScrubRequest =
+  | DescribeSegmentsRequest
+  | RepairLogRequest
+  | ({ readonly kind: 'scrub' } & AlterScrubRequest)
+  | ({ readonly kind: 'suspectLog'; readonly offset: number } & LogName);
+
+export function isScrubRequest(request: { readonly kind: string }): request is ScrubRequest {
+  const { kind } = request;
+  return kind === 'scrub' || kind === 'suspectLog' || kind === 'describeSegments' || kind === 'repairLog';
+}
+
+/** Connects a shard to scrubbing and repair (docs/decisions/0056). */
+export class ShardScrubbing {
+  readonly scrubber: Scrubber | undefined;
+  private readonly replicas: ReplicaScrubs;
+  private readonly requests: ShardRequests;
+  private readonly calls: BrokerCalls | undefined;
+  private readonly fatal: (error: unknown) => void;
+
+  constructor({ shard, start, environment, metrics, cluster }: CoordinatorParts) {
+    const { clock, checksum, connect, fatal, softwareVersion = 'unknown' } = environment;
+    const { replicas, slices, config, requests } = shard;
+    const disks = environment.directories.map(({ disk }) => disk);
+    const verify: VerifySegment =
+      environment.verifySegment ??
+      ((request) => verifyOnDisk(disks.find(({ root }) => root === request.segment.root)!, checksum, request));
+    const route = { authentication: shard.replication.authentication, listener: config.fixed.interBrokerListenerName };
+    this.calls =
+      connect &&
+      new BrokerCalls({ ...route, nodeId: start.nodeId, purpose: 'repair', softwareVersion, clock, connect, cluster });
+    this.replicas = new ReplicaScrubs({
+      replicas,
+      slices,
+      verify,
+      calls: this.calls,
+      repaired: (row) => shard.cleaner.repaired(row),
+    });
+    this.requests = requests;
+    this.fatal = fatal;
+    if (start.memory.mesh.self !== scrubberShard) return;
+    const logs = new LocalLogs(replicas.metadata, requests, clock);
+    const logger = loggerOf(environment.logger, 'org.apache.kafka.storage.internals.log');
+    this.scrubber = new Scrubber({ logs, verify, slices, clock, logger, metrics, config, disks, fatal });
+  }
+
+  suspect({ topic, partition }: LogName, offset: number): void {
+    this.requests.ask(scrubberShard, { kind: 'suspectLog', topic, partition, offset }, () => {});
+  }
+
+  respond(request: ScrubRequest, respond: (response: unknown) => void): undefined {
+    this.serve(request).then(respond).catch(this.fatal);
+  }
+
+  close(): void {
+    this.scrubber?.close();
+    this.calls?.close();
+  }
+
+  private async serve(request: ScrubRequest): Promise<unknown> {
+    if (request.kind === 'describeSegments') return this.replicas.describe(request);
+    if (request.kind === 'repairLog') return this.replicas.repair(request);
+    if (request.kind === 'scrub') return this.scrubber!.respond(request);
+    this.scrubber!.suspect(request, request.offset);
+    return true;
+  }
+}

@@ -1,0 +1,175 @@
+import assert from 'node:assert/strict';
+import { completed, promised } from '../../../engine/base/promised.ts';
+import type { AbortedTransaction } from '../../../engine/log/transaction-index.ts';
+import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
+import * as view from '../../../engine/protocol/records/batch-view.ts';
+import { RecordCursor } from '../../../engine/protocol/records/record-cursor.ts';
+import { splitBatches } from '../../../engine/protocol/records/split-batches.ts';
+import type { AlterScrubRequest, ScrubStatus } from '../../../engine/protocol/scrub-report.ts';
+import { checksum } from '../../../native-bindings/checksum.ts';
+import { cleanTestLog, jobsOver } from '../../support/worlds/cleaning-jobs.ts';
+import { readFrom, testMarker } from '../../support/worlds/log-fixture.ts';
+import { clusterTopic, ReplicaCluster } from '../../support/worlds/replica-cluster.ts';
+
+interface Choices {
+  readonly seed?: number;
+  readonly nodes?: number;
+  readonly diskMs?: number;
+  readonly isCompacted?: boolean;
+  readonly properties?: Readonly<Record<string, string>>;
+}
+
+/** One replicated partition, with the model of its committed records and the operator's commands. */
+export class ScrubbedCluster {
+  readonly cluster: ReplicaCluster;
+  /** The key of each committed record, by offset. The value of a record is its offset. */
+  readonly committed = new Map<number, string>();
+  private readonly open = new Map<number, [number, string][]>();
+
+  private constructor(cluster: ReplicaCluster) {
+    this.cluster = cluster;
+  }
+
+  static async start({ isCompacted = false, properties, ...rest }: Choices = {}): Promise<ScrubbedCluster> {
+    const topicConfigs = new Map([
+      ['internal.segment.bytes', '900'],
+      ['index.interval.bytes', isCompacted ? '0' : '200'],
+      ['retention.ms', '-1'],
+      ['cleanup.policy', isCompacted ? 'compact' : 'delete'],
+    ]);
+    const all = new Map(Object.entries({ 'log.cleaner.enable': 'false', ...properties }));
+    return new ScrubbedCluster(await ReplicaCluster.start({ ...rest, partitions: 1, topicConfigs, properties: all }));
+  }
+
+  async replica(id: number) {
+    const partition = this.cluster.nodes.get(id)!.partition(clusterTopic, 0);
+    await this.cluster.until(() => partition.isOpen, 'a replica opens');
+    return partition;
+  }
+
+  /** Appends one batch; with a producer, to its transaction. */
+  async write(keys: readonly string[], producer?: number): Promise<void> {
+    await this.append((baseOffset, partitionLeaderEpoch) => {
+      const ofProducer = producer && {
+        producerId: BigInt(producer),
+        producerEpoch: 0,
+        baseSequence: 0,
+        isTransactional: true,
+      };
+      const builder = new BatchBuilder({ baseOffset, partitionLeaderEpoch, ...(ofProducer || {}) });
+      const records = keys.map((key, at): [number, string] => [baseOffset + at, key]);
+      for (const [offset, key] of records)
+        builder.append(Math.floor(this.cluster.clock.wallMs()), Buffer.from(key), Buffer.from(String(offset)));
+      if (producer === undefined) for (const record of records) this.committed.set(...record);
+      else this.open.set(producer, [...(this.open.get(producer) ?? []), ...records]);
+      return builder.build(checksum);
+    });
+  }
+
+  async end(producer: number, kind: 'commit' | 'abort'): Promise<void> {
+    if (kind === 'commit') for (const record of this.open.get(producer) ?? []) this.committed.set(...record);
+    this.open.delete(producer);
+    await this.append((baseOffset, partitionLeaderEpoch) =>
+      testMarker(kind, 0, { baseOffset, partitionLeaderEpoch, producerId: BigInt(producer), producerEpoch: 0 }),
+    );
+  }
+
+  private async append(make: (baseOffset: number, epoch: number) => Uint8Array): Promise<void> {
+    const leader = await this.replica(this.cluster.state(0).leader);
+    const batch = make(leader.log.nextOffset, leader.leaderEpoch);
+    leader.log.stage(batch, 0, batch.length);
+    await this.cluster.finish(completed((done) => leader.log.submit(done)));
+    leader.written([], 0);
+  }
+
+  async replicated(): Promise<void> {
+    const { logEndOffset } = (await this.replica(this.cluster.state(0).leader)).log;
+    for (const id of this.cluster.nodes.keys()) {
+      const { log } = await this.replica(id);
+      await this.cluster.until(() => log.highWatermark === logEndOffset, `node ${id} catches up`);
+      await this.cluster.finish(completed((done) => log.flush(done)));
+    }
+  }
+
+  async compact(id: number): Promise<void> {
+    const { cluster } = this;
+    const replica = await this.replica(id);
+    await cluster.finish(cleanTestLog(replica.log, jobsOver(cluster.disks.get(id)!), cluster.clock.wallMs()));
+    replica.logChanged('end');
+  }
+
+  files(id: number, pattern = /\.log$/): [string, Uint8Array][] {
+    const all = Object.entries(this.cluster.disks.get(id)!.contents());
+    const own = all.filter(
+      ([path, { length }]) => path.startsWith(`${clusterTopic}-0/`) && pattern.test(path) && length > 0,
+    );
+    return own.map(([path, bytes]): [string, Uint8Array] => [path, bytes.slice()]).sort(([a], [b]) => (a < b ? -1 : 1));
+  }
+
+  batches(id: number) {
+    return this.files(id).flatMap(([path, bytes]) =>
+      splitBatches(bytes).map((batch) => ({
+        path,
+        at: batch.byteOffset,
+        length: batch.length,
+        offset: view.batchBaseOffset(batch, 0),
+      })),
+    );
+  }
+
+  /** Flips a bit of the batch that begins at `offset`; by default in its first record. */
+  async flip(id: number, offset: number, byte = 66): Promise<void> {
+    const { path, at } = this.batches(id).find((batch) => batch.offset === offset)!;
+    this.cluster.turnBit(id, path, at + byte);
+    await this.cluster.settle();
+  }
+
+  async ask(id: number, request: AlterScrubRequest = {}): Promise<ScrubStatus> {
+    const status = await this.cluster.finish(
+      this.cluster.nodes.get(id)!.shards[0]!.scrubbing.scrubber!.respond(request),
+    );
+    assert.ok(status !== null);
+    return status;
+  }
+
+  /** Returns the findings as `first-last state`. */
+  async scrub(id: number): Promise<string[]> {
+    let status = await this.ask(id, { start: { topics: null, bytesPerSecond: 0 } });
+    for (; status.pass!.endedMs < 0; status = await this.ask(id)) await this.cluster.run(5);
+    return findingsOf(status);
+  }
+
+  /** What a read_committed consumer gets from a replica. */
+  async consume(id: number): Promise<Map<number, string>> {
+    const { log } = await this.replica(id);
+    const seen = new Map<number, string>();
+    for (let offset = 0; offset < log.logEndOffset; ) {
+      const read = await this.cluster.finish(readFrom(log, offset, 300));
+      assert.ok(read !== 'out-of-range' && read.nextOffset > offset, `node ${id} has nothing at ${offset}`);
+      const aborted = await this.cluster.finish(
+        promised<AbortedTransaction[]>((done) => log.abortedTransactions(offset, read.nextOffset, done)),
+      );
+      for (const batch of splitBatches(read.bytes)) {
+        assert.ok(view.isIntactBatch(batch, 0, batch.length, checksum));
+        const base = view.batchBaseOffset(batch, 0);
+        const isAborted = aborted.some(
+          ({ producerId, firstOffset, lastOffset }) =>
+            Number(producerId) === Number(view.batchProducerId(batch, 0)) && firstOffset <= base && base < lastOffset,
+        );
+        if (isAborted || view.batchIsControl(batch, 0)) continue;
+        const cursor = new RecordCursor();
+        const text = (at: number, length: number) => Buffer.from(cursor.bytes.subarray(at, at + length)).toString();
+        for (cursor.openBatch(batch, 0); cursor.next(); ) {
+          assert.equal(text(cursor.valueAt, cursor.valueLength), String(cursor.offset));
+          seen.set(cursor.offset, text(cursor.keyAt, cursor.keyLength));
+        }
+      }
+      offset = read.nextOffset;
+    }
+    return seen;
+  }
+}
+
+export function findingsOf({ corruptions }: ScrubStatus): string[] {
+  return corruptions.map(({ firstOffset, lastOffset, state }) => `${firstOffset}-${lastOffset} ${state}`);
+}

@@ -1,0 +1,31 @@
+import { createRequire } from 'node:module';
+import type { Piscina } from 'piscina';
+import { DiskError } from '../engine/base/disk.ts';
+import type { VerifySegment } from '../engine/log/scrub/verification.ts';
+import { threadModuleUrl } from './thread-module-url.ts';
+
+const require = createRequire(import.meta.url);
+
+/** The thread that verifies segments. It starts with the first one, and ends when it is idle. */
+export class ScrubThread {
+  private pool: Piscina | undefined;
+
+  readonly verify: VerifySegment = (request) => {
+    this.pool ??= new (require('piscina') as typeof import('piscina')).Piscina({
+      filename: threadModuleUrl('./jobs/verify-segment.ts', import.meta.url).href,
+      minThreads: 0,
+      maxThreads: 1,
+      // A repair must not wait for the throttled pass, nor a requested pass for the one that it cancels.
+      concurrentTasksPerWorker: 3,
+      idleTimeout: 30_000,
+      atomics: 'disabled',
+    });
+    return this.pool.run(request).catch((error: unknown) => {
+      throw new DiskError('EOTHER', 'verify', request.segment.directory, String(error));
+    });
+  };
+
+  async close(): Promise<void> {
+    await this.pool?.destroy();
+  }
+}

@@ -72,7 +72,7 @@ export const transportLimits = {
 
 /** Limits of TLS handshakes, for each thread that has a listener with TLS. */
 export const handshakeLimits = {
-  /** A client whose handshake takes longer is disconnected. */
+  /** A client has this long for its first bytes, and as long again once its handshake has begun. */
   ms: 10_000,
   /**
    * How many connections may be in a handshake. Beyond that the oldest is closed: a good client is done in a few
@@ -81,7 +81,7 @@ export const handshakeLimits = {
   atOnce: 4096,
   /** How many handshakes may have begun, each of which takes some 50 KB. Newcomers wait beyond that. */
   begunAtOnce: 1024,
-  /** After this time, a handshake gives way to a newcomer. Even a full queue then moves up within the time limit. */
+  /** After this time, a handshake gives way to a newcomer. That limits the wait behind clients that never finish. */
   staleMs: 2000,
   /**
    * How many steps of handshakes run in libuv's pool at a time, or, with Node's streams, begin in one turn. Each takes

@@ -40,13 +40,18 @@ export class Handshakes {
 
   add(handshake: Handshake): void {
     if (this.#open.size >= limits.atOnce) this.#giveUpOldest(this.#open.keys());
+    this.#startTimer(handshake);
+  }
+
+  #startTimer(handshake: Handshake): void {
     const late = (): void => this.#giveUp(handshake, `it took more than ${limits.ms / 1000} seconds`);
     this.#open.set(handshake, this.#clock.schedule(limits.ms, late));
   }
 
-  /** The client's first bytes have arrived. */
+  /** The client's first bytes have arrived. Its time starts again when it is served, or a long queue would fail everyone. */
   ready(handshake: Handshake): void {
     if (!this.#open.has(handshake)) return;
+    this.#open.get(handshake)!.cancel();
     this.#ready.add(handshake);
     this.#beginSome();
   }
@@ -91,6 +96,7 @@ export class Handshakes {
         if (!this.#makeRoom()) return;
         this.#ready.delete(handshake);
         this.#begun.set(handshake, this.#clock.monotonicMs());
+        this.#startTimer(handshake);
         handshake.begin();
       }
     });

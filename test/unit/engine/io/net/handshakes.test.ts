@@ -18,6 +18,7 @@ function outcomesOf(roundTripsMs: readonly number[]): string[] {
     };
     const begin = (): void => {
       outcomes[index] = 'begun';
+      clock.schedule(handshakeLimits.ms + 1, () => assert.notEqual(outcomes[index], 'begun'));
       assert.ok(++begunCount <= handshakeLimits.begunAtOnce);
       clock.schedule(roundTripMs, () => outcomes[index] === 'begun' && end('served'));
     };
@@ -25,7 +26,7 @@ function outcomesOf(roundTripsMs: readonly number[]): string[] {
     handshakes.add(handshake);
     handshakes.ready(handshake);
   }
-  for (let ms = 0; ms <= handshakeLimits.ms; ms++) clock.advance(1);
+  for (let ms = 0; ms <= 2 * handshakeLimits.ms; ms++) clock.advance(1);
   assert.equal(handshakes.size, 0);
   return outcomes;
 }
@@ -48,7 +49,8 @@ test('only a few steps run at a time, and handshakes that have begun go before n
   const step = (next: () => void): void =>
     handshakes.step((stepped) => {
       assert.ok(++running <= handshakeLimits.stepsAtOnce);
-      clock.schedule(5, () => {
+      // The whole queue takes much longer than the time limit of one client.
+      clock.schedule(50, () => {
         running -= 1;
         next();
         stepped();

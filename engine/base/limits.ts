@@ -280,7 +280,7 @@ export const batchLimits = {
   recordErrors: 1 << 16,
 } as const;
 
-/** After so many tries a seqlock reader gives up, and asks the writer by message. */
+/** The attempts of one `SharedTable.read`. */
 export const rowReadTries = 3;
 
 /** Checks at start that the limits chosen for this node fit together. */

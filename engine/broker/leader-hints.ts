@@ -29,7 +29,7 @@ export class LeaderHints {
   }
 
   leaderOf(row: PartitionRow, topicGeneration: number): KnownLeader {
-    const isCurrent = this.services.partitions.read(row, words) && words[partitionColumn.live] === 1;
+    const isCurrent = this.services.partitions.read(row, words)[partitionColumn.live] === 1;
     if (!isCurrent || words[partitionColumn.topicGeneration] !== topicGeneration) return unknown;
     const leader = { id: words[partitionColumn.leader]!, epoch: words[partitionColumn.leaderEpoch]! };
     this.addEndpoint(leader.id);

@@ -85,7 +85,7 @@ export class MetadataReader {
   private readTopic(row: TopicRow): MeasuredTopic | undefined {
     const { words } = this;
     const { topics, bytes } = this.metadata;
-    if (!topics.read(row, words) || (words[topicColumn.flags]! & topicFlag.live) === 0) return undefined;
+    if ((topics.read(row, words)[topicColumn.flags]! & topicFlag.live) === 0) return undefined;
     const nameRef = words[topicColumn.name]!;
     const configRef = words[topicColumn.config]!;
     if (!bytes.has(nameRef) || !bytes.has(configRef)) return undefined;
@@ -113,7 +113,7 @@ export class MetadataReader {
   private readPartition(row: PartitionRow): boolean {
     const { words, facts } = this;
     const { partitions, bytes } = this.metadata;
-    if (!partitions.read(row, words) || words[partitionColumn.live] !== 1) return false;
+    if (partitions.read(row, words)[partitionColumn.live] !== 1) return false;
     const replicas = words[partitionColumn.replicas]!;
     const isr = words[partitionColumn.isr]!;
     const adding = words[partitionColumn.addingReplicas]!;

@@ -114,6 +114,15 @@ export class SharedTable {
     return false;
   }
 
+  /**
+   * The same, but it waits for a writer that is at work, so it cannot fail. Only the coordinator thread locks rows, and
+   * the process ends if that thread dies.
+   */
+  readWhole(row: number, into: Int32Array): Int32Array {
+    while (!this.read(row, into));
+    return into;
+  }
+
   /** Changes with every write of the row. Odd: the writer is at work. */
   sequenceOf(row: number): number {
     return Atomics.load(this.wordsOf(row), this.baseOf(row) + rowWord.sequence);

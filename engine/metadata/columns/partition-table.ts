@@ -71,21 +71,14 @@ export class PartitionTable {
     return this.table.readInt32(row, partitionColumn.leaderRecoveryState);
   }
 
-  /**
-   * Copies the row's words (see layout.ts) as they were at one moment; lists are refs for `listAt`. False: ask the
-   * coordinator by message.
-   */
-  read(row: PartitionRow, into: Int32Array): boolean {
-    return this.table.read(row, into);
+  /** Copies the row's words (see layout.ts) as they were at one moment; lists are refs for `listAt`. */
+  read(row: PartitionRow, into: Int32Array): Int32Array {
+    return this.table.readWhole(row, into);
   }
 
-  /**
-   * The same, until the next call. A writer that is at work is waited for: it takes less than a microsecond, unless its
-   * thread does not run.
-   */
+  /** The same, until the next call. */
   wordsOf(row: PartitionRow): Int32Array {
-    while (!this.table.read(row, this.moment));
-    return this.moment;
+    return this.read(row, this.moment);
   }
 
   leaderAndIsrOf(row: PartitionRow): PartitionLeaderAndIsr {

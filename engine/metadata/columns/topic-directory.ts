@@ -136,9 +136,9 @@ export class TopicDirectory {
     return first >= 0 ? first + partition : this.rowInRuns(~first, partition);
   }
 
-  /** Copies the row's words (see layout.ts) as they were at one moment. False: ask the coordinator by message. */
-  read(row: TopicRow, into: Int32Array): boolean {
-    return this.table.read(row, into);
+  /** Copies the row's words (see layout.ts) as they were at one moment. */
+  read(row: TopicRow, into: Int32Array): Int32Array {
+    return this.table.readWhole(row, into);
   }
 
   /** Rows at or beyond are not in use. */

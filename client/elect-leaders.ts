@@ -1,13 +1,16 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
+import { errorCode } from '../engine/protocol/errors.ts';
 import { byTopic } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
-import { refuseError } from './errors.ts';
+import { KafkaError, refuseError } from './errors.ts';
 
 export const electionTypes = { PREFERRED: 0, UNCLEAN: 1 } as const;
 export type ElectionType = keyof typeof electionTypes;
 /** How long the controller may take. */
 const waitMs = 30_000;
+/** A controller rejects a request that would elect more leaders than this. */
+const electionsPerRequest = 10_000;
 
 interface ElectionOutcome extends TopicPartition {
   readonly code: number;
@@ -20,6 +23,44 @@ export async function electLeaders(
   type: ElectionType,
   partitions: readonly TopicPartition[] | null,
 ): Promise<ElectionOutcome[]> {
+  const outcomes = await (partitions === null ? electAll(client, type) : electInBatches(client, type, partitions));
+  return outcomes.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}
+
+async function electAll(client: Client, type: ElectionType): Promise<ElectionOutcome[]> {
+  try {
+    return await elect(client, type, null);
+  } catch (error) {
+    if (!(error instanceof KafkaError) || error.code !== errorCode.POLICY_VIOLATION) throw error;
+  }
+  const { topics } = await client.call(apiKey.Metadata, { topics: null });
+  const due = topics.flatMap(({ name, partitions }) =>
+    partitions
+      .filter(({ leaderId, replicaNodes }) => (type === 'UNCLEAN' ? leaderId < 0 : leaderId !== replicaNodes[0]))
+      .map(({ partitionIndex }) => ({ topic: name ?? '', partition: partitionIndex })),
+  );
+  const elected = (await electInBatches(client, type, due)).filter(({ code }) => code === errorCode.NONE);
+  // The last request covers the topics that ACLs hide, and reports every partition that is left.
+  return elected.concat(await elect(client, type, null));
+}
+
+async function electInBatches(
+  client: Client,
+  type: ElectionType,
+  partitions: readonly TopicPartition[],
+): Promise<ElectionOutcome[]> {
+  const batches: ElectionOutcome[][] = [];
+  for (let from = 0; from < partitions.length; from += electionsPerRequest) {
+    batches.push(await elect(client, type, partitions.slice(from, from + electionsPerRequest)));
+  }
+  return batches.flat();
+}
+
+async function elect(
+  client: Client,
+  type: ElectionType,
+  partitions: readonly TopicPartition[] | null,
+): Promise<ElectionOutcome[]> {
   const topicPartitions =
     partitions === null
       ? null
@@ -27,10 +68,9 @@ export async function electLeaders(
   const request = { electionType: electionTypes[type], topicPartitions, timeoutMs: waitMs };
   const response = await client.call(apiKey.ElectLeaders, request, { controller: true });
   refuseError(response.errorCode, 'ElectLeaders');
-  const outcomes = response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+  return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map((each) => {
       return { topic, partition: each.partitionId, code: each.errorCode, text: each.errorMessage };
     }),
   );
-  return outcomes.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
 }

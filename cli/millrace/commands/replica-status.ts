@@ -2,13 +2,45 @@ import type { Client } from '../../../client/client.ts';
 import { listingGaps } from '../../../client/listing.ts';
 import { registeredBrokers } from '../../../client/registered-brokers.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { MetadataResponse } from '../../../engine/protocol/generated/metadata-response.js';
 import type { Obstacle } from '../doctor/advice.ts';
 
 const namedCount = 5;
 
-/** Replicas that are offline although their broker runs: their logs are damaged, or their log directory has failed. */
+function someOf(names: readonly string[]): string {
+  const more = names.length > namedCount ? ` and ${names.length - namedCount} more` : '';
+  return `${names.slice(0, namedCount).join(', ')}${more}`;
+}
+
 export async function offlineReplicas(client: Client): Promise<Obstacle[]> {
-  const { brokers, topics } = await client.call(apiKey.Metadata, { topics: null });
+  const metadata = await client.call(apiKey.Metadata, { topics: null });
+  return [...offlineOnRunningBrokers(metadata), ...leaderlessWithSurvivors(metadata)];
+}
+
+/** Partitions without a leader that an unclean election would bring back. */
+function leaderlessWithSurvivors({ brokers, topics }: MetadataResponse): Obstacle[] {
+  const running = new Set(brokers.map(({ nodeId }) => nodeId));
+  const names = topics.flatMap(({ name, partitions }) =>
+    partitions
+      .filter(
+        (each) =>
+          each.leaderId < 0 && each.replicaNodes.some((id) => running.has(id) && !each.offlineReplicas.includes(id)),
+      )
+      .map(({ partitionIndex }) => `${name}-${partitionIndex}`),
+  );
+  if (names.length === 0) return [];
+  const { host, port } = brokers[0];
+  const server = `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return [
+    {
+      what: `There is no leader for ${someOf(names)}, because only replicas outside the ISR are online.`,
+      advice: `Start the broker that was last in sync. If its data is gone, run \`kafka-leader-election.sh --bootstrap-server ${server} --election-type unclean --all-topic-partitions\`, which loses the records that the new leaders lack.`,
+    },
+  ];
+}
+
+/** Their logs are damaged, or their log directory has failed. */
+function offlineOnRunningBrokers({ brokers, topics }: MetadataResponse): Obstacle[] {
   const byBroker = new Map(brokers.map(({ nodeId }): [number, string[]] => [nodeId, []]));
   for (const { name, partitions } of topics) {
     for (const { partitionIndex, offlineReplicas: ids } of partitions) {
@@ -17,10 +49,9 @@ export async function offlineReplicas(client: Client): Promise<Obstacle[]> {
   }
   return [...byBroker].flatMap(([id, names]) => {
     if (names.length === 0) return [];
-    const more = names.length > namedCount ? ` and ${names.length - namedCount} more` : '';
-    const what = `Broker ${id} runs, but its replicas of ${names.slice(0, namedCount).join(', ')}${more} are offline.`;
+    const what = `Broker ${id} runs, but its replicas of ${someOf(names)} are offline.`;
     const advice =
-      "The broker's log names the cause. A replica that has lost records is refilled when another broker leads; if none can, restore its files or restart the broker to accept the loss.";
+      "The broker's log names the cause. A replica that has lost records is refilled when another broker leads; if no other replica has survived, restore its files or restart the broker to accept the loss.";
     return [{ what, advice }];
   });
 }
@@ -31,7 +62,7 @@ export async function downBrokers(client: Client): Promise<Obstacle[]> {
     .filter(({ isFenced }) => isFenced)
     .map(({ brokerId: id }) => ({
       what: `Broker ${id} is down.`,
-      advice: `Start it, or remove it with \`millrace node drain ${id} --remove\`.`,
+      advice: `Start it, or remove it with \`millrace node drain ${id} --remove\`. If it is running, check its log for a hung disk.`,
     }));
 }
 

@@ -6,7 +6,7 @@
  * connection is closed.
  *
  * Another tells whether a part of a file is in the page cache, so that reading it does not wait for a disk
- * (engine/io/disk/real-disk.ts).
+ * (engine/io/disk/real-file.ts).
  *
  * Two tell whether the machine at the other end of a connection still responds (engine/io/net/host-line.ts).
  */
@@ -19,7 +19,9 @@
 #include <pthread.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -60,7 +62,7 @@ static void close_offers(void *env) {
   pthread_mutex_unlock(&offers_lock);
 }
 
-#define MOST_ARGUMENTS 3
+#define MOST_ARGUMENTS 4
 
 /* Reads the integers that JavaScript passed. False: there are not `wanted` integers, and `usage` was thrown. */
 static int read_numbers(napi_env env, napi_callback_info info, size_t wanted, int64_t *numbers, const char *usage) {
@@ -124,24 +126,51 @@ static napi_value call_close(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* isCached(fd, positionBytes, lengthBytes): false also if the kernel does not tell; true for a length of 0 */
+/* Asks cachestat, which is cheap, but also counts pages that are still being read. */
+static int has_pages(int fd, uint64_t first, uint64_t end, uint64_t page_bytes) {
+  struct cached_range range = {first * page_bytes, (end - first) * page_bytes};
+  struct cached_pages pages = {0};
+  return syscall(SYS_cachestat, fd, &range, &pages, 0) == 0 && pages.cached >= end - first;
+}
+
+/* Asks mincore, which counts only pages that can be read at once. It also works on older kernels and on overlayfs. */
+static int are_resident(int fd, uint64_t first, uint64_t end, uint64_t page_bytes) {
+  unsigned char pages[1024];
+  for (; first < end; first += sizeof pages) {
+    size_t count = end - first < sizeof pages ? end - first : sizeof pages;
+    void *mapped = mmap(NULL, count * page_bytes, PROT_READ, MAP_SHARED, fd, (off_t)(first * page_bytes));
+    if (mapped == MAP_FAILED) return 0;
+    int are_all = mincore(mapped, count * page_bytes, pages) == 0;
+    munmap(mapped, count * page_bytes);
+    for (size_t index = 0; are_all && index < count; index++) are_all = pages[index] & 1;
+    if (!are_all) return 0;
+  }
+  return 1;
+}
+
+static int is_cached(int fd, uint64_t position, uint64_t length, uint64_t ahead) {
+  uint64_t page_bytes = (uint64_t)sysconf(_SC_PAGESIZE);
+  uint64_t first = position / page_bytes, end = (position + length + page_bytes - 1) / page_bytes;
+  if (ahead == 0) return has_pages(fd, first, end, page_bytes) || are_resident(fd, first, end, page_bytes);
+  struct stat file;
+  if (!are_resident(fd, first, end, page_bytes) || fstat(fd, &file) != 0) return 0;
+  if ((uint64_t)file.st_size <= position + length) return 1;
+  uint64_t rest = (uint64_t)file.st_size - position - length;
+  return is_cached(fd, position + length, rest < ahead ? rest : ahead, 0);
+}
+
+/* isCached(fd, positionBytes, lengthBytes, aheadBytes): false also if the kernel does not tell */
 static napi_value call_is_cached(napi_env env, napi_callback_info info) {
-  static const char usage[] = "isCached takes a descriptor, a position and a length";
+  static const char usage[] = "isCached takes a descriptor, a position and two lengths";
   napi_value value;
-  int64_t given[3];
-  if (!read_numbers(env, info, 3, given, usage)) return NULL;
-  int64_t position = given[1], length = given[2];
-  if (position < 0 || length < 0) {
+  int64_t given[4];
+  if (!read_numbers(env, info, 4, given, usage)) return NULL;
+  if (given[1] < 0 || given[2] < 0 || given[3] < 0) {
     napi_throw_range_error(env, NULL, usage);
     return NULL;
   }
-  if (length == 0) return napi_get_boolean(env, 1, &value) == napi_ok ? value : NULL;
-  struct cached_range range = {(uint64_t)position, (uint64_t)length};
-  struct cached_pages pages = {0};
-  uint64_t page_bytes = (uint64_t)sysconf(_SC_PAGESIZE);
-  uint64_t wanted = (range.position + range.length - 1) / page_bytes - range.position / page_bytes + 1;
-  int is_cached = syscall(SYS_cachestat, (int)given[0], &range, &pages, 0) == 0 && pages.cached >= wanted;
-  return napi_get_boolean(env, is_cached, &value) == napi_ok ? value : NULL;
+  int found = given[2] == 0 || is_cached((int)given[0], (uint64_t)given[1], (uint64_t)given[2], (uint64_t)given[3]);
+  return napi_get_boolean(env, found, &value) == napi_ok ? value : NULL;
 }
 
 static int set_option(int fd, int level, int name, int value) {

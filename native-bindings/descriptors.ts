@@ -5,7 +5,7 @@ interface NativeDescriptors {
   take(offer: number): number;
   duplicate(fd: number): number;
   close(fd: number): void;
-  isCached(fd: number, positionBytes: number, lengthBytes: number): boolean;
+  isCached(fd: number, positionBytes: number, lengthBytes: number, aheadBytes: number): boolean;
   keepProbing(fd: number): boolean;
   msSinceAcknowledgement(fd: number): number;
 }
@@ -43,12 +43,14 @@ export function closeDuplicate(fd: number): void {
   native?.close(fd);
 }
 
+export const canQueryPageCache = native !== null;
+
 /**
- * Whether a part of a file is completely in the page cache. False if that is not known: without native code, or on a
- * Linux before 6.5.
+ * Whether a part of a file is completely in the page cache, and so are the next `aheadBytes` as far as the file has
+ * them. False without native code.
  */
-export function isCached(fd: number, positionBytes: number, lengthBytes: number): boolean {
-  return native?.isCached(fd, positionBytes, lengthBytes) ?? false;
+export function isCached(fd: number, positionBytes: number, lengthBytes: number, aheadBytes = 0): boolean {
+  return native?.isCached(fd, positionBytes, lengthBytes, aheadBytes) ?? false;
 }
 
 /** JavaScript cannot see what the kernel of a peer acknowledges. */

@@ -12,6 +12,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <time.h>
@@ -30,6 +31,8 @@ struct writer {
   double *table;
   uint32_t count;
   size_t piece_bytes;
+  /* How long the last batch was off the CPU, or 0 if it never slept: waiting for a CPU is no stall of the disk. */
+  double blocked_ms;
   struct iovec *buffers;
   uint32_t room;
   napi_async_work work;
@@ -68,6 +71,17 @@ static double write_all(int fd, off_t position, const struct iovec *buffers, uin
   return (double)written;
 }
 
+struct sample { double off_cpu_ms; long sleeps; };
+
+static struct sample take_sample(void) {
+  struct timespec now;
+  struct rusage used = {0};
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  getrusage(RUSAGE_THREAD, &used);
+  double cpu_ms = (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1e3 + (used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e3;
+  return (struct sample){now.tv_sec * 1e3 + now.tv_nsec / 1e6 - cpu_ms, used.ru_nvcsw};
+}
+
 static void *serve(void *argument) {
   struct writer *writer = argument;
   for (;;) {
@@ -77,6 +91,7 @@ static void *serve(void *argument) {
       sleep_while(writer, state, NULL);
       continue;
     }
+    struct sample before = take_sample();
     uint32_t from = 0;
     for (uint32_t row = 0; row < writer->count; row++) {
       double *columns = writer->table + row * COLUMNS;
@@ -85,6 +100,8 @@ static void *serve(void *argument) {
                                   writer->piece_bytes);
       from = end;
     }
+    struct sample after = take_sample();
+    writer->blocked_ms = after.sleeps == before.sleeps ? 0 : after.off_cpu_ms - before.off_cpu_ms;
     change(writer, DONE);
   }
 }
@@ -254,9 +271,21 @@ static napi_value call_finish(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
+/* blockedMs(writer): how long its last batch waited for the disk */
+static napi_value call_blocked_ms(napi_env env, napi_callback_info info) {
+  napi_value given;
+  size_t count = 1;
+  struct writer *writer;
+  if (napi_get_cb_info(env, info, &count, &given, NULL, NULL) != napi_ok || count < 1 ||
+      napi_get_value_external(env, given, (void **)&writer) != napi_ok)
+    return refuse(env, "blockedMs takes a writer");
+  return number(env, (int64_t)writer->blocked_ms);
+}
+
 NAPI_MODULE_INIT() {
   const Export functions[] = {
       {"writeNow", call_write_now}, {"open", call_open}, {"write", call_write}, {"finish", call_finish},
+      {"blockedMs", call_blocked_ms},
   };
   return export_functions(env, exports, functions, sizeof functions / sizeof *functions) ? exports : NULL;
 }

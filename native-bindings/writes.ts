@@ -13,6 +13,7 @@ interface NativeWrites {
     longestMs: number,
   ): boolean;
   finish(writer: object, done: () => void): void;
+  blockedMs(writer: object): number;
 }
 
 /**
@@ -29,6 +30,8 @@ export interface BriefWriter {
    */
   write(table: Float64Array, count: number, buffers: readonly Uint8Array[], longestMs: number): boolean;
   finish(done: () => void): void;
+  /** How long the last batch waited for the disk. It is 0 if the batch only waited for a CPU. */
+  blockedMs(): number;
 }
 
 const native = loadPrebuilt<NativeWrites>('writes');
@@ -47,5 +50,6 @@ export function openBriefWriter(pieceBytes: number): BriefWriter | null {
   return {
     write: (table, count, buffers, longestMs) => native.write(writer, table, count, buffers, pieceBytes, longestMs),
     finish: (done) => native.finish(writer, done),
+    blockedMs: () => native.blockedMs(writer),
   };
 }

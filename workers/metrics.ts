@@ -213,7 +213,7 @@ function sourceOf(
       const word = new DirectoryState(new Int32Array(state));
       const count = new Int32Array(logs);
       const space = () => (word.isOnline() ? spaces[index]!.space : undefined);
-      return { path, isOnline: () => word.isOnline(), logs: () => Atomics.load(count, 0), space };
+      return { path, isOnline: () => word.isOnline(), logs: () => Atomics.load(count, 0), space, health: word.health };
     }),
   };
 }

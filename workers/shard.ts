@@ -6,6 +6,7 @@ import type { Disk } from '../engine/base/disk.ts';
 import { limits } from '../engine/base/limits.ts';
 import { LogLevels } from '../engine/base/log-levels.ts';
 import { loggerOf } from '../engine/base/logger.ts';
+import { OperationWatch } from '../engine/base/operation-watch.ts';
 import type { Listener } from '../engine/base/transport.ts';
 import type { LeavingConnection } from '../engine/connections/moved-connection.ts';
 import { sharedMs, systemClock } from '../engine/io/clock.ts';
@@ -14,6 +15,7 @@ import { digests } from '../engine/io/digests.ts';
 import { DescriptorCache } from '../engine/io/disk/descriptor-cache.ts';
 import { DirectoryState } from '../engine/io/disk/directory-state.ts';
 import { RealDisk } from '../engine/io/disk/real-disk.ts';
+import { SpeedPolicy } from '../engine/io/disk/speed-policy.ts';
 import { volumeSpace } from '../engine/io/disk/volume-space.ts';
 import { jsonLogs } from '../engine/io/json-log.ts';
 import { tokenChecker } from '../engine/io/jwt.ts';
@@ -32,7 +34,7 @@ import { turnTimer } from '../engine/io/turn-timer.ts';
 import { decodeTopicConfig } from '../engine/metadata/topic-config-bytes.ts';
 import { Shard } from '../engine/shard/shard.ts';
 import type { LoopTimes, ShardEnvironment, WakeUps } from '../engine/shard/shard-start.ts';
-import type { ShardCommand, ShardReport, ShardTask } from '../engine/shard/shard-task.ts';
+import type { ShardCommand, ShardDirectory, ShardReport, ShardTask } from '../engine/shard/shard-task.ts';
 import { ClientLog } from '../engine/threads/client-log.ts';
 import { checksum } from '../native-bindings/checksum.ts';
 import { compression } from '../native-bindings/compression.ts';
@@ -138,16 +140,21 @@ class ShardThread {
     collectWhenIdle();
   }
 
-  private createEnvironment(tier: ShardEnvironment['tier']): ShardEnvironment {
-    const { task, logger, clientLog, descriptors } = this;
-    const clock = systemClock;
+  private openDisk({ path, state: memory }: ShardDirectory): RealDisk {
+    const { task, logger, descriptors } = this;
+    const state = new DirectoryState(new Int32Array(memory));
+    const watch = new OperationWatch(state.health?.cellsOf(task.start.memory.mesh.self));
     const isOneOfMany = task.directories.length > 1;
-    const disks: RealDisk[] = [];
-    const directories = task.directories.map(({ path, isClean, state, logs }) => {
-      const directoryState = new DirectoryState(new Int32Array(state));
-      const disk = new RealDisk({ root: path, clock, logger, state: directoryState, descriptors, isOneOfMany });
-      disks.push(disk);
-      return { disk: this.overrides.disk?.(disk) ?? disk, isClean, logs: new Int32Array(logs) };
+    const policy = new SpeedPolicy();
+    return new RealDisk({ root: path, clock: systemClock, logger, descriptors, isOneOfMany, state, policy, watch });
+  }
+
+  private createEnvironment(tier: ShardEnvironment['tier']): ShardEnvironment {
+    const { task, logger, clientLog } = this;
+    const clock = systemClock;
+    const disks = task.directories.map((directory) => this.openDisk(directory));
+    const directories = task.directories.map(({ isClean, logs }, index) => {
+      return { disk: this.overrides.disk?.(disks[index]) ?? disks[index], isClean, logs: new Int32Array(logs) };
     });
     const appended = (): void => {
       for (const disk of disks) disk.flushWrites();
@@ -186,7 +193,7 @@ class ShardThread {
         return (this.overrides.connect ?? connect)({ host, port, events, connected, tls });
       },
       directories,
-      ...(isOneOfMany ? { appended } : {}),
+      appended,
       ...(canDuplicateDescriptors
         ? { giveConnection: (leaving: LeavingConnection) => this.report({ kind: 'handOver', ...leaving }) }
         : {}),

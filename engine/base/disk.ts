@@ -1,3 +1,4 @@
+import type { DirectoryHealth } from './directory-health.ts';
 import type { FileRange } from './transport.ts';
 
 /**
@@ -10,6 +11,8 @@ import type { FileRange } from './transport.ts';
 export interface Disk {
   /** Names the directory in messages: its absolute path. */
   readonly root: string;
+  /** Absent if the directory is not monitored. */
+  readonly health?: DirectoryHealth | undefined;
   /**
    * False after an operation failed in a way that makes the directory's content doubtful. It never becomes true again.
    */
@@ -25,14 +28,14 @@ export interface Disk {
    */
   write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void;
   /**
-   * Reads into `into` and passes on the number of bytes, fewer only at the end of the file. `recent`: they were written
-   * a moment ago, and are certainly in memory.
+   * Reads into `into` and passes on the number of bytes, fewer only at the end of the file. `recent`: they are near the
+   * end of a log that this process writes, so they are probably in memory.
    */
   read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void;
   /**
    * Pins bytes that are in memory (`recent` as above), so that sendfile can send them. Null if they must be read
-   * instead, because they are not in memory, the file is not open, too many files are pinned, or the directory is too
-   * slow. Absent if the disk does not support sendfile.
+   * instead, because they are not in memory, the file is not open, or too many files are pinned.
+   * Absent if the disk does not support sendfile.
    */
   pin?(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): FileRegion | null;
   /** fdatasync. A failure takes the directory offline: it is never retried. */

@@ -10,7 +10,9 @@ export const diskLimits = {
    * removals leave one slot free. A slot is free again only in the thread's next turn, which is milliseconds away under
    * full load: with fewer slots, producers fill segments faster than these are flushed and deleted.
    */
-  operationsInFlight: 8,
+  operationsInFlight: 10,
+  /** This fraction of the slots is only for writes, so that appends never queue behind cold reads or syncs. */
+  writeSlots: 1 / 5,
   /**
    * How many operations of one Disk may wait for a slot. This is above any reasonable backlog; one more fails with
    * EOTHER.
@@ -31,24 +33,24 @@ export const diskLimits = {
   pinnedDescriptors: 1 / 4,
   /** How many old bytes that are still in memory a thread reads without a pause: some milliseconds. */
   readInOneGoBytes: 8 * mib,
-  /**
-   * If a thread uses several directories, it waits no longer than this for a write: one or two time slices of a busy
-   * CPU.
-   */
+  /** When reads ask the kernel whether their bytes are cached: see RealFile. */
+  cache: { freshMs: 1000, coldMs: 30_000, readAheadBytes: 32 * mib },
+  /** A shard waits no longer than this for its writer thread: one or two time slices of a busy CPU. */
   briefMs: 5,
   /** Copies of small writes: see RecentWrites. Later readers use the file, so that damage to it is noticed. */
   recentWrites: { ringBytes: mib / 2, maxWriteBytes: 8192, keptMs: 250 },
   /** When a directory is used synchronously: see SpeedPolicy. */
   speed: {
-    promoteAfterOperations: 64,
-    slowMs: 20,
+    slowMs: 10,
     /** 250 MB/s: how fast a busy machine copies into the page cache. */
     bytesPerMs: 250_000,
     stallMs: 100,
-    slowOperations: 3,
     slowWindowMs: 10_000,
     firstQuietMs: 5_000,
     maxQuietMs: 300_000,
+    /** 32 MB/s. */
+    bulkBytes: 8 * mib,
+    bulkWindowMs: 250,
   },
 } as const;
 

@@ -178,6 +178,8 @@ export interface LogDirectoryView {
   /** The size of the volume; -1 if it could not be read. */
   readonly totalBytes: number;
   readonly usableBytes: number;
+  /** Absent unless the directory is full or hung. */
+  readonly health?: { readonly condition: number; readonly reserveBytes: number };
 }
 
 /** A topic that the broker creates for itself. */

@@ -1,6 +1,8 @@
 import type { NodeId, Offset } from '../base/brands.ts';
+import { isUnwritable } from '../base/directory-health.ts';
 import type { WrittenView } from '../metadata/image/image-view.ts';
 import type { BrokerState } from '../metadata/image/states.ts';
+import type { ImpairedLogDir } from '../protocol/generated/broker-heartbeat-request.js';
 import type { SilentHost } from '../protocol/silent-hosts.ts';
 import { isActive } from './placement.ts';
 
@@ -17,6 +19,8 @@ export interface BrokerContact {
   readonly is: 'here' | 'leaving' | 'gone';
   /** The brokers whose hosts this broker cannot reach; absent if there are none. */
   readonly silentHosts?: readonly SilentHost[];
+  /** Absent if all log directories are healthy. */
+  readonly impairedLogDirs?: readonly ImpairedLogDir[];
 }
 
 /** What decisions ask about brokers' sessions. */
@@ -31,6 +35,8 @@ export interface SessionView {
   shutdownOffset(id: NodeId): Offset;
   /** Registrations do not tell the software of a broker, so this is known only from its heartbeats. */
   runsApacheKafka(id: NodeId): boolean;
+  /** What the broker's last heartbeat has reported. */
+  impairedLogDirs(id: NodeId): readonly ImpairedLogDir[];
 }
 
 interface Session {
@@ -42,7 +48,10 @@ interface Session {
   shutdownOffset: Offset;
   /** The connection of the broker's last message; null if it had none. */
   connection: object | null;
+  impairedLogDirs?: readonly ImpairedLogDir[] | undefined;
 }
+
+const none: readonly ImpairedLogDir[] = [];
 
 /**
  * When brokers were last heard from, and what they said. This is not part of the image: a new active controller assumes
@@ -66,7 +75,7 @@ export class BrokerSessions implements SessionView {
 
   /** `endOffset`: that of the last record written for the heartbeat or before it. */
   heard(
-    { brokerId, epoch, metadataOffset, is }: BrokerContact,
+    { brokerId, epoch, metadataOffset, is, impairedLogDirs }: BrokerContact,
     endOffset: Offset,
     nowMs: number,
     connection: object | null = null,
@@ -83,6 +92,7 @@ export class BrokerSessions implements SessionView {
     session.lastContactMs = nowMs;
     session.endMs = nowMs + this.#timeoutMs;
     session.connection = connection;
+    session.impairedLogDirs = impairedLogDirs;
     session.metadataOffset = metadataOffset;
     if (is === 'here') session.shutdownOffset = -1;
     else if (session.shutdownOffset === -1) session.shutdownOffset = endOffset;
@@ -95,6 +105,16 @@ export class BrokerSessions implements SessionView {
 
   runsApacheKafka(id: NodeId): boolean {
     return this.#ofApacheKafka.has(id);
+  }
+
+  impairedLogDirs(id: NodeId): readonly ImpairedLogDir[] {
+    return this.#sessions.get(id)?.impairedLogDirs ?? none;
+  }
+
+  get hasUnwritableLogDirs(): boolean {
+    return this.#sessions
+      .keys()
+      .some((id) => this.impairedLogDirs(id).some(({ condition }) => isUnwritable(condition)));
   }
 
   end(id: NodeId): void {

@@ -2,6 +2,7 @@ import { assert } from '../base/assert.ts';
 import type { LeaderEpoch, NodeId, Offset, TimestampMs } from '../base/brands.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Digests } from '../base/digests.ts';
+import { directoryCondition } from '../base/directory-health.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { MetadataImage } from '../metadata/image/metadata-image.ts';
@@ -10,6 +11,7 @@ import { recordKey } from '../metadata/metadata-record.ts';
 import { apiKey } from '../protocol/api-table.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { metadataVersionFeature } from '../protocol/features.ts';
+import type { ImpairedLogDir } from '../protocol/generated/broker-heartbeat-request.js';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { anonymous } from '../security/principal.ts';
 import { abortRecords, bootstrapRecords } from './activation.ts';
@@ -22,6 +24,7 @@ import type { ControllerObserver } from './controller-observer.ts';
 import { ControllerRequests, type RequestContext, type RespondWithBody } from './controller-requests.ts';
 import type { ControllerSettings, Decision, DecisionContext } from './decision.ts';
 import { expiredTokens, type TokenSettings } from './delegation-tokens.ts';
+import { hasStallingDisk } from './impaired-replicas.ts';
 import { LeaderMaintenance } from './leader-maintenance.ts';
 import { controllerLimits } from './limits.ts';
 import { type BrokerProbes, LostBrokers } from './lost-brokers.ts';
@@ -73,6 +76,8 @@ export class Controller {
   readonly #tasks: readonly PeriodicTask[];
   /** Elects leaders that an earlier controller, or a decision without room for more, left to be elected. */
   readonly #elections: PeriodicTask;
+  readonly #demotions: PeriodicTask;
+  readonly #rebalance: PeriodicTask;
   readonly #requests: ControllerRequests;
   /** -1 while this node does not lead. */
   #epoch: LeaderEpoch = -1;
@@ -116,9 +121,15 @@ export class Controller {
     const maintenance = (intervalMs: number, leaders: LeaderMaintenance): PeriodicTask =>
       new PeriodicTask(intervalMs, (goesOn) => this.#appendChanges((changer) => leaders.run(changer, goesOn)));
     this.#elections = maintenance(Number.POSITIVE_INFINITY, new LeaderMaintenance('leaderless'));
+    this.#rebalance = maintenance(balanceIntervalMs, new LeaderMaintenance('preferred'));
+    const demotions = new LeaderMaintenance('demotion');
+    this.#demotions = new PeriodicTask(Number.POSITIVE_INFINITY, (goesOn) =>
+      this.#appendChanges((changer) => demotions.run(changer, goesOn)),
+    );
     this.#tasks = [
       this.#elections,
-      maintenance(balanceIntervalMs, new LeaderMaintenance('preferred')),
+      this.#demotions,
+      this.#rebalance,
       maintenance(uncleanElectionIntervalMs, new LeaderMaintenance('unclean')),
       new PeriodicTask(options.tokens?.checkIntervalMs ?? Number.POSITIVE_INFINITY, () => this.#expireTokens()),
     ];
@@ -263,11 +274,7 @@ export class Controller {
       this.#appendDecision(decision, from.connection);
       if (decision.contact !== undefined) this.#sessions.noteSoftware(decision.contact.brokerId, from.softwareName);
       if (decision.duplicateOf !== undefined) this.#lost.claimed(decision.duplicateOf);
-      if (decision.needsElections === true) {
-        this.#elections.startNow(this.#options.clock.monotonicMs());
-        this.#tick?.cancel();
-        this.#scheduleTick();
-      }
+      if (decision.needsElections === true) this.#runNow(this.#elections);
       const throttleTimeMs = mutations?.waitMs ?? 0;
       response = throttleTimeMs === 0 ? decision.response : { ...decision.response, throttleTimeMs };
     } catch (error) {
@@ -328,8 +335,31 @@ export class Controller {
     for (let i = 0; i < records.length; i += step) this.#append(records.slice(i, i + step), i > 0);
     const { log, clock } = this.#options;
     if (contact === undefined) return;
+    const before = this.#sessions.impairedLogDirs(contact.brokerId);
     this.#sessions.heard(contact, log.endOffset() - 1, clock.monotonicMs(), connection);
     this.#lost.heard(contact);
+    if (contact.is === 'here') this.#directoriesReported(before, contact.impairedLogDirs ?? []);
+  }
+
+  #directoriesReported(before: readonly ImpairedLogDir[], now: readonly ImpairedLogDir[]): void {
+    const { clock, settings } = this.#options;
+    const conditionOf = (id: string) => now.find((each) => each.id === id)?.condition;
+    if (this.#sessions.hasUnwritableLogDirs) {
+      const isSame = before.length === now.length && before.every(({ id, condition }) => conditionOf(id) === condition);
+      // A change of an ISR or of min.insync.replicas may allow a demotion too.
+      if (isSame) this.#demotions.startBy(clock.monotonicMs() + controllerLimits.demotionIntervalMs);
+      else this.#runNow(this.#demotions);
+    }
+    const hasRecovered = before.some(
+      ({ id, condition }) => condition === directoryCondition.recovering && conditionOf(id) === undefined,
+    );
+    if (hasRecovered && Number.isFinite(settings.balanceIntervalMs)) this.#runNow(this.#rebalance);
+  }
+
+  #runNow(task: PeriodicTask): void {
+    task.startNow(this.#options.clock.monotonicMs());
+    this.#tick?.cancel();
+    this.#scheduleTick();
   }
 
   #expireTokens(): boolean {
@@ -362,12 +392,16 @@ export class Controller {
     const dueMs = log.isBacklogged ? Number.POSITIVE_INFINITY : Math.min(...this.#tasks.map((task) => task.dueMs));
     const due = Math.max(0, dueMs - nowMs);
     const delayMs = Math.min(sessionTimeoutMs / 4, idle, expiry, due);
+    const [committedOffset, endOffset] = [log.highWatermark(), log.endOffset()];
     this.#tick = clock.schedule(delayMs, () => {
       this.#tick = null;
       if (!this.isActive) return;
       const tickMs = clock.monotonicMs();
-      // The thread was held up, by the last tick or by something else, so messages from brokers are still unread.
-      this.#sessions.extend(Math.max(0, tickMs - startMs - delayMs));
+      const hasCommittedNothing = committedOffset < endOffset && log.highWatermark() === committedOffset;
+      // Voters lose a leader whose log is stuck on its disk, so the silence of their brokers proves nothing.
+      const isLogStuck = hasCommittedNothing && hasStallingDisk(this.#sessions, this.#options.settings.nodeId);
+      // If the thread was held up, by the last tick or by something else, messages from brokers are still unread.
+      this.#sessions.extend(Math.max(0, tickMs - startMs - (isLogStuck ? 0 : delayMs)));
       this.#onTick(tickMs);
       if (this.isActive) this.#scheduleTick(tickMs);
     });

@@ -1,5 +1,7 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
+import { directoryCondition } from '../base/directory-health.ts';
 import { noLeader, type PartitionState } from '../metadata/image/partition-state.ts';
+import { demotion, replicaCondition } from './impaired-replicas.ts';
 import { allowsUncleanElection, electionOf, type PartitionChanger } from './partition-changer.ts';
 
 /** The maximum number of elections in one run; the others follow in the next run, which is due at once. */
@@ -9,9 +11,10 @@ const partitionsPerRun = 10_000;
 
 /**
  * `preferred` moves leaderships back to the preferred replicas. `unclean` elects uncleanly where that is allowed and
- * there is no leader. `leaderless` elects where there is no leader.
+ * there is no leader. `leaderless` elects where there is no leader. `demotion` replaces replicas in full or hung log
+ * directories.
  */
-type Maintenance = 'preferred' | 'unclean' | 'leaderless';
+type Maintenance = 'preferred' | 'unclean' | 'leaderless' | 'demotion';
 
 /** Elections that no single event causes. Goes through all partitions, in many runs. */
 export class LeaderMaintenance {
@@ -55,7 +58,7 @@ export class LeaderMaintenance {
   /** Whether an election could change anything in the topic; determined without inspecting its partitions. */
   #mayElect({ context: { image } }: PartitionChanger, topicId: TopicId): boolean {
     if (image.mayLackLeaders(topicId)) return true;
-    if (this.#maintenance !== 'preferred') return false;
+    if (this.#maintenance !== 'preferred' && this.#maintenance !== 'demotion') return false;
     return image.partitionShapes(topicId)?.some(({ replicas }) => replicas.length > 1) ?? true;
   }
 
@@ -64,8 +67,14 @@ export class LeaderMaintenance {
     const leader = image.partitionLeader(topicId, index);
     if (this.#maintenance === 'preferred') {
       const partition = image.partition(topicId, index);
-      if (partition !== undefined && mayPrefer(leader, partition))
+      if (partition === undefined || !mayPrefer(leader, partition)) return;
+      const condition = replicaCondition(changer.context, topicId, partition, partition.replicas[0]);
+      if (leader === noLeader || condition === directoryCondition.healthy)
         changer.change(topicId, index, { election: 'preferred' });
+    } else if (this.#maintenance === 'demotion') {
+      const partition = image.partition(topicId, index);
+      const change = partition && demotion(changer.context, topicId, partition, changer.minInsyncReplicas(topicId));
+      if (change != null) changer.change(topicId, index, ...change);
     } else if (leader === noLeader) changer.change(topicId, index, { election: electionOf(changer.context, topicId) });
   }
 }

@@ -13,6 +13,10 @@ export const controllerLimits = {
   waitingRequests: 4096,
   /** The longest config value that APPEND may create, in bytes. */
   configValueLength: 32_767,
+  /** Log directories that one heartbeat may report as not healthy. */
+  impairedLogDirs: 1000,
+  /** How often all partitions are checked again while a log directory is full or hung. */
+  demotionIntervalMs: 10_000,
   /** Producer ids handed to a broker at a time. */
   producerIdBlock: 1000,
 } as const;

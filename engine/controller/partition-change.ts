@@ -41,6 +41,8 @@ export interface PartitionRules {
   isAcceptableLeader(id: NodeId): boolean;
   /** The broker is elected only if no other replica may lead. */
   isLastResort?(id: NodeId): boolean;
+  /** The replica's log directory is full or hung, so it does not replace a leader. */
+  isUnwritable?(id: NodeId): boolean;
   /** The directory that a broker uses for a new replica. */
   defaultDirectory(id: NodeId): DirectoryId;
   readonly elrEnabled: boolean;
@@ -161,7 +163,9 @@ function elect(partition: PartitionState, lists: Lists, election: Election, rule
   const eligible = lists.isr.length === 0 ? lists.elr : lists.isr;
   const mayLead = (id: NodeId): boolean => eligible.includes(id) && rules.isAcceptableLeader(id);
   const clean = (leader: NodeId): Elected => ({ leader, isUnclean: false });
-  if (election === 'preferred' && mayLead(lists.replicas[0])) return clean(lists.replicas[0]);
+  const [preferred] = lists.replicas;
+  if (election === 'preferred' && mayLead(preferred) && rules.isUnwritable?.(preferred) !== true)
+    return clean(preferred);
   if (mayLead(partition.leader) || isAlone(partition, lists)) return clean(partition.leader);
   const candidates = lists.replicas.filter(mayLead);
   const next =

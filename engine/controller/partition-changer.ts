@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId, TopicId } from '../base/brands.ts';
+import { directoryCondition, isUnwritable } from '../base/directory-health.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import { noLeader, type PartitionState } from '../metadata/image/partition-state.ts';
 import { mergePartition } from '../metadata/image/replay.ts';
@@ -14,6 +15,7 @@ import type { MetadataRecord } from '../protocol/record-frame.ts';
 import type { DecisionContext } from './decision.ts';
 import { ignoresDelays, topicConfigsOf } from './delayed-topics.ts';
 import { elrFeature } from './feature-levels.ts';
+import { replicaCondition } from './impaired-replicas.ts';
 import { controllerLimits } from './limits.ts';
 import {
   changePartition,
@@ -121,18 +123,20 @@ export class PartitionChanger {
         return mayLead(id) && (isBack || hasOnlineDirectory(broker, directoryOf(partition, id)));
       },
       isLastResort: (id) =>
-        sessions.runsApacheKafka(id) &&
-        ignoresDelays(this.context, topicConfigsOf(this.context, image.topicById(topicId)?.name ?? ''), id),
+        replicaCondition(this.context, topicId, partition, id) >= directoryCondition.slow ||
+        (sessions.runsApacheKafka(id) &&
+          ignoresDelays(this.context, topicConfigsOf(this.context, image.topicById(topicId)?.name ?? ''), id)),
+      isUnwritable: (id) => isUnwritable(replicaCondition(this.context, topicId, partition, id)),
       defaultDirectory: (id) => defaultDirectory(image.broker(id)),
       elrEnabled: this.hasEligibleLeaders,
-      minInsyncReplicas: this.#minInsyncReplicas(topicId),
+      minInsyncReplicas: this.minInsyncReplicas(topicId),
       hasDirectories: hasDirectoryAssignment(this.#metadataVersion),
       shrinkRaisesLeaderEpoch: shrinkRaisesLeaderEpoch(this.#metadataVersion),
     };
   }
 
   /** At most the number of replicas of the topic's first partition. */
-  #minInsyncReplicas(topicId: TopicId): number {
+  minInsyncReplicas(topicId: TopicId): number {
     let min = this.#minInsync.get(topicId);
     if (min === undefined) {
       const { image, settings } = this.context;

@@ -32,6 +32,11 @@ export class PeriodicTask {
     this.#isMoreLeft = false;
   }
 
+  /** Makes the task due at this time, unless it is due earlier. */
+  startBy(dueMs: number): void {
+    this.#dueMs = Math.min(this.#dueMs, dueMs);
+  }
+
   runIfDue(nowMs: number): void {
     if (nowMs < this.#dueMs) return;
     const goesOn = this.#isMoreLeft;

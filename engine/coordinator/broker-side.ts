@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers';
 import type { DirectoryId, Offset, PartitionRow, Uuid } from '../base/brands.ts';
+import { directoryCondition } from '../base/directory-health.ts';
 import { tableLimits } from '../base/limits.ts';
 import { Slices } from '../base/slices.ts';
 import { BrokerRegistration } from '../controller-access/channel/broker-registration.ts';
@@ -7,6 +8,7 @@ import { ControllerRegistration } from '../controller-access/channel/controller-
 import { DirectoryAssignments } from '../controller-access/channel/directory-assignments.ts';
 import { systemClock } from '../io/clock.ts';
 import { DirectoryState } from '../io/disk/directory-state.ts';
+import { volumeSpace } from '../io/disk/volume-space.ts';
 import { randomHex } from '../io/random.ts';
 import { assignedDirectoryIndex, isAnyDirectoryGone } from '../metadata/columns/assigned-directory.ts';
 import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
@@ -19,9 +21,11 @@ import {
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { hasControllerRegistration, hasDirectoryAssignment } from '../metadata/record-versions.ts';
 import { metadataVersionFeature } from '../protocol/features.ts';
+import type { ImpairedLogDir } from '../protocol/generated/broker-heartbeat-request.js';
 import { randomUuid } from '../protocol/uuid.ts';
 import { Publisher } from '../publisher/publisher.ts';
 import { CoordinatorThread } from './coordinator-thread.ts';
+import { DirectoryMonitor } from './directory-monitor.ts';
 import { DynamicConfigWarnings } from './dynamic-config-warnings.ts';
 import { exitStatus } from './exit.ts';
 import { homeShards } from './home-shards.ts';
@@ -66,6 +70,7 @@ export class BrokerSide {
   readonly incarnationId: Uuid;
   /** Log directories of this broker's last process, as it registered them. */
   private formerDirectories: readonly DirectoryId[] = [];
+  private monitors: readonly DirectoryMonitor[] = [];
   private isPublishing = false;
   private isLeaving = false;
 
@@ -187,6 +192,7 @@ export class BrokerSide {
       });
     }
     await caughtUp;
+    this.monitorDirectories();
     await this.claimNewDirectories();
     this.isPublishing = true;
     this.publisher.start();
@@ -198,6 +204,31 @@ export class BrokerSide {
     await unfenced;
     this.checkpoints?.schedule(this.options.node.config.values);
     await this.threads.listen();
+  }
+
+  private monitorDirectories(): void {
+    const { config, logger } = this.options.node;
+    const common = {
+      clock: systemClock,
+      logger,
+      reserveBytes: config.values.number('millrace.log.dir.reserve.bytes'),
+      timeoutMs: config.values.number('millrace.log.dir.timeout.ms'),
+      changed: () => this.registration.conditionChanged(),
+    };
+    this.monitors = this.options.directories.flatMap(({ path, disk: { health } }) =>
+      health === undefined
+        ? []
+        : new DirectoryMonitor({ ...common, path, health, measure: (done) => volumeSpace(path, done) }),
+    );
+    for (const monitor of this.monitors) monitor.start();
+  }
+
+  private impairedLogDirs(): ImpairedLogDir[] {
+    return this.directoryIds.flatMap((id, index) => {
+      const { disk } = this.options.directories[index];
+      const condition = disk.health?.condition ?? directoryCondition.healthy;
+      return id === undefined || !disk.isOnline() || condition === directoryCondition.healthy ? [] : { id, condition };
+    });
   }
 
   private claimNewDirectories(): Promise<void> {
@@ -220,6 +251,8 @@ export class BrokerSide {
 
   /** Closes connections, flushes and closes logs, and writes the markers of a clean shutdown. */
   async closeLogs(): Promise<void> {
+    // Flushing all logs at once may take long on a healthy disk.
+    for (const monitor of this.monitors) monitor.close();
     const failed = await this.threads.closeLogs();
     await this.checkpoints?.stop();
     const closedWell = this.options.directories.filter(({ disk }, index) => disk.isOnline() && !failed.has(index));
@@ -334,6 +367,7 @@ export class BrokerSide {
       offlineLogDirs: () => idsOf(directories.filter(({ disk }) => !disk.isOnline())),
       cordonedLogDirs: () => idsOf(cordoned(metadata.image.committed)),
       silentHosts: () => metadata.silentHosts(),
+      impairedLogDirs: () => this.impairedLogDirs(),
       mayHeartbeat: () => !failures.pulseMonitor.isStuck,
       registered: () => this.noteCaughtUp(),
       unfenced: () => this.milestones.note('unfenced'),

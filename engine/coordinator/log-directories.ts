@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import { type Disk, DiskError } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
+import { OperationWatch } from '../base/operation-watch.ts';
 import { promised } from '../base/promised.ts';
 import { type DirectoryLock, DirectoryLockError, lockDirectories } from '../io/directory-lock.ts';
 import { DescriptorCache } from '../io/disk/descriptor-cache.ts';
@@ -15,6 +16,7 @@ import {
   parseCleanShutdown,
 } from '../log/checkpoints.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
+import { plannedShards } from './planned-shards.ts';
 import { epochOfKilledProcess } from './running-marker.ts';
 
 /** One log directory, as the coordinator uses it. Each shard has its own Disk for it; all share the same state word. */
@@ -65,10 +67,12 @@ export async function openDirectories(config: BrokerConfig, clock: Clock, logger
     throw new DirectoryLockError('unavailable', metadataDir, `cannot be used: ${unusable.get(metadataDir)}`);
   }
   const descriptors = new DescriptorCache(coordinatorDescriptors);
+  const shards = config.isBroker ? plannedShards(config) : 0;
   const all = paths.map((path): NodeDirectory => {
-    const stateWord = new SharedArrayBuffer(4);
+    const stateWord = DirectoryState.allocate(shards + 1);
     const state = new DirectoryState(new Int32Array(stateWord));
-    const disk = new RealDisk({ root: path, clock, logger, state, descriptors });
+    const watch = new OperationWatch(state.health?.cellsOf(shards));
+    const disk = new RealDisk({ root: path, clock, logger, state, descriptors, watch });
     const reason = unusable.get(path);
     if (reason !== undefined) disk.fail(reason);
     const logsWord = new SharedArrayBuffer(4);

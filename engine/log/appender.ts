@@ -98,6 +98,7 @@ export class Appender {
       maxTimestampMs,
       state.config.indexIntervalBytes,
     );
+    state.disk.health?.take(segment.stagedBytes, length);
     segment.stagedBytes += length;
     state.stagedEndOffset = lastOffset + 1;
     const isWhole = at === 0 && length === bytes.length;

@@ -12,6 +12,10 @@ export abstract class DiskView implements Disk {
     return this.disk.root;
   }
 
+  get health(): Disk['health'] {
+    return this.disk.health;
+  }
+
   isOnline(): boolean {
     return this.disk.isOnline();
   }

@@ -281,7 +281,7 @@ export class LogReader {
   }
 }
 
-/** Whether this process wrote the bytes a short time ago. */
+/** Whether the bytes are among the last that this process wrote to the log. The disk takes that only as a hint. */
 export function isRecent(state: LogState, segment: Segment, positionBytes: number): boolean {
   if (positionBytes < segment.warmFromBytes) return false;
   const writtenBefore = segment.appendedBefore + positionBytes - segment.warmFromBytes;

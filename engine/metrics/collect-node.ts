@@ -70,6 +70,11 @@ export function collectLogs(out: Exposition, source: MetricsSource, sums: Sums):
   for (const { path, space } of spaces) if (space !== undefined) out.sample(space.totalBytes, path);
   out.begin('millrace_log_directory_usable_bytes');
   for (const { path, space } of spaces) if (space !== undefined) out.sample(space.usableBytes, path);
+  const monitored = directories.flatMap(({ path, health, isOnline }) => (health && isOnline() ? { path, health } : []));
+  out.begin('millrace_log_directory_full');
+  for (const { path, health } of monitored) out.sample(Number(health.isFull), path);
+  out.begin('millrace_log_directory_hung');
+  for (const { path, health } of monitored) out.sample(Number(health.isHung), path);
   out.begin('millrace_log_directory_logs');
   for (const directory of directories) out.sample(directory.logs(), directory.path);
   const flushes = sums.get(sumKey.flushTimes);

@@ -51,6 +51,8 @@ export function healthOf(source: MetricsSource, moment: MetricsMoment): Health {
     warnings: [
       ...(node.get('lacksVote') === 1 ? [noVote] : []),
       ...(node.get('lacksController') === 1 ? [noController] : []),
+      ...directories.filter(({ health }) => health?.isFull).map(({ path }) => `the log directory ${path} is full`),
+      ...directories.filter(({ health }) => health?.isHung).map(({ path }) => `the log directory ${path} is hung`),
     ],
     nodeId: source.nodeId,
     clusterId: source.clusterId,

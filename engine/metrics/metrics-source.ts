@@ -1,4 +1,5 @@
 import type { NodeId } from '../base/brands.ts';
+import type { DirectoryHealth } from '../base/directory-health.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { MirrorReport } from '../protocol/mirror-report.ts';
 import type { TierReport } from '../protocol/tier-report.ts';
@@ -57,6 +58,7 @@ export interface DirectorySource {
   readonly path: string;
   isOnline(): boolean;
   logs(): number;
+  readonly health?: DirectoryHealth | undefined;
   /** Of the file system that holds it. Undefined if that is not known, as for a directory that is offline. */
   space(): { readonly totalBytes: number; readonly usableBytes: number } | undefined;
 }

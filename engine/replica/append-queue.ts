@@ -173,7 +173,7 @@ export class AppendQueue {
     }
     const refused = this.target.appendError(append);
     if (refused !== 0) {
-      this.refuse(append, refused);
+      this.refuse(append, refused, this.target.appendErrorDetail?.(refused));
       return;
     }
     if (outcome.replacement !== null) append.replace(outcome.replacement);

@@ -40,8 +40,9 @@ export function checkSpace(
   bytes: number,
   done: (fits: boolean) => void,
 ): void {
+  const neededBytes = bytes * (1 + spareShare) + (disk.health?.reserveBytes ?? 0);
   if (volumeSpace === undefined) done(true);
-  else volumeSpace(disk.root, (space) => done(space !== undefined && space.usableBytes >= bytes * (1 + spareShare)));
+  else volumeSpace(disk.root, (space) => done(space !== undefined && space.usableBytes >= neededBytes));
 }
 
 /** Takes an open replica offline, so that it leaves the ISR and is replicated again. */

@@ -12,6 +12,8 @@ import type { FollowerPosition } from './follower.ts';
  * This version has topic ids, diverging epochs in responses, and the follower's state with its registration's epoch.
  */
 export const fetchVersion = 17;
+/** What a follower without room fetches: enough for a dozen transaction markers. */
+const pausedMaxBytes = 1024;
 
 interface TopicPartitions<T> {
   readonly topicId: TopicId;
@@ -77,7 +79,7 @@ export class FetcherSession {
         fetchOffset: BigInt(position.endOffset),
         lastFetchedEpoch: position.lastEpoch,
         logStartOffset: BigInt(position.logStartOffset),
-        partitionMaxBytes: settings.partitionMaxBytes,
+        partitionMaxBytes: log.isPaused === true ? pausedMaxBytes : settings.partitionMaxBytes,
       });
     }
     const writer = requests.next();

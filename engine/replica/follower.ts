@@ -5,6 +5,7 @@ import { batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
 import { hasDelayMark } from '../protocol/records/delay-marks.ts';
 import { isOldBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
+import { followerLacksRoom, leadingMarkers } from './disk-admission.ts';
 import type { FetchWaiter } from './fetch-waiters.ts';
 import type { Partition } from './partition.ts';
 import { beginsBefore, isUnconfirmed, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
@@ -42,6 +43,8 @@ export interface FollowedLog {
   readonly isOnline: boolean;
   /** Whether the topic's configuration throttles it (KIP-73). */
   readonly isThrottled: boolean;
+  /** Its directory is full. It keeps fetching a few bytes, for the log start offset and for transaction markers. */
+  readonly isPaused?: boolean;
   /**
    * Appends the leader's records unchanged, then takes over the leader's high watermark and log start. The bytes must
    * not change until `done`.
@@ -144,12 +147,33 @@ export class FollowedPartition implements FollowedLog {
     return this.partition.throttle.isOfFollower;
   }
 
+  get isPaused(): boolean {
+    return this.lacksRoom(0);
+  }
+
+  private lacksRoom(bytes: number): boolean {
+    return followerLacksRoom(this.partition, this.leader?.mustHaveCommitted === true, bytes);
+  }
+
   position(): FollowerPosition {
     const { log } = this.partition;
     return { endOffset: log.logEndOffset, lastEpoch: log.latestEpoch, logStartOffset: log.logStartOffset };
   }
 
   append(
+    records: Uint8Array | null,
+    highWatermark: number,
+    logStartOffset: number,
+    done: (outcome: ReplicationOutcome) => void,
+  ): void {
+    if (!this.lacksRoom(records?.length ?? 0)) this.write(records, highWatermark, logStartOffset, done);
+    else {
+      const backOff = (outcome: ReplicationOutcome): void => done(outcome === 'ok' ? 'later' : outcome);
+      this.write(records && leadingMarkers(records), highWatermark, logStartOffset, backOff);
+    }
+  }
+
+  private write(
     records: Uint8Array | null,
     highWatermark: number,
     logStartOffset: number,

@@ -30,6 +30,9 @@ export interface FollowerState {
   lastCaughtUpMs: number;
   /** -1 if the follower did not send it. */
   brokerEpoch: number;
+  /** How often the controller has refused to add it to the ISR, and when the leader may ask again. */
+  rejectionCount: number;
+  nextExpansionMs: number;
 }
 
 /** An ISR change that was requested and has no response yet, so it may already be in effect. */
@@ -64,6 +67,10 @@ export interface LeadershipData
 }
 
 const longAgo = Number.NEGATIVE_INFINITY;
+/** The controller rejects a follower for as long as its disk is full, so repeated requests back off. */
+const rejectionBackoff = { stepMs: 500, maxMs: 10_000 };
+/** The high watermark waits only this long for a follower that the controller has rejected. */
+const rejectedLagMs = 500;
 
 /**
  * What a leader knows about its followers: their positions, the ISR, and the pending ISR change. A follower that lags
@@ -144,7 +151,7 @@ export class Leadership {
     }
     this.leaderEpoch = assignment.leaderEpoch;
     this.partitionEpoch = assignment.partitionEpoch;
-    this.isr = assignment.isr;
+    this.setIsr(assignment.isr);
     this.proposed = null;
     return true;
   }
@@ -236,6 +243,7 @@ export class Leadership {
   }
 
   private isJoining(follower: FollowerState, endOffset: number, nowMs: number): boolean {
+    if (follower.rejectionCount > 0 && nowMs - follower.lastCaughtUpMs > rejectedLagMs) return false;
     return this.isCaughtUp(follower, endOffset, nowMs) && this.isEligible(follower);
   }
 
@@ -247,7 +255,8 @@ export class Leadership {
    * Broker fencing: a broker that is fenced, shutting down, or has registered again since its last fetch may not join
    * the ISR (KIP-841, KIP-903).
    */
-  private isEligible({ id, brokerEpoch }: FollowerState): boolean {
+  private isEligible({ id, brokerEpoch, lastFetchMs, nextExpansionMs }: FollowerState): boolean {
+    if (lastFetchMs < nextExpansionMs) return false;
     const current = this.brokers.activeEpoch(id);
     return current !== undefined && (brokerEpoch === -1 || brokerEpoch === current);
   }
@@ -322,13 +331,24 @@ export class Leadership {
 
   /** The controller said for certain that the change was not made. */
   withdraw(asked: ProposedChange): void {
-    if (this.isAbout(asked)) this.proposed = null;
+    if (!this.isAbout(asked)) return;
+    for (const follower of this.followers.values()) {
+      if (this.isr.includes(follower.id) || !this.maximalIsr.includes(follower.id)) continue;
+      const backoffMs = Math.min(rejectionBackoff.maxMs, rejectionBackoff.stepMs * follower.rejectionCount++);
+      follower.nextExpansionMs = follower.lastFetchMs + backoffMs;
+    }
+    this.proposed = null;
+  }
+
+  private setIsr(isr: readonly NodeId[]): void {
+    this.isr = isr;
+    for (const follower of this.followers.values()) if (isr.includes(follower.id)) follower.rejectionCount = 0;
   }
 
   /** The controller reports the state after the change. */
   altered(asked: ProposedChange, { isr, leaderEpoch, partitionEpoch }: AlterPartitionResult): boolean {
     if (!this.isAbout(asked) || leaderEpoch !== this.leaderEpoch || partitionEpoch < this.partitionEpoch) return false;
-    this.isr = isr;
+    this.setIsr(isr);
     this.partitionEpoch = partitionEpoch;
     this.proposed = null;
     return true;
@@ -349,11 +369,18 @@ function newFollower(id: NodeId): FollowerState {
     lastFetchMs: longAgo,
     lastCaughtUpMs: longAgo,
     brokerEpoch: -1,
+    rejectionCount: 0,
+    nextExpansionMs: longAgo,
   };
 }
 
 function shifted(follower: FollowerState, byMs: number): FollowerState {
-  return { ...follower, lastFetchMs: follower.lastFetchMs + byMs, lastCaughtUpMs: follower.lastCaughtUpMs + byMs };
+  return {
+    ...follower,
+    lastFetchMs: follower.lastFetchMs + byMs,
+    lastCaughtUpMs: follower.lastCaughtUpMs + byMs,
+    nextExpansionMs: follower.nextExpansionMs + byMs,
+  };
 }
 
 function beginEpoch(follower: FollowerState, isNewLeader: boolean, inSyncMs: number, endOffset: number): void {

@@ -19,8 +19,10 @@ export const lostDirectory = -2;
 export function chooseDirectory(directories: readonly LogDirectory[], isCordoned: (root: string) => boolean): number {
   const online = directories.filter(({ disk }) => disk.isOnline());
   const open = online.filter(({ disk }) => !isCordoned(disk.root));
+  const allowed = open.length > 0 ? open : online;
+  const writable = allowed.filter(({ disk: { health } }) => health === undefined || !(health.isFull || health.isHung));
   let chosen: LogDirectory | undefined;
-  for (const directory of open.length > 0 ? open : online) {
+  for (const directory of writable.length > 0 ? writable : allowed) {
     if (chosen === undefined || Atomics.load(directory.logs, 0) < Atomics.load(chosen.logs, 0)) chosen = directory;
   }
   return chosen === undefined ? -1 : directories.indexOf(chosen);

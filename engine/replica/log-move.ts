@@ -17,10 +17,11 @@ import { beginsBefore, isValidBatch, truncationOffsetFor } from './replicated-ba
  * - caught-up: the future log lacks no more than one read, since the current log may never stop growing. Everything
  *   that it had when it first came this far is durable.
  * - unreadable: the current log cannot be read now.
+ * - target-full: the other directory has no room now.
  * - source-lost: the current log can never be read again in this process.
  * - target-lost: the future log cannot be written.
  */
-export type MoveStep = 'more' | 'caught-up' | 'unreadable' | 'source-lost' | 'target-lost';
+export type MoveStep = 'more' | 'caught-up' | 'unreadable' | 'target-full' | 'source-lost' | 'target-lost';
 
 export type StepDone = (step: MoveStep, copiedBytes: number) => void;
 
@@ -160,6 +161,10 @@ export class LogMove implements MovingLog {
   }
 
   private copy(buffer: Uint8Array, done: StepDone): void {
+    if (this.disk.health?.isFull === true) {
+      done('target-full', 0);
+      return;
+    }
     const { truncationCount } = this;
     const { log } = this.partition;
     log.locate(this.future.logEndOffset, buffer.length, log.logEndOffset, true, (error, location) => {

@@ -280,7 +280,8 @@ export class LogMoves {
   private stepped(tracked: Tracked, step: MoveStep): void {
     const { clock } = this.options.host;
     if (step === 'caught-up') tracked.isIdle = true;
-    else if (step === 'unreadable') tracked.notBeforeMs = clock.monotonicMs() + moveLimits.retryMs;
+    else if (step === 'unreadable' || step === 'target-full')
+      tracked.notBeforeMs = clock.monotonicMs() + moveLimits.retryMs;
     else if (step !== 'more') this.lose(tracked, step);
   }
 

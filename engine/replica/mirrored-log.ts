@@ -13,6 +13,7 @@ import { controlRecordType, endTxnMarkerValue } from '../protocol/records/contro
 import { emptyBytes } from '../protocol/types.ts';
 import { Append } from './append.ts';
 import { faultOf, isReplicated, stageCopies, truncateLeader } from './copied-batches.ts';
+import { diskRejection, diskRejects } from './disk-admission.ts';
 import type { Partition } from './partition.ts';
 import { beginsBefore } from './replicated-batches.ts';
 import { restartLog } from './restart-log.ts';
@@ -64,6 +65,10 @@ function describe(partition: Partition, done: Done): void {
 
 function append(partition: Partition, { batches, offset }: MirroredLogChange, done: Done): void {
   const { log, host } = partition;
+  if (batches.length > 0 && diskRejects(partition, { origin: 'replication', length: batches.length })) {
+    done(mirroredLogError(errorCode.KAFKA_STORAGE_ERROR, diskRejection(partition)?.message));
+    return;
+  }
   const fromOffset = log.nextOffset;
   const begin = batches.length === 0 ? -1 : beginsBefore(log, batches);
   const fault = faultOf(batches, begin < 0 ? fromOffset : begin, markerEpochOf(partition.leaderEpoch), host.checksum);

@@ -12,6 +12,7 @@ import type { Append } from './append.ts';
 import { AppendQueue, type AppendTarget } from './append-queue.ts';
 import type { DelayState } from './delays/delay-state.ts';
 import { PartitionDelays } from './delays/partition-delays.ts';
+import { diskRejection, diskRejects } from './disk-admission.ts';
 import { FetchWaiters } from './fetch-waiters.ts';
 import { Gate } from './gate.ts';
 import type { ReplicaHost, TopicMirror, TopicSettings } from './host.ts';
@@ -318,6 +319,7 @@ export class Partition implements AppendTarget {
     if (this.role !== 'leader') return errorCode.NOT_LEADER_OR_FOLLOWER;
     if (this.log.failure !== null) return errorCode.KAFKA_STORAGE_ERROR;
     if (this.hasOtherWriter && append.origin !== 'replication') return readOnlyError(this.mirror, append);
+    if (diskRejects(this, append)) return errorCode.KAFKA_STORAGE_ERROR;
     const { leadership } = this;
     if (leadership === null || append.acks !== -1) return 0;
     const isEnough = leadership.isr.length >= leadership.effectiveMinIsr(this.settings.minInsyncReplicas);
@@ -327,6 +329,7 @@ export class Partition implements AppendTarget {
   }
 
   appendErrorDetail(code: number): ProduceDetail | undefined {
+    if (code === errorCode.KAFKA_STORAGE_ERROR) return diskRejection(this);
     return readOnlyDetail(this.identity.topic, this.mirror, code);
   }
 

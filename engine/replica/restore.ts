@@ -63,7 +63,7 @@ function errorOf(
   wait: Append,
 ): RestoreBatchesResponse | null {
   const code = partition.appendError(wait);
-  if (code !== 0) return restoreError(code);
+  if (code !== 0) return restoreError(code, partition.appendErrorDetail(code)?.message);
   if (source !== '' && source === partition.restoreSource) return null;
   const why = partition.restoreSource === '' ? `has no ${restoreKey}` : 'is being restored from another source';
   return restoreError(errorCode.POLICY_VIOLATION, `The topic ${topic} ${why}.`);

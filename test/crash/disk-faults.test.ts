@@ -210,11 +210,14 @@ test('a metadata log that cannot be written ends the process with status 1, and 
   }
 });
 
-test('a log directory that runs full under a producer is called full', async (t) => {
+test('without a reserve, a log directory that runs full under a producer is called full', async (t) => {
   const path = join(tempDirFor(t), 'small');
   if (!(await mountSmall(path, 4 << 20))) return void skipForWant(t, 'a system that lets us mount a file system');
   try {
-    const node = await startMillrace({ directory: join(path, 'data') }, t);
+    const node = await startMillrace(
+      { directory: join(path, 'data'), properties: { 'millrace.log.dir.reserve.bytes': '0' } },
+      t,
+    );
     const client = await NodeClient.connect(node.port, t);
     await client.createTopic('large', 1);
     for (;;) {

@@ -116,7 +116,7 @@ for (const [fault, configs] of [
   });
 }
 
-test('a directory that is full goes offline, nothing acknowledged is missing, and is back when there is room', async (t) => {
+test('a directory that is full rejects writes, nothing acknowledged is missing, and is back when there is room', async (t) => {
   const directories = directoriesFor(t, 2);
   const full = directories[1];
   mkdirSync(full!, { recursive: true });

@@ -1,6 +1,7 @@
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
 import { damagePaths } from './faults/damage.ts';
 import { faultKinds } from './faults/kinds.ts';
+import { sickDiskPaths } from './faults/sick-disks.ts';
 import { handoffPaths, plainHandoffPaths, transactionHandoffPaths } from './handoffs/slot-moves.ts';
 import { hostPaths } from './hosts/hosts.ts';
 import { mirrorPaths } from './mirror/mirror-simulation.ts';
@@ -26,6 +27,7 @@ export type SeedKind = Pick<
   | 'withDamage'
   | 'withHandoffs'
   | 'withMirror'
+  | 'withDisks'
 >;
 
 export interface SeedsResult {
@@ -81,7 +83,9 @@ function namesToBeSeen({
   withDamage,
   withHandoffs,
   withMirror,
+  withDisks,
 }: SeedKind): string[] {
+  if (withDisks === true && withHandoffs !== true) return [...sickDiskPaths];
   if (withMirror === true) return [...mirrorPaths];
   if (withHandoffs === true) {
     if (withTransactions === true) return [...handoffPaths, ...transactionHandoffPaths];
@@ -117,7 +121,7 @@ export function describeFailure(result: SimulationResult): string {
   const { seed, withData, withTransactions, failure, plan, lastLines } = result;
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
-  const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}`;
+  const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}${result.withDisks ? ' --disks' : ''}`;
   const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

@@ -23,6 +23,7 @@ Scenarios (default: only the quorum):
   --hosts         hosts fail or seem to; alone or with --data
   --damage        a replica's files are deleted or truncated; alone or with --groups or --transactions
   --tiered        the topic is tiered to a faulty bucket; alone or with --damage, --groups or --transactions
+  --disks         disks fill up and hang; alone or with --groups, --transactions or --handoffs
   --handoffs      shards hand off partitions; with any scenario except --hosts
   --mirror        a topic is mirrored from a faulty source; alone or with --handoffs`;
 
@@ -43,6 +44,7 @@ const { values } = parseArgs({
     damage: { type: 'boolean', default: false },
     handoffs: { type: 'boolean', default: false },
     mirror: { type: 'boolean', default: false },
+    disks: { type: 'boolean', default: false },
     hosts: { type: 'boolean', default: false },
     tiered: { type: 'boolean', default: false },
     delays: { type: 'boolean', default: false },
@@ -83,6 +85,7 @@ const without = new Set(values.without.split(',').filter(Boolean).map(Number));
 const withData =
   values.data ||
   values.groups ||
+  values.disks ||
   values.delays ||
   values.shares ||
   values.tiered ||
@@ -103,6 +106,7 @@ const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), 
   withDamage: values.damage,
   withHandoffs: values.handoffs,
   withMirror: values.mirror,
+  withDisks: values.disks,
   ...(values.verbose ? { echo: say } : {}),
 });
 const first = result.failures[0];

@@ -10,6 +10,7 @@ export async function shrink(failed: SimulationResult): Promise<Set<number>> {
     withDelays,
     withShares,
     withTier,
+    withDisks: failed.withDisks,
     withHosts,
     withDamage,
     withHandoffs,

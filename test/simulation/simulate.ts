@@ -18,6 +18,7 @@ import {
 import type { Coverage } from './coverage.ts';
 import { Damage } from './faults/damage.ts';
 import { drawPlan, type Fault, schedulePlan } from './faults/plan.ts';
+import { SickDisks, withSickDisks } from './faults/sick-disks.ts';
 import { keepRecreating } from './handoffs/recreated-topic.ts';
 import { SlotMoves, withHandoffs } from './handoffs/slot-moves.ts';
 import { drawHostSetup, Hosts } from './hosts/hosts.ts';
@@ -83,6 +84,8 @@ export interface SimulationOptions {
   readonly withHandoffs?: boolean;
   /** With `withData`, alone or with handoffs: the cluster mirrors a topic from the model of a source (./mirror). */
   readonly withMirror?: boolean;
+  /** With `withData`, alone or with transactions or handoffs: disks fill up and hang. */
+  readonly withDisks?: boolean;
 }
 
 export interface SimulationResult {
@@ -96,6 +99,7 @@ export interface SimulationResult {
   readonly withDamage: boolean;
   readonly withHandoffs: boolean;
   readonly withMirror: boolean;
+  readonly withDisks: boolean;
   /** Null where every invariant held. */
   readonly failure: unknown;
   readonly plan: readonly Fault[];
@@ -152,6 +156,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withDamage: options.withDamage === true,
     withHandoffs: options.withHandoffs === true,
     withMirror: options.withMirror === true,
+    withDisks: options.withDisks === true,
     failure,
     plan: simulation instanceof Scenario ? [] : simulation.plan,
     coverage: world.coverage,
@@ -193,9 +198,11 @@ class Simulation {
     const plain = setupFrom(world.chance(), options);
     const drawn = options.withDamage === true ? withDamage(plain, world.chance()) : plain;
     const tiered = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
-    const setup = options.withHandoffs === true ? withHandoffs(tiered, world.chance()) : tiered;
+    const sharded = options.withHandoffs === true ? withHandoffs(tiered, world.chance()) : tiered;
+    const setup = options.withDisks === true ? withSickDisks(sharded, world.chance()) : sharded;
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
-    const hasNoPlan = setup.hosts?.hasEpisodes === true || setup.handoffs?.isFaultless === true;
+    const hasNoPlan =
+      setup.disks?.areOnlyFault === true || setup.hosts?.hasEpisodes === true || setup.handoffs?.isFaultless === true;
     this.plan = hasNoPlan ? [] : drawPlan(world.chance(), setup);
     this.cluster = new Cluster(setup, world);
     if (setup.hosts !== undefined) world.hosts = new Hosts(this.cluster, world.chance());
@@ -231,6 +238,7 @@ class Simulation {
     this.#world.damage?.start();
     this.#world.handoffs?.start();
     if (cluster.setup.handoffs !== undefined) keepRecreating(cluster, this.#client, this.#world.chance());
+    if (cluster.setup.disks !== undefined) new SickDisks(cluster, this.#world.chance()).start();
     this.#scheduleChanges();
     this.#scheduleVoterChanges();
     this.#scheduleLeaderMoves();

@@ -44,6 +44,7 @@ export default async function cleanLogJob(task: CleanLogTask): Promise<CleaningR
     state: new DirectoryState(new Int32Array(state)),
     descriptors: new DescriptorCache(cleanerLimits.descriptors),
     operationsInFlight: 1,
+    sparesReserve: true,
   });
   let isStopped = false;
   let onResponse: ((verdict: ReplaceVerdict) => void) | undefined;

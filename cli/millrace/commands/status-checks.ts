@@ -4,6 +4,7 @@ import type { Obstacle } from '../doctor/advice.ts';
 import { mirrorWarnings } from '../mirror/warnings.ts';
 import { unfinishedRestores } from '../restore/unfinished.ts';
 import { corruptionWarnings } from '../scrub/warnings.ts';
+import { unwritableDirectories } from './disk-status.ts';
 import { listenerWarnings, schemaWarnings } from './gateway-status.ts';
 import { downBrokers, hiddenTopics, offlineReplicas } from './replica-status.ts';
 import { remoteMetadataReplication } from './tier-status.ts';
@@ -19,6 +20,7 @@ export const statusChecks: readonly StatusCheck[] = [
   { subject: 'for brokers that are down', run: downBrokers },
   { subject: 'for hidden topics', run: hiddenTopics },
   { subject: 'offline replicas', run: offlineReplicas },
+  { subject: 'the log directories', run: unwritableDirectories },
   { subject: 'the replication of __remote_log_metadata', run: remoteMetadataReplication },
   { subject: 'for corrupt records', run: corruptionWarnings },
   { subject: 'unfinished restores', run: unfinishedRestores },

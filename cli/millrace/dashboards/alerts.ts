@@ -81,8 +81,16 @@ export const alerts: readonly Alert[] = [
     expression: 'millrace_log_directory_usable_bytes / millrace_log_directory_total_bytes < 0.1',
     forMinutes: 5,
     summary:
-      '{{ $labels.logDirectory }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free, and goes offline when it is full.',
+      '{{ $labels.logDirectory }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free, and rejects producers when it is full.',
     action: 'Lower the retention of the largest topics, reassign partitions to other disks, or enlarge the disk.',
+  },
+  {
+    name: 'MillraceLogDirectoryUnwritable',
+    severity: 'critical',
+    expression: 'millrace_log_directory_full + millrace_log_directory_hung > 0',
+    forMinutes: 0,
+    summary: '{{ $labels.logDirectory }} on {{ $labels.instance }} is full or hung.',
+    action: 'Check the server log, then free space or repair the disk. Writes resume without a restart.',
   },
   {
     name: 'MillraceLogDirectoryOffline',

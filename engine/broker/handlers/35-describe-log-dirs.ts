@@ -110,7 +110,7 @@ function describe(
   const metadataVersion = services.cluster().features.find(({ name }) => name === metadataVersionFeature)?.level ?? 0;
   const mayCordon = hasCordonedDirectories(metadataVersion);
   return directories.map((directory, index) => {
-    const { path, isOnline, totalBytes, usableBytes } = directory;
+    const { path, isOnline, totalBytes, usableBytes, health } = directory;
     if (!isOnline) return { errorCode: errorCode.KAFKA_STORAGE_ERROR, logDir: path, topics: [] };
     return {
       errorCode: errorCode.NONE,
@@ -119,6 +119,7 @@ function describe(
       totalBytes: BigInt(totalBytes),
       usableBytes: BigInt(usableBytes),
       isCordoned: mayCordon && isCordoned(values, path),
+      ...(health && { health }),
     };
   });
 }
@@ -162,7 +163,7 @@ function* topicsIn(
   return part;
 }
 
-/** The offset lag of a future log; -1 if the log is unusable, or its owner is writing the row right now. */
+/** The offset lag of a future log; -1 if the log is unusable. */
 function lagOf({ runtime }: BrokerServices, row: PartitionRow, directories: readonly LogDirectoryView[]): number {
   const end = runtime.logEndOffset(row);
   const futureEnd = runtime.futureEndOffset(row);

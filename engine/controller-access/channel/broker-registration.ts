@@ -1,10 +1,12 @@
 import type { DirectoryId, NodeId, Offset, Uuid } from '../../base/brands.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
+import { directoryCondition } from '../../base/directory-health.ts';
 import type { Logger } from '../../base/logger.ts';
 import { sameList } from '../../metadata/image/partition-state.ts';
 import type { BrokerState, Endpoint, SupportedRange } from '../../metadata/image/states.ts';
 import { hasDirectoryAssignment } from '../../metadata/record-versions.ts';
 import { errorCode, errorName } from '../../protocol/errors.ts';
+import type { ImpairedLogDir } from '../../protocol/generated/broker-heartbeat-request.js';
 import type { BrokerHeartbeatResponse } from '../../protocol/generated/broker-heartbeat-response.js';
 import type { BrokerRegistrationResponse } from '../../protocol/generated/broker-registration-response.js';
 import type { ControllerRegistrationResponse } from '../../protocol/generated/controller-registration-response.js';
@@ -50,7 +52,12 @@ export interface BrokerRegistrationOptions {
    * monitored.
    */
   silentHosts?(): readonly SilentHost[];
-  /** False: send no heartbeat now, so that the controller fences this broker (a shard is stuck). */
+  /** The online directories that are not healthy. */
+  impairedLogDirs?(): readonly ImpairedLogDir[];
+  /**
+   * False: a shard is stuck, so the controller should fence this broker. No heartbeat is sent then, except to report a
+   * hung directory.
+   */
   mayHeartbeat(): boolean;
   /** The controller has accepted this broker in a new epoch, which is the offset of its registration. */
   registered?(): void;
@@ -97,6 +104,8 @@ export class BrokerRegistration {
    */
   #reportedReady = false;
   #reportedOffline = 0;
+  #reportedStuck = false;
+  #hasNewCondition = false;
   #reportedCordoned: readonly DirectoryId[] = [];
   #reportedSilent: readonly NodeId[] = [];
   /** The error of the last failed registration, so that retries do not log it again. */
@@ -149,6 +158,12 @@ export class BrokerRegistration {
   /** A log directory went offline. The controller is told at once, so that other brokers lead its partitions. */
   directoryFailed(): void {
     this.#heartbeatNow();
+  }
+
+  /** The condition of a log directory has changed. */
+  conditionChanged(): void {
+    this.#hasNewCondition = true;
+    if (!this.#isStale) this.#heartbeatNow();
   }
 
   /** The set of unreachable hosts has changed. The controller is notified at once. */
@@ -285,7 +300,8 @@ export class BrokerRegistration {
 
   #heartbeat(): void {
     const { heartbeatIntervalMs, mayHeartbeat } = this.#options;
-    if (!mayHeartbeat()) {
+    const isHung = this.#options.impairedLogDirs?.().some(({ condition }) => condition === directoryCondition.hung);
+    if (!mayHeartbeat() && isHung !== true) {
       this.#heartbeatIn(heartbeatIntervalMs);
       return;
     }
@@ -304,15 +320,19 @@ export class BrokerRegistration {
     this.#reportedCordoned = cordonedLogDirs();
     const silentHosts = this.#options.silentHosts?.() ?? [];
     this.#reportedSilent = silentHosts.map(({ id }) => id);
+    const impairedLogDirs = this.#options.impairedLogDirs?.() ?? [];
+    this.#hasNewCondition = false;
+    this.#reportedStuck = impairedLogDirs.length > 0 && !this.#options.mayHeartbeat();
     return {
       brokerId: nodeId,
       brokerEpoch: BigInt(this.#epoch),
       currentMetadataOffset: BigInt(imageOffset()),
-      wantFence: !this.#reportedReady && !isLeaving,
+      wantFence: (!this.#reportedReady || this.#reportedStuck) && !isLeaving,
       wantShutDown: isLeaving,
       ...(version >= offlineSince ? { offlineLogDirs } : {}),
       ...(version >= cordonedSince ? { cordonedLogDirs: this.#reportedCordoned } : {}),
       ...(silentHosts.length > 0 ? { silentHosts } : {}),
+      ...(impairedLogDirs.length > 0 ? { impairedLogDirs } : {}),
     };
   }
 
@@ -345,7 +365,7 @@ export class BrokerRegistration {
       this.#options.unfenced();
     }
     // Changes since the last heartbeat are sent at once.
-    const isAwaited = response.isFenced === this.#isReady;
+    const isAwaited = response.isFenced === this.#isReady && !this.#reportedStuck;
     if (this.#hasNews()) this.#heartbeatIn(0);
     else if (isAwaited) this.#heartbeatIn(Math.min(eagerIntervalMs, heartbeatIntervalMs));
     else if (this.#reportedSilent.length > 0) this.#heartbeatIn(Math.min(witnessIntervalMs, heartbeatIntervalMs));
@@ -353,6 +373,7 @@ export class BrokerRegistration {
   }
 
   #hasNews(): boolean {
+    if (this.#hasNewCondition) return true;
     const hasFailures = this.#options.offlineLogDirs().length > this.#reportedOffline;
     return this.#isReady !== this.#reportedReady || hasFailures || this.#hasNewCordons() || this.#hasNewSilence();
   }

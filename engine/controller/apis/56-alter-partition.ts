@@ -1,4 +1,5 @@
 import type { NodeId, TopicId } from '../../base/brands.ts';
+import { isUnwritable } from '../../base/directory-health.ts';
 import { noLeader, type PartitionState } from '../../metadata/image/partition-state.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { AlterPartitionRequest, PartitionData } from '../../protocol/generated/alter-partition-request.js';
@@ -8,6 +9,7 @@ import type {
 } from '../../protocol/generated/alter-partition-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { currentBroker, type Decision, type DecisionContext, respond } from '../decision.ts';
+import { replicaCondition, responsiveReplicas } from '../impaired-replicas.ts';
 import { directoryOf, type Election } from '../partition-change.ts';
 import { electionOf, PartitionChanger } from '../partition-changer.ts';
 import { hasOnlineDirectory, isActive } from '../placement.ts';
@@ -49,6 +51,7 @@ function alterOne(
   const isr = context.version >= 3 ? wanted.newIsrWithEpochs.map((state) => state.brokerId) : wanted.newIsr;
   const code = alterError(context, brokerId, partition, wanted, isr);
   if (code !== 0) return refuse(code);
+  if (addsUnwritable(changer, topicId, partition, isr)) return refuse(errorCode.INELIGIBLE_REPLICA);
   const { leaderRecoveryState } = wanted;
   const after = changer.change(topicId, partitionIndex, { isr, leaderRecoveryState, election }) ?? partition;
   // The change may complete a reassignment, which may give the leadership to another broker than the one that asks.
@@ -62,6 +65,20 @@ function alterOne(
     leaderRecoveryState: after.leaderRecoveryState,
     partitionEpoch: after.partitionEpoch,
   };
+}
+
+/** A replica in a full or hung directory would be removed again at once, unless the partition needs it. */
+function addsUnwritable(
+  changer: PartitionChanger,
+  topicId: TopicId,
+  partition: PartitionState,
+  isr: readonly NodeId[],
+): boolean {
+  const { context } = changer;
+  return (
+    isr.some((id) => !partition.isr.includes(id) && isUnwritable(replicaCondition(context, topicId, partition, id))) &&
+    responsiveReplicas(context, topicId, partition, isr).length >= changer.minInsyncReplicas(topicId)
+  );
 }
 
 function alterError(

@@ -10,7 +10,9 @@ import type { Init } from '../../protocol/types.ts';
 import { beginControlledShutdown, fenceBroker, registrationChange, unfenceBroker } from '../broker-lifecycle.ts';
 import type { BrokerContact } from '../broker-sessions.ts';
 import { currentBroker, type Decision, type DecisionContext, respond } from '../decision.ts';
+import { areOtherDisksResponsive } from '../impaired-replicas.ts';
 import { brokerLeaves, directoriesLeave, hasLeaderships, isLargeClusterStopped } from '../leadership.ts';
+import { controllerLimits } from '../limits.ts';
 import { PartitionChanger } from '../partition-changer.ts';
 
 type Response = Init<BrokerHeartbeatResponse>;
@@ -22,8 +24,13 @@ type BrokerMode = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now'
  */
 export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbeatRequest): Decision<Response> {
   const broker = currentBroker(context, request);
-  const { silentHosts = [] } = request;
-  if (broker === undefined || silentHosts === null || silentHosts.length > maxMonitoredHosts) {
+  const { silentHosts = [], impairedLogDirs = [] } = request;
+  const isInvalid =
+    silentHosts === null ||
+    silentHosts.length > maxMonitoredHosts ||
+    impairedLogDirs === null ||
+    impairedLogDirs.length > controllerLimits.impairedLogDirs;
+  if (broker === undefined || isInvalid) {
     const code = broker === undefined ? errorCode.STALE_BROKER_EPOCH : errorCode.INVALID_REQUEST;
     return respond({ throttleTimeMs: 0, errorCode: code, isCaughtUp: false, isFenced: true });
   }
@@ -46,6 +53,7 @@ export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbe
     metadataOffset: Number(request.currentMetadataOffset),
     is: changer.isPart ? 'here' : contactOf[mode],
     ...(silentHosts.length > 0 ? { silentHosts } : {}),
+    ...(impairedLogDirs.length > 0 ? { impairedLogDirs } : {}),
   };
   // If only a part was done, the broker keeps its state, and its next heartbeat causes the next part.
   const reached = changer.isPart ? modeOf(broker) : mode;
@@ -101,12 +109,18 @@ function nextMode(
       if (request.wantShutDown) return 'shutdown-now';
       return !wantsFence && caughtUp ? 'unfenced' : 'fenced';
     case 'unfenced':
-      if (wantsFence) return request.wantShutDown ? 'shutdown-now' : 'fenced';
+      if (wantsFence && !isFencingFutile(context, broker, request))
+        return request.wantShutDown ? 'shutdown-now' : 'fenced';
       if (!request.wantShutDown) return 'unfenced';
       return hasLeaderships(context, broker.id) ? 'controlled-shutdown' : 'shutdown-now';
     default:
       return isForgotten(context, broker) ? 'shutdown-now' : 'controlled-shutdown';
   }
+}
+
+/** The broker asks to be fenced because a hung disk blocks a shard, but the others may be no better off. */
+function isFencingFutile(context: DecisionContext, { id }: BrokerState, request: BrokerHeartbeatRequest): boolean {
+  return (request.impairedLogDirs?.length ?? 0) > 0 && !areOtherDisksResponsive(context, id);
 }
 
 /**

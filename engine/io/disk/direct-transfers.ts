@@ -1,6 +1,8 @@
+import { existsSync } from 'node:fs';
 import type { Clock } from '../../base/clock.ts';
 import type { DiskError, Done } from '../../base/disk.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { OperationWatch } from '../../base/operation-watch.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
 import { toDiskError } from './errors.ts';
 import { GatheredWrites } from './gathered-writes.ts';
@@ -15,23 +17,25 @@ interface DirectParts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly descriptors: DescriptorCache;
-  readonly policy: SpeedPolicy;
+  readonly policy: SpeedPolicy | undefined;
+  readonly watch: OperationWatch;
   readonly queue: OperationQueue;
   readonly operations: PooledOperations;
   readonly isOneOfMany: boolean;
 }
 
-/** The synchronous reads and writes of one log directory. Each is timed, so that the policy notices a stall. */
+/** The reads and writes of one log directory that bypass libuv's pool. */
 export class DirectTransfers {
   private readonly root: string;
   private readonly clock: Clock;
   private readonly logger: Logger;
   private readonly descriptors: DescriptorCache;
-  private readonly policy: SpeedPolicy;
+  private readonly policy: SpeedPolicy | undefined;
+  private readonly watch: OperationWatch;
   private readonly queue: OperationQueue;
   private readonly operations: PooledOperations;
   private readonly isOneOfMany: boolean;
-  /** Created at the first synchronous write; null if writes are made one by one. */
+  /** Created when it is first needed; null without native code. */
   private gathered: GatheredWrites | null | undefined;
 
   constructor(parts: DirectParts) {
@@ -40,21 +44,51 @@ export class DirectTransfers {
     this.logger = parts.logger;
     this.descriptors = parts.descriptors;
     this.policy = parts.policy;
+    this.watch = parts.watch;
     this.queue = parts.queue;
     this.operations = parts.operations;
     this.isOneOfMany = parts.isOneOfMany;
   }
 
-  /** False while the directory is too slow for synchronous calls. */
-  get isAllowed(): boolean {
-    return this.policy.isDirect && this.gathered?.isLate !== true;
+  /** Whether this thread may make a call that has no deadline. */
+  mayBlock(nowMs: number): boolean {
+    return !this.isOneOfMany && this.policy?.isDirect(nowMs) === true && this.gathered?.isLate !== true;
   }
 
-  /** If the thread uses several directories, the write is made together with the others of this turn. */
-  write(file: RealFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
-    this.gathered ??= this.isOneOfMany ? this.gatheredWrites() : null;
-    if (this.gathered === null) this.writeAlone(file, positionBytes, buffers, done);
-    else this.gather(this.gathered, file, positionBytes, buffers, done);
+  /** Writes on this thread, or on the writer thread with the others of this turn. False: the pool has to do it. */
+  tryWrite(
+    file: RealFile,
+    positionBytes: number,
+    buffers: readonly Uint8Array[],
+    nowMs: number,
+    done: Done<number>,
+  ): boolean {
+    if (this.policy === undefined) return false;
+    if (this.mayBlock(nowMs)) {
+      this.writeAlone(file, positionBytes, buffers, nowMs, done);
+      return true;
+    }
+    if (this.gathered === undefined) this.gathered = this.gatheredWrites();
+    if (this.gathered === null || this.gathered.isLate) return false;
+    this.gather(this.gathered, file, positionBytes, buffers, done);
+    return true;
+  }
+
+  /** The pool cannot tell a busy CPU from a slow disk, so its times count only if there is no writer thread. */
+  pooledWriteEnded(startedMs: number, bytes: number): void {
+    if (this.gathered !== null) return;
+    const nowMs = this.clock.monotonicMs();
+    this.policy?.offloaded(nowMs - startedMs, bytes, nowMs);
+  }
+
+  /** False if the path exists, or if this thread may not look. */
+  isKnownAbsent(absolutePath: string): boolean {
+    const startedMs = this.clock.monotonicMs();
+    if (!this.mayBlock(startedMs)) return false;
+    this.watch.enterCall();
+    const exists = existsSync(absolutePath);
+    this.timed(startedMs, 0);
+    return !exists;
   }
 
   flushWrites(): void {
@@ -62,9 +96,15 @@ export class DirectTransfers {
   }
 
   /** Writes at once, and blocks the thread for that. */
-  writeAlone(file: RealFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
+  writeAlone(
+    file: RealFile,
+    positionBytes: number,
+    buffers: readonly Uint8Array[],
+    startedMs: number,
+    done: Done<number>,
+  ): void {
     const bytes = totalBytes(buffers);
-    const startedMs = this.clock.monotonicMs();
+    this.watch.enterCall();
     markWritten(file);
     let error: DiskError | null = null;
     let written = 0;
@@ -81,8 +121,7 @@ export class DirectTransfers {
 
   private gatheredWrites(): GatheredWrites | null {
     return GatheredWrites.open({
-      monotonicMs: () => this.clock.monotonicMs(),
-      timed: (startedMs, bytes) => this.timed(startedMs, bytes),
+      timed: (blockedMs, bytes) => this.policy?.offloaded(blockedMs, bytes, this.clock.monotonicMs()),
       occupy: (run) => {
         // Writes that are under way are waited for even if the queue is full.
         if (!this.queue.submit(lane.change, run)) run(() => {});
@@ -114,7 +153,7 @@ export class DirectTransfers {
   }
 
   read(file: RealFile, positionBytes: number, into: Uint8Array, done: Done<number>): void {
-    const startedMs = this.clock.monotonicMs();
+    this.watch.enterCall();
     let error: DiskError | null = null;
     let length = 0;
     try {
@@ -123,13 +162,17 @@ export class DirectTransfers {
       error = toDiskError(thrown, 'read', file.path);
     }
     this.descriptors.touch(file);
-    this.timed(startedMs, length);
+    this.watch.leaveCall();
     done(this.operations.verdict('read', file.path, error), length);
   }
 
   private timed(startedMs: number, bytes: number): void {
     const nowMs = this.clock.monotonicMs();
-    if (!this.policy.direct(nowMs - startedMs, bytes, nowMs)) return;
-    this.logger.warn({ directory: this.root, durationMs: nowMs - startedMs }, 'log directory stalls; using the pool');
+    this.watch.leaveCall();
+    if (this.policy?.direct(nowMs - startedMs, bytes, nowMs) !== true) return;
+    this.logger.warn(
+      { directory: this.root, durationMs: nowMs - startedMs },
+      'log directory stalls; writing on another thread',
+    );
   }
 }

@@ -11,6 +11,8 @@ export class FileOpener {
   readonly #root: string;
   readonly #gate: RenameGate;
   readonly #descriptors: DescriptorCache;
+  /** Updating the access time makes a cached read wait for the journal. Only the owner of a file may turn that off. */
+  #noAccessTime = fs.constants.O_NOATIME ?? 0;
 
   constructor(root: string, gate: RenameGate, descriptors: DescriptorCache) {
     this.#root = root;
@@ -49,7 +51,13 @@ export class FileOpener {
   }
 
   #openOrEvict(path: string, flags: number, again: boolean, done: (error: Error | null, fd: number) => void): void {
-    fs.open(path, flags, permissions, (error, fd) => {
+    const noAccessTime = this.#noAccessTime;
+    fs.open(path, flags | noAccessTime, permissions, (error, fd) => {
+      if (noAccessTime !== 0 && errnoOf(error) === 'EPERM') {
+        this.#noAccessTime = 0;
+        this.#openOrEvict(path, flags, again, done);
+        return;
+      }
       const exhausted = errnoOf(error) === 'EMFILE' || errnoOf(error) === 'ENFILE';
       if (exhausted && again && this.#descriptors.evictOne()) this.#openOrEvict(path, flags, false, done);
       else done(error, fd);

@@ -47,16 +47,15 @@ class Batch {
 
 /** The disk's part in these writes. */
 export interface WriteKeeper {
-  monotonicMs(): number;
-  /** A batch was written, in this time. */
-  timed(startedMs: number, bytes: number): void;
+  /** A batch was written, and waited this long for the disk. */
+  timed(blockedMs: number, bytes: number): void;
   /** Gets a slot in libuv's pool, for waiting there. */
   occupy(run: (finished: () => void) => void): void;
 }
 
 /**
  * The writes of one turn to one disk. The writer's thread makes them while this one waits, but only briefly, so a disk
- * that stalls does not hold up work on other disks for longer. Passing writes to the thread costs more than a write to
+ * that stalls does not hold up other work for longer. Passing writes to the thread costs more than a write to
  * memory, so it is done once in each turn.
  */
 export class GatheredWrites {
@@ -101,9 +100,8 @@ export class GatheredWrites {
     const batch = this.#gathering;
     this.#gathering = this.#spare;
     this.#spare = batch;
-    const startedMs = this.#keeper.monotonicMs();
     if (this.#writer.write(batch.table, batch.count, batch.buffers, diskLimits.briefMs)) {
-      this.#keeper.timed(startedMs, batch.bytes);
+      this.#keeper.timed(this.#writer.blockedMs(), batch.bytes);
       batch.tell();
       return;
     }
@@ -112,7 +110,7 @@ export class GatheredWrites {
       this.#writer.finish(() => {
         finished();
         this.#isLate = false;
-        this.#keeper.timed(startedMs, batch.bytes);
+        this.#keeper.timed(this.#writer.blockedMs(), batch.bytes);
         batch.tell();
       }),
     );

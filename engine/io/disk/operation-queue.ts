@@ -1,4 +1,6 @@
 import { Fifo } from '../../base/fifo.ts';
+import { diskLimits } from '../../base/io-limits.ts';
+import { OperationWatch } from '../../base/operation-watch.ts';
 
 /** Starts an operation; `finished` must be called once, when the operation no longer uses the pool. */
 export type QueuedOperation = (finished: () => void) => void;
@@ -20,14 +22,20 @@ export class OperationQueue {
   readonly #lanes: readonly Fifo<QueuedOperation>[] = Object.values(lane).map(() => new Fifo<QueuedOperation>());
   /** Syncs and removals of large files take long, so they must not use every slot: new segments could not be opened. */
   readonly #maxLong: number;
+  /** The slots that operations other than writes may use. */
+  readonly #maxOthers: number;
+  readonly #watch: OperationWatch;
+  #othersInFlight = 0;
   #longInFlight = 0;
   #inFlight = 0;
   #nextLane = 0;
 
-  constructor(maxInFlight: number, maxQueued: number) {
+  constructor(maxInFlight: number, maxQueued: number, watch = new OperationWatch()) {
+    this.#watch = watch;
     this.#maxInFlight = maxInFlight;
     this.#maxQueued = maxQueued;
-    this.#maxLong = Math.max(1, maxInFlight - 1);
+    this.#maxOthers = maxInFlight - Math.floor(maxInFlight * diskLimits.writeSlots);
+    this.#maxLong = Math.max(1, this.#maxOthers - 1);
   }
 
   get inFlight(): number {
@@ -52,17 +60,23 @@ export class OperationQueue {
   }
 
   #hasPlace(which: OperationLane): boolean {
+    if (which !== lane.change && this.#othersInFlight >= this.#maxOthers) return false;
     return !isLong(which) || this.#longInFlight < this.#maxLong;
   }
 
   #start(which: OperationLane, run: QueuedOperation): void {
     this.#inFlight++;
     if (isLong(which)) this.#longInFlight++;
+    if (which !== lane.change) this.#othersInFlight++;
+    // The removal of a large directory may take minutes on a healthy disk.
+    const ended = which === lane.removal ? null : this.#watch.begin(which === lane.change ? 'write' : 'other');
     let over = false;
     run(() => {
       if (over) return;
       over = true;
+      ended?.();
       this.#inFlight--;
+      if (which !== lane.change) this.#othersInFlight--;
       if (isLong(which)) this.#longInFlight--;
       this.#pump();
     });

@@ -2,6 +2,7 @@ import fs from 'node:fs';
 import { isPortable } from '../../../native-bindings/portable.ts';
 import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/clock.ts';
+import type { DirectoryHealth } from '../../base/directory-health.ts';
 import {
   type DirectoryEntry,
   type Disk,
@@ -12,6 +13,7 @@ import {
 } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import type { Logger } from '../../base/logger.ts';
+import { OperationWatch } from '../../base/operation-watch.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
 import { DirectTransfers } from './direct-transfers.ts';
 import type { DirectoryState } from './directory-state.ts';
@@ -26,7 +28,7 @@ import { PooledOperations } from './pooled-operations.ts';
 import { type DescriptorOwner, markWritten, RealFile, short } from './real-file.ts';
 import { LastWrite, RecentWrites } from './recent-writes.ts';
 import { RenameGate } from './rename-gate.ts';
-import { SpeedPolicy } from './speed-policy.ts';
+import type { SpeedPolicy } from './speed-policy.ts';
 import { readFully, totalBytes, writePooled } from './transfer.ts';
 
 export interface RealDiskOptions {
@@ -38,7 +40,12 @@ export interface RealDiskOptions {
   readonly state: DirectoryState;
   /** Shared by all disks of this thread. */
   readonly descriptors: DescriptorCache;
+  /** Without a policy, every write goes through the pool. */
   readonly policy?: SpeedPolicy;
+  /** Shows the operations in flight to the directory's monitor. */
+  readonly watch?: OperationWatch;
+  /** For work that can be repeated later: writes fail with ENOSPC before they use up the reserve of free space. */
+  readonly sparesReserve?: boolean;
   readonly operationsInFlight?: number;
   readonly operationsQueued?: number;
   /** The thread also uses other directories, which this one must not hold up when it stalls. */
@@ -48,20 +55,20 @@ export interface RealDiskOptions {
 const nothing: never = undefined as never;
 
 /**
- * One log directory on one thread. Appends and reads of recent bytes are synchronous while the directory responds at
- * memory speed; all other operations go through libuv's pool, a few at a time. If the thread uses several directories,
- * it waits for appends only briefly, and for those of a turn together (GatheredWrites).
+ * One log directory on one thread. Cached bytes are read synchronously. Appends are synchronous too if the SpeedPolicy
+ * allows it, and otherwise go to a writer thread (GatheredWrites). Everything else goes through libuv's pool.
  *
  * Order: writes and truncations of one file happen in the order of their calls, and a sync covers the writes called
  * before it. Nothing else is ordered: a caller that needs a name before a write must wait for the name's `done`.
  */
 export class RealDisk implements Disk, DescriptorOwner {
   readonly root: string;
+  readonly health: DirectoryHealth | undefined;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #state: DirectoryState;
   readonly #descriptors: DescriptorCache;
-  readonly #policy: SpeedPolicy;
+  readonly #policy: SpeedPolicy | undefined;
   readonly #queue: OperationQueue;
   readonly #gate = new RenameGate();
   readonly #operations: PooledOperations;
@@ -69,7 +76,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   readonly #files = new FileNames();
   /** Files being replaced, with callers that wait to replace them again: both would use the same temporary name. */
   readonly #replacing = new Map<string, (() => void)[]>();
-  readonly #isOneOfMany: boolean;
+  readonly #sparesReserve: boolean;
   readonly #direct: DirectTransfers;
   readonly readDirectory: Disk['readDirectory'];
   readonly writeFiles: Disk['writeFiles'];
@@ -80,11 +87,14 @@ export class RealDisk implements Disk, DescriptorOwner {
     this.#logger = options.logger;
     this.#state = options.state;
     this.#descriptors = options.descriptors;
-    this.#policy = options.policy ?? new SpeedPolicy();
-    this.#isOneOfMany = options.isOneOfMany ?? false;
+    this.#policy = options.policy;
+    this.health = options.state.health;
+    this.#sparesReserve = options.sparesReserve ?? false;
+    const { watch = new OperationWatch(), isOneOfMany = false } = options;
     this.#queue = new OperationQueue(
       options.operationsInFlight ?? diskLimits.operationsInFlight,
       options.operationsQueued ?? diskLimits.operationsQueued,
+      watch,
     );
     const opener = new FileOpener(options.root, this.#gate, options.descriptors);
     this.#operations = new PooledOperations(options.state, this.#queue, opener);
@@ -96,7 +106,8 @@ export class RealDisk implements Disk, DescriptorOwner {
       policy: this.#policy,
       queue: this.#queue,
       operations: this.#operations,
-      isOneOfMany: this.#isOneOfMany,
+      isOneOfMany,
+      watch,
     });
     if (writeFiles !== null) {
       this.writeFiles = (path, writes, done) =>
@@ -107,16 +118,11 @@ export class RealDisk implements Disk, DescriptorOwner {
       this.readDirectory = (path, done) => {
         // New partitions have no directory. While the disk responds at memory speed, a direct check takes only
         // microseconds.
-        const isAbsent = this.isDirect && !this.#isOneOfMany && this.isOnline() && !fs.existsSync(this.#absolute(path));
+        const isAbsent = this.isOnline() && this.#direct.isKnownAbsent(this.#absolute(path));
         if (isAbsent) done(new DiskError('ENOENT', 'readDirectory', path), []);
         else this.#byName(lane.read, 'readDirectory', path, [], done, readDirectory!);
       };
     }
-  }
-
-  /** True while appends and reads of recent bytes are synchronous. */
-  get isDirect(): boolean {
-    return this.#direct.isAllowed;
   }
 
   isOnline(): boolean {
@@ -135,26 +141,35 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
     const real = this.#own(file);
-    if (real.lastWrite !== null)
-      this.#recentWrites.keep(real.lastWrite, positionBytes, buffers, totalBytes(buffers), this.#clock.monotonicMs());
-    if (this.isDirect && real.fd >= 0 && !real.changing && this.#state.isOnline()) {
-      this.#direct.write(real, positionBytes, buffers, done);
+    const bytes = totalBytes(buffers);
+    if (this.#sparesReserve && this.health?.tryTake(positionBytes, bytes) === false) {
+      done(new DiskError('ENOSPC', 'write', real.path, 'the remaining space is reserved'), 0);
       return;
     }
+    const nowMs = this.#clock.monotonicMs();
+    if (real.lastWrite !== null) this.#recentWrites.keep(real.lastWrite, positionBytes, buffers, bytes, nowMs);
+    real.noteWrite(positionBytes, nowMs);
+    this.#policy?.writing(bytes, nowMs);
+    const isReady = real.fd >= 0 && !real.changing && this.#state.isOnline();
+    if (!isReady || !this.#direct.tryWrite(real, positionBytes, buffers, nowMs, done)) {
+      this.#writePooled(real, positionBytes, buffers, done);
+    }
+  }
+
+  #writePooled(real: RealFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
     const bytes = totalBytes(buffers);
     this.#operations.change<number>(real, 'write', 0, done, (finish) =>
       this.#operations.open(real, 'write', true, finish, () => {
+        const startedMs = this.#clock.monotonicMs();
         // Only the opening had to wait; the write itself can be direct.
-        if (this.isDirect && !this.#isOneOfMany) {
-          this.#direct.writeAlone(real, positionBytes, buffers, finish);
+        if (this.#direct.mayBlock(startedMs)) {
+          this.#direct.writeAlone(real, positionBytes, buffers, startedMs, finish);
           return;
         }
-        const startedMs = this.#clock.monotonicMs();
         markWritten(real);
         this.#descriptors.touch(real);
         writePooled(real.fd, positionBytes, buffers, (error, written) => {
-          const nowMs = this.#clock.monotonicMs();
-          this.#policy.pooled(nowMs - startedMs, bytes, nowMs);
+          this.#direct.pooledWriteEnded(startedMs, bytes);
           if (error !== null) finish(toDiskError(error, 'write', real.path), 0);
           else finish(written === bytes ? null : short(this.root, real, written, bytes), written);
         });
@@ -172,14 +187,15 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void {
     const real = this.#own(file);
+    const nowMs = this.#clock.monotonicMs();
     if (recent && this.#state.isOnline()) {
       real.lastWrite ??= new LastWrite();
-      if (this.#recentWrites.read(real.lastWrite, positionBytes, into, this.#clock.monotonicMs())) {
+      if (this.#recentWrites.read(real.lastWrite, positionBytes, into, nowMs)) {
         done(null, into.length);
         return;
       }
     }
-    if (this.isDirect && this.#state.isOnline() && real.mayReadNow(positionBytes, into.length, recent)) {
+    if (this.#state.isOnline() && real.mayReadNow(positionBytes, into.length, recent, nowMs)) {
       this.#direct.read(real, positionBytes, into, done);
       return;
     }
@@ -195,7 +211,8 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   pin(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): FileRegion | null {
     const real = this.#own(file);
-    const isReady = this.isDirect && this.#state.isOnline() && real.isReady(positionBytes, lengthBytes, recent);
+    const isReady =
+      this.#state.isOnline() && real.isReady(positionBytes, lengthBytes, recent, this.#clock.monotonicMs());
     if (!isReady || !this.#descriptors.pin(real)) return null;
     this.#descriptors.touch(real);
     return new PinnedRegion(real, positionBytes, lengthBytes);

@@ -1,10 +1,12 @@
 import { statfsSync } from 'node:fs';
-import { isCached } from '../../../native-bindings/descriptors.ts';
+import { canQueryPageCache, isCached } from '../../../native-bindings/descriptors.ts';
 import { DiskError, type DiskFile } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import { Roster } from '../../base/roster.ts';
 import type { PinnedRegion } from './pinned-region.ts';
 import type { LastWrite } from './recent-writes.ts';
+
+const { freshMs, coldMs, readAheadBytes } = diskLimits.cache;
 
 /** The state of one named file of a RealDisk. Only the classes in this folder use its fields. */
 export class RealFile implements DiskFile {
@@ -28,6 +30,11 @@ export class RealFile implements DiskFile {
   sharedFd: number | null = null;
   /** Null until recent bytes of the file have been read. A follower's writes therefore are not copied. */
   lastWrite: LastWrite | null = null;
+  /** The bytes from this position on were written at `freshSinceMs` or later. */
+  private freshFromBytes = 0;
+  private freshSinceMs = Number.NEGATIVE_INFINITY;
+  /** When a read last had to use the pool. */
+  private missedMs = Number.NEGATIVE_INFINITY;
   closed = false;
   /** The file was closed while regions were pinned: the descriptor is closed when the last of them is released. */
   outlivesClose = false;
@@ -46,17 +53,34 @@ export class RealFile implements DiskFile {
     this.path = path;
   }
 
-  /** Whether a read would not wait for the disk. Bytes written long ago may still be in memory; the kernel tells. */
-  isReady(positionBytes: number, lengthBytes: number, recent: boolean): boolean {
-    return this.fd >= 0 && (recent || isCached(this.fd, positionBytes, lengthBytes));
+  noteWrite(positionBytes: number, nowMs: number): void {
+    if (nowMs - this.freshSinceMs <= freshMs) return;
+    this.freshFromBytes = positionBytes;
+    this.freshSinceMs = nowMs;
+  }
+
+  /**
+   * Whether a read would not wait for the disk. The kernel is asked, unless the bytes were written a moment ago. After a
+   * miss, the following bytes must be cached too: otherwise the read would hit pages of the kernel's read-ahead, and
+   * this thread would have to continue it.
+   */
+  isReady(positionBytes: number, lengthBytes: number, recent: boolean, nowMs: number): boolean {
+    // On XFS, a read waits for a write to the same file.
+    if (this.changing) return false;
+    if (!canQueryPageCache) return recent && this.fd >= 0;
+    const isFresh = recent && positionBytes >= this.freshFromBytes && nowMs - this.freshSinceMs <= 2 * freshMs;
+    const aheadBytes = nowMs - this.missedMs <= coldMs ? readAheadBytes : 0;
+    if (this.fd >= 0 && (isFresh || isCached(this.fd, positionBytes, lengthBytes, aheadBytes))) return true;
+    this.missedMs = nowMs;
+    return false;
   }
 
   /**
    * A caller that reads through a long file in memory must let others have their turn now and then; such a read goes
    * through the pool.
    */
-  mayReadNow(positionBytes: number, lengthBytes: number, recent: boolean): boolean {
-    return this.isReady(positionBytes, lengthBytes, recent) && (recent || isThereTimeFor(lengthBytes));
+  mayReadNow(positionBytes: number, lengthBytes: number, recent: boolean, nowMs: number): boolean {
+    return this.isReady(positionBytes, lengthBytes, recent, nowMs) && (recent || isThereTimeFor(lengthBytes));
   }
 }
 

@@ -1,86 +1,79 @@
 import { diskLimits } from '../../base/io-limits.ts';
 
 export interface SpeedThresholds {
-  /** After this many operations through the pool in a row, none of them slow, the directory is used synchronously. */
-  readonly promoteAfterOperations: number;
   /** From this time on an operation counts as slow; a transfer may take longer, by its size over `bytesPerMs`. */
   readonly slowMs: number;
   readonly bytesPerMs: number;
-  /** A single synchronous operation that takes this long ends synchronous use. */
+  /** Direct writes end when slow operations add up to this time within `slowWindowMs`. */
   readonly stallMs: number;
-  /** So many slow synchronous operations within `slowWindowMs` also end it. */
-  readonly slowOperations: number;
   readonly slowWindowMs: number;
-  /** How long a directory must then have no slow operation before it is used synchronously again; doubled each time. */
+  /** How long a directory must then have no slow write. It doubles with each stall. */
   readonly firstQuietMs: number;
   readonly maxQuietMs: number;
+  /** This many bytes within `bulkWindowMs` also end direct writes, for `firstQuietMs`. */
+  readonly bulkBytes: number;
+  readonly bulkWindowMs: number;
 }
 
+const longAgo = Number.NEGATIVE_INFINITY;
+
 /**
- * Decides whether a directory responds at memory speed, so that an append may be synchronous, which takes 1 us instead
- * of 40 us through the pool. A synchronous call that stalls stops a whole thread, so the pool is used in case of doubt:
- * each directory starts there, and one that stalls now and then stays there longer each time.
+ * Decides whether a shard may write to a directory itself, which is cheapest but has no deadline. It may not after the
+ * directory has stalled, or while so much is written that write-back can stall it (docs/decisions/0021).
  */
 export class SpeedPolicy {
-  readonly #thresholds: SpeedThresholds;
-  #direct = false;
-  #fastInARow = 0;
-  #slowInWindow = 0;
-  #windowEndMs = 0;
-  #quietMs: number;
-  #quietUntilMs = Number.NEGATIVE_INFINITY;
-  #promotedAtMs = 0;
+  private readonly thresholds: SpeedThresholds;
+  private slowSumMs = 0;
+  private slowWindowEndMs = longAgo;
+  private quietMs: number;
+  private quietUntilMs = longAgo;
+  private bulkSumBytes = 0;
+  private bulkWindowEndMs = longAgo;
+  private bulkUntilMs = longAgo;
 
   constructor(thresholds: SpeedThresholds = diskLimits.speed) {
-    this.#thresholds = thresholds;
-    this.#quietMs = thresholds.firstQuietMs;
+    this.thresholds = thresholds;
+    this.quietMs = thresholds.firstQuietMs;
   }
 
-  /** True while appends and reads of recent bytes may be synchronous. */
-  get isDirect(): boolean {
-    return this.#direct;
+  isDirect(nowMs: number): boolean {
+    return nowMs >= this.quietUntilMs && nowMs >= this.bulkUntilMs;
   }
 
-  /** Notes an operation through the pool, timed from its start to the event of its completion. */
-  pooled(durationMs: number, bytes: number, nowMs: number): void {
-    if (this.#direct) return;
-    if (durationMs >= this.#slowFrom(bytes)) {
-      this.#fastInARow = 0;
-      // A slow operation extends the quiet time only if that is still running: a slow first open is no stall.
-      if (nowMs < this.#quietUntilMs) this.#quietUntilMs = nowMs + this.#quietMs;
-      return;
+  /** Notes bytes that are about to be written. */
+  writing(bytes: number, nowMs: number): void {
+    if (nowMs >= this.bulkWindowEndMs) {
+      this.bulkWindowEndMs = nowMs + this.thresholds.bulkWindowMs;
+      this.bulkSumBytes = 0;
     }
-    this.#fastInARow++;
-    if (this.#fastInARow < this.#thresholds.promoteAfterOperations || nowMs < this.#quietUntilMs) return;
-    this.#direct = true;
-    this.#promotedAtMs = nowMs;
-    this.#slowInWindow = 0;
+    this.bulkSumBytes += bytes;
+    if (this.bulkSumBytes >= this.thresholds.bulkBytes) this.bulkUntilMs = nowMs + this.thresholds.firstQuietMs;
   }
 
-  /** Notes a synchronous operation; true if it ended synchronous use. */
+  /** Notes how long a write on another thread has waited for the disk. */
+  offloaded(blockedMs: number, bytes: number, nowMs: number): void {
+    if (this.isSlow(blockedMs, bytes) && !this.isDirect(nowMs)) this.quietUntilMs = nowMs + this.quietMs;
+  }
+
+  /** Notes an operation on this thread. Returns true if it ends direct writes. */
   direct(durationMs: number, bytes: number, nowMs: number): boolean {
-    if (durationMs < this.#slowFrom(bytes)) return false;
-    if (nowMs >= this.#windowEndMs) {
-      this.#windowEndMs = nowMs + this.#thresholds.slowWindowMs;
-      this.#slowInWindow = 0;
+    if (!this.isSlow(durationMs, bytes)) return false;
+    const { slowWindowMs, stallMs, firstQuietMs, maxQuietMs } = this.thresholds;
+    if (nowMs >= this.slowWindowEndMs) {
+      this.slowWindowEndMs = nowMs + slowWindowMs;
+      this.slowSumMs = 0;
     }
-    this.#slowInWindow++;
-    const stalled = durationMs >= this.#thresholds.stallMs + bytes / this.#thresholds.bytesPerMs;
-    if (!stalled && this.#slowInWindow < this.#thresholds.slowOperations) return false;
-    this.#demote(nowMs);
+    this.slowSumMs += durationMs;
+    if (this.slowSumMs < stallMs) return false;
+    this.slowSumMs = 0;
+    // Short delays may come from a busy CPU, so only a repeated long one lengthens the quiet time.
+    const isRepeated = durationMs >= stallMs && nowMs - this.quietUntilMs <= maxQuietMs;
+    this.quietMs = isRepeated ? Math.min(2 * this.quietMs, maxQuietMs) : firstQuietMs;
+    this.quietUntilMs = nowMs + this.quietMs;
     return true;
   }
 
-  #demote(nowMs: number): void {
-    // If the directory was fast for longer than the longest quiet time, the next quiet time is the shortest one again.
-    if (nowMs - this.#promotedAtMs > this.#thresholds.maxQuietMs) this.#quietMs = this.#thresholds.firstQuietMs;
-    this.#direct = false;
-    this.#fastInARow = 0;
-    this.#quietUntilMs = nowMs + this.#quietMs;
-    this.#quietMs = Math.min(this.#quietMs * 2, this.#thresholds.maxQuietMs);
-  }
-
-  #slowFrom(bytes: number): number {
-    return this.#thresholds.slowMs + bytes / this.#thresholds.bytesPerMs;
+  private isSlow(durationMs: number, bytes: number): boolean {
+    return durationMs >= this.thresholds.slowMs + bytes / this.thresholds.bytesPerMs;
   }
 }

@@ -287,6 +287,9 @@ export class SleepingFollowers {
 
   /** A broker that is fenced or shutting down joins no ISR. At a start, the logs with records are found first. */
   private get mayJoin(): boolean {
+    // The controller would reject every request.
+    if (this.replicas.directories.every(({ disk }) => disk.health?.isFull === true || disk.health?.isHung === true))
+      return false;
     const isStarted = this.replicas.hasStarted(this.replicas.metadata.partitions.rowCount - 1);
     return isStarted && this.joining.canBegin && this.host.replication.brokers.activeEpoch(this.nodeId) !== undefined;
   }

@@ -1,5 +1,6 @@
 import type { DirectoryId } from '../../base/brands.ts';
 import { countdown } from '../../base/countdown.ts';
+import { directoryCondition, isUnwritable } from '../../base/directory-health.ts';
 import type { VolumeSpace } from '../../base/disk.ts';
 import type { LogDirectoryView } from '../../broker/services.ts';
 import type { LogDirectory } from '../../replica/log-directory.ts';
@@ -17,12 +18,21 @@ export function viewLogDirectories(
   const views: LogDirectoryView[] = new Array(directories.length);
   const oneDone = countdown(directories.length, () => onResponse(views));
   directories.forEach(({ disk }, index) => {
+    const { condition = directoryCondition.healthy, reserveBytes = 0 } = disk.health ?? {};
+    const trouble = isUnwritable(condition) && { health: { condition, reserveBytes } };
     const one = (space: VolumeSpace | undefined): void => {
       const { totalBytes = -1, usableBytes = -1 } = space ?? {};
-      views[index] = { id: ids[index], path: disk.root, isOnline: disk.isOnline(), totalBytes, usableBytes };
+      views[index] = {
+        id: ids[index],
+        path: disk.root,
+        isOnline: disk.isOnline(),
+        totalBytes,
+        usableBytes,
+        ...trouble,
+      };
       oneDone();
     };
-    if (askSpace === undefined || !disk.isOnline()) one(undefined);
+    if (askSpace === undefined || !disk.isOnline() || condition === directoryCondition.hung) one(undefined);
     else askSpace(disk.root, one);
   });
 }

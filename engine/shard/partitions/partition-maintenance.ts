@@ -10,6 +10,9 @@ import { usedByReplicasMs } from '../../replica/partition-usage.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { ShardConfig } from '../shard-config.ts';
 
+/** Retention runs at least this often while a log directory is full. */
+const fullDiskRetentionMs = 10_000;
+
 /**
  * What a shard's partitions need as time passes: flushes that are due, retention, the expiry of silent producers,
  * closing logs that are not in use, and recovery of logs that the last process did not close.
@@ -141,6 +144,9 @@ export class PartitionMaintenance {
     const now = this.clock.monotonicMs();
     this.tellTime(now);
     this.noticeOffline();
+    if (this.replicas.directories.some(({ disk }) => disk.health?.isFull)) {
+      this.nextRetentionMs = Math.min(this.nextRetentionMs, now + fullDiskRetentionMs);
+    }
     if (now >= this.nextRetentionMs && !this.isWalking) {
       this.nextRetentionMs = now + this.config.number('log.retention.check.interval.ms');
       this.isWalking = true;

@@ -30,12 +30,15 @@ interface Following {
   readonly group: string | undefined;
   /** The number of its fetcher in the group. */
   readonly place: number;
+  /** Undefined until the log is open, because the fetcher depends on its directory. */
+  fetcherKey: string | undefined;
 }
 
 /**
  * The fetchers of one shard: some for each broker that leads partitions which this shard follows. A fetcher asks again
  * only when it has appended a whole response. So replicas outside the ISR have fetchers of their own, and producers
- * with acks=all do not wait while these catch up, as in a reassignment.
+ * with acks=all do not wait while these catch up, as in a reassignment. Each log directory has its own too, so that a
+ * slow disk does not hold up the others.
  */
 export class ReplicaFetchers implements Followers {
   private readonly options: ReplicaFetchersOptions;
@@ -91,13 +94,14 @@ export class ReplicaFetchers implements Followers {
       onLag: this.onLag,
     });
     log.hasRefusedTruncation = hasRefused;
-    const following = { leader, isInIsr, log, group, place };
+    const following: Following = { leader, isInIsr, log, group, place, fetcherKey: undefined };
     this.following.set(row, following);
     if (group === undefined) return;
-    const fetcherKey = `${group}/${place}`;
     const { topicId, topic, partition: number } = partition.identity;
     log.begin(() => {
       if (this.isClosed || this.following.get(row) !== following) return;
+      const fetcherKey = `${group}/${place}/${Math.max(0, partition.logDirectory)}`;
+      following.fetcherKey = fetcherKey;
       this.fetcherOf(fetcherKey, leader).add({ row, topicId, topic, partition: number, leaderEpoch, log });
       this.poke(fetcherKey);
     });
@@ -117,15 +121,17 @@ export class ReplicaFetchers implements Followers {
    * Keeps the first fetchers connected to leaders whose partitions sleep, so that waking one needs no new connection:
    * the leader may refuse it, for example at `max.connections`. To be called about once a second.
    */
-  keepConnectedTo(leaders: readonly NodeId[]): void {
+  keepConnectedTo(leaders: readonly NodeId[], directoryCount = 1): void {
     if (this.isClosed) return;
     const before = this.kept;
     this.kept = new Set();
     for (const leader of leaders) {
       for (let index = 0; index < this.options.fetchersPerLeader(); index++) {
-        const key = `${groupOf(leader, index, true)}/0`;
-        this.kept.add(key);
-        this.fetcherOf(key, leader).keepAlive();
+        for (let directory = 0; directory < directoryCount; directory++) {
+          const key = `${groupOf(leader, index, true)}/0/${directory}`;
+          this.kept.add(key);
+          this.fetcherOf(key, leader).keepAlive();
+        }
       }
     }
     for (const key of before) if (!this.kept.has(key)) this.poke(key);
@@ -139,11 +145,11 @@ export class ReplicaFetchers implements Followers {
     const known = this.following.get(row);
     if (known === undefined) return;
     this.following.delete(row);
-    const { log, group, place } = known;
+    const { log, group, place, fetcherKey: key } = known;
     log.end();
     if (group === undefined) return;
     this.places.giveBack(group, place);
-    const key = `${group}/${place}`;
+    if (key === undefined) return;
     this.fetchers.get(key)?.remove(row);
     this.poke(key);
   }

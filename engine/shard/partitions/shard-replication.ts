@@ -150,7 +150,7 @@ export class ShardReplication {
   /** Lets idle partitions sleep, and removes replicas from ISRs that have lagged for too long. */
   tick(replicas: ShardReplicas, slices: Slices): void {
     replicas.sleepManager?.tick();
-    this.fetchers?.keepConnectedTo(replicas.sleepManager?.followers.wakingLeaders() ?? []);
+    this.fetchers?.keepConnectedTo(replicas.sleepManager?.followers.wakingLeaders() ?? [], replicas.directories.length);
     const nowMs = this.clock.monotonicMs();
     if (nowMs < this.nextShrinkMs) return;
     this.nextShrinkMs = nowMs + this.config.number('replica.lag.time.max.ms') / 2;

@@ -2,7 +2,7 @@
  * Things go wrong in the cluster and are repaired. Each alert must fire, and go out again, on what the nodes then say.
  */
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { metricDefinitions } from '#engine/metrics/catalog.ts';
@@ -108,8 +108,8 @@ async function groupsCatchUp(): Promise<void> {
   await setShareGroupOffsets(client, 'workers', ends);
 }
 
-/** Moves a partition to the small directory of node 3, and writes to it until the disk is full. */
-async function diskFillsUp(t: TestContext): Promise<Phase> {
+/** Moves a partition to the small directory of node 3, and writes to it until the disk is full. Then the disk fails. */
+async function diskFillsUp(t: TestContext): Promise<[Phase, Phase]> {
   const configs = [{ name: 'cordoned.log.dirs', configOperation: 0, value: '' }];
   await client.call(
     apiKey.IncrementalAlterConfigs,
@@ -121,11 +121,15 @@ async function diskFillsUp(t: TestContext): Promise<Phase> {
   await client.call(apiKey.AlterReplicaLogDirs, { dirs }, { node: 3 });
   await createTopic('filler', [[3]]);
   const node = await NodeClient.connect(cluster.portOf(3), t);
-  await eventually(async () => (await node.produce('filler', 0, { valueBytes: 100_000 })).errorCode === 56);
+  await eventually(async () => (await node.produce('filler', 0, { valueBytes: 20_000 })).errorCode === 56);
+  const full = await phase({ 3: (page) => page.sum('millrace_log_directory_full') === 1 });
+  // Another program takes the reserve, so the checkpoint of a deletion cannot be written.
+  assert.throws(() => appendFileSync(ballast!, new Uint8Array(1 << 20)), { code: 'ENOSPC' });
+  await node.deleteRecords('filler', 0, 1);
   const pages = await phase({ 3: (page) => page.sum('kafka_log_logmanager_logdirectoryoffline') === 1 });
   await client.admin.deleteTopic('filler');
   rmSync(ballast!);
-  return pages;
+  return [full, pages];
 }
 
 test('each alert fires when its trouble comes, and goes out when it is repaired', async (t) => {
@@ -154,7 +158,11 @@ test('each alert fires when its trouble comes, and goes out when it is repaired'
   await createTopic('strict', [[1, 3]], { 'min.insync.replicas': '2' });
   await createTopic('loose', [[2, 3]], { 'unclean.leader.election.enable': 'true' });
   add(await phase(onAll(isCaughtUp)), ofDisk, true);
-  if (ballast !== null) add(await diskFillsUp(t), ['LogDirectoryOffline']);
+  if (ballast !== null) {
+    const [full, failed] = await diskFillsUp(t);
+    add(full, ['LogDirectoryUnwritable']);
+    add(failed, ['LogDirectoryOffline']);
+  }
 
   await three.kill();
   const lost = await phaseWithAny(
@@ -187,7 +195,9 @@ test('each alert fires when its trouble comes, and goes out when it is repaired'
   await replay(rules, phases, expected, [...queries, readFileSync(rules, 'utf8')].join());
   const untried = alerts.map(({ name }) => name).filter((name) => !fired.has(name));
   assert.deepEqual(untried, [
-    ...(ballast === null ? ['MillraceDiskNearlyFull', 'MillraceLogDirectoryOffline'] : []),
+    ...(ballast === null
+      ? ['MillraceDiskNearlyFull', 'MillraceLogDirectoryUnwritable', 'MillraceLogDirectoryOffline']
+      : []),
     ...(killsShard ? [] : ['MillraceShardDied']),
     // tier-alert.ts, mirror-alerts.ts and backup-alert.ts have these.
     'MillraceTierFailing',

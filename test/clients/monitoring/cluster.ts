@@ -37,7 +37,7 @@ const small = join(home, 'small');
 const smallBytes = 4 * 1024 * 1024;
 /** The second log directory of node 3 is nearly full because of this file. Null: no file system can be mounted. */
 export const ballast = (await mountSmall(small, smallBytes)) ? join(small, '.ballast') : null;
-if (ballast !== null) writeFileSync(ballast, new Uint8Array(0.92 * smallBytes));
+if (ballast !== null) writeFileSync(ballast, new Uint8Array(0.91 * smallBytes));
 export const smallDirectory = join(small, 'data');
 
 export const secrets = { header: 'token-of-the-collector', password: 'password-of-the-key', custom: 'of-a-plug-in' };

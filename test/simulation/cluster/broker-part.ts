@@ -3,6 +3,7 @@ import type { Logger } from '../../../engine/base/logger.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import { BrokerRegistration } from '../../../engine/controller-access/channel/broker-registration.ts';
 import type { Ask } from '../../../engine/controller-access/channel/to-controller.ts';
+import type { ImpairedLogDir } from '../../../engine/protocol/generated/broker-heartbeat-request.js';
 import type { SilentHost } from '../../../engine/protocol/silent-hosts.ts';
 import { randomUuid } from '../../../engine/protocol/uuid.ts';
 import { supportedFeatures } from '../../support/worlds/controller-fixture.ts';
@@ -20,6 +21,7 @@ export interface BrokerEnvironment {
   readonly silentHosts: () => readonly SilentHost[];
   /** The image offset that the node's shard has acted on. */
   readonly imageOffset: () => number;
+  readonly impairedLogDirs: () => readonly ImpairedLogDir[];
   readonly failed: (error: unknown) => void;
 }
 
@@ -53,6 +55,7 @@ export class BrokerPart {
       imageOffset,
       offlineLogDirs: () => [],
       cordonedLogDirs: () => [],
+      impairedLogDirs: environment.impairedLogDirs,
       mayHeartbeat: () => true,
       unfenced: () => {
         this.isUnfenced = true;

@@ -27,6 +27,7 @@ import { type BrokerEnvironment, BrokerPart } from './broker-part.ts';
 import { ControllerPart } from './controller-part.ts';
 import { LogMonitor } from './log-monitor.ts';
 import { LogShadow } from './log-shadow.ts';
+import { monitorDirectory } from './monitor-directory.ts';
 import { openQuorumPart, type QuorumPart } from './quorum-part.ts';
 import type { Setup } from './setup.ts';
 import { ShardPart } from './shard-part.ts';
@@ -122,7 +123,7 @@ export class SimulatedNode {
     const clock = new NodeClock(scheduler, life, this.time);
     const logger = this.#world.logger(this.id);
     const random = this.#random;
-    const disk = this.disk.open(life);
+    const disk = this.disk.open(life, this.#setup.disks !== undefined);
     let data: ShardPart | null = null;
     let wire: WirePart | null = null;
     const hosts = this.#monitorHosts(life, clock);
@@ -194,6 +195,7 @@ export class SimulatedNode {
       imageOffset: () => (data?.isPublishing === true ? data.publisher.publishedOffset : quorum.image.committed.offset),
       heartbeatIntervalMs: this.#setup.hosts?.heartbeatIntervalMs,
       silentHosts: () => hosts?.reportableTo(quorum.image.committed.controllers.get(quorum.driver.leaderId())) ?? [],
+      impairedLogDirs: monitorDirectory(shared, this.disk, () => this.broker?.registration.conditionChanged()),
       previousBrokerEpoch: this.#previousBrokerEpoch,
       failed: (error) => this.#world.fail(error),
     });

@@ -1,4 +1,6 @@
-import type { Disk } from '../../../engine/base/disk.ts';
+import { DirectoryHealth } from '../../../engine/base/directory-health.ts';
+import type { Disk, VolumeSpace } from '../../../engine/base/disk.ts';
+import { OperationWatch } from '../../../engine/base/operation-watch.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { RotDisk } from '../../support/worlds/rot-disk.ts';
 import { type DiskOperation, type Fault, SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
@@ -12,6 +14,8 @@ export interface DiskProfile {
   /** What an operation on a replica's log takes besides until `heal`, at most; one in twenty up to twenty times that. */
   readonly replicaMs: number;
 }
+
+const volumeBytes = 2 ** 30;
 
 type DiskFault = 'disk full' | 'disk error' | 'bit flip' | 'damaged file';
 
@@ -32,6 +36,11 @@ export class MachineDisk {
   /** How many reads from now on have a bit turned. */
   rotDue = 0;
   slowness = 1;
+  /** Of the running process, if it monitors its directory. */
+  health: DirectoryHealth | undefined;
+  #watch = new OperationWatch();
+  #capacityBytes = volumeBytes;
+  #hung: { readonly includesMetadata: boolean; readonly waiting: (() => void)[] } | null = null;
   #replicaMs: number;
   readonly #scheduler: Scheduler;
   readonly #random: SeededRandom;
@@ -57,7 +66,9 @@ export class MachineDisk {
   }
 
   /** The disk as a process uses it. What it has in flight when it dies does not happen. */
-  open(life: ProcessLife): Disk {
+  open(life: ProcessLife, isMonitored = false): Disk {
+    if (isMonitored) this.health = new DirectoryHealth(new Int32Array(DirectoryHealth.wordsFor(1)));
+    this.#watch = new OperationWatch(this.health?.cellsOf(0));
     this.#inUse = this.#diskOf(life);
     return new RotDisk(this.#inUse, (into, path) => this.#rot(into, path));
   }
@@ -70,11 +81,21 @@ export class MachineDisk {
   }
 
   #diskOf(life: ProcessLife): SimulatedDisk {
+    const watch = this.#watch;
     return new SimulatedDisk({
+      health: this.health,
       root: this.#root,
       store: this.#store,
       defer: (operation, run) => {
-        this.#scheduler.after(this.#latencyMs(operation), () => life.enter(run));
+        const ended = this.health && watch.begin(operation.kind === 'write' ? 'write' : 'other');
+        const start = () =>
+          this.#scheduler.after(this.#latencyMs(operation), () => {
+            ended?.();
+            life.enter(run);
+          });
+        if (this.#hung !== null && (this.#hung.includesMetadata || isOfReplica(operation.path)))
+          this.#hung.waiting.push(start);
+        else start();
       },
       fault: (operation) => this.#faultOf(operation),
     });
@@ -117,7 +138,28 @@ export class MachineDisk {
     return pending;
   }
 
+  get space(): VolumeSpace {
+    return { totalBytes: volumeBytes, usableBytes: this.#capacityBytes - this.#store.usedBytes() };
+  }
+
+  /** Another program takes all space but this, until `relieve`. */
+  fillUp(usableBytes: number): void {
+    this.#capacityBytes = this.#store.usedBytes() + usableBytes;
+  }
+
+  /** No operation completes until `relieve`. The metadata log may be on another disk. */
+  hang(includesMetadata: boolean): void {
+    this.#hung ??= { includesMetadata, waiting: [] };
+  }
+
+  relieve(): void {
+    this.#capacityBytes = volumeBytes;
+    for (const start of this.#hung?.waiting ?? []) start();
+    this.#hung = null;
+  }
+
   heal(): void {
+    this.relieve();
     this.isFull = false;
     this.errorsDue = 0;
     this.rotDue = 0;
@@ -140,6 +182,9 @@ export class MachineDisk {
   }
 
   #faultOf({ kind, bytes }: DiskOperation): Fault | null {
+    // This does not count as an injected fault, so the run fails if the node ends.
+    if (this.#capacityBytes < volumeBytes && kind === 'write' && bytes > this.space.usableBytes)
+      return { code: 'ENOSPC' };
     if (this.isFull && (kind === 'write' || kind === 'replaceFile')) {
       this.#hit('disk full');
       return { code: 'ENOSPC', writtenBytes: this.#random.below(Math.max(1, bytes)) };

@@ -46,6 +46,10 @@ export abstract class ForwardingDisk implements Disk {
     return this.inner.root;
   }
 
+  get health(): Disk['health'] {
+    return this.inner.health;
+  }
+
   isOnline(): boolean {
     return this.inner.isOnline();
   }

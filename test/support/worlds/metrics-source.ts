@@ -1,5 +1,6 @@
 /** What metrics are made of, for tests: a node of two shards that runs and has two log directories. */
 
+import { DirectoryHealth } from '#engine/base/directory-health.ts';
 import { MetadataNeeds } from '#engine/metadata/columns/metadata-needs.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import type { TopicRowState } from '#engine/metadata/columns/topic-writer.ts';
@@ -51,7 +52,8 @@ export function metricsSource({ sharedMs }: { readonly sharedMs: number }): Metr
     throttled: { leader: () => 7, follower: () => 8 },
     directories: ['/a', '/b'].map((path) => {
       const space = () => ({ totalBytes: 1000, usableBytes: 400 });
-      return { path, isOnline: () => !offline.has(path), logs: () => 3, space };
+      const health = new DirectoryHealth(new Int32Array(DirectoryHealth.wordsFor(0)));
+      return { path, isOnline: () => !offline.has(path), logs: () => 3, space, health };
     }),
     maxPartitions: 2,
     lagNames: ['kafka_exporter'],

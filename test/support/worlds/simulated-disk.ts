@@ -13,7 +13,7 @@ import { joinedBytes } from '../../../engine/base/joined-bytes.ts';
 import { type FileNode, parentOf } from './simulated-files.ts';
 import { type Crash, type PendingChange, SimulatedStore, type StoreImage, type StoreStep } from './simulated-store.ts';
 
-export type DiskOperationKind = Exclude<keyof Disk, 'root' | 'isOnline' | 'fail' | 'file'>;
+export type DiskOperationKind = Exclude<keyof Disk, 'root' | 'health' | 'isOnline' | 'fail' | 'file'>;
 
 export interface DiskOperation {
   readonly kind: DiskOperationKind;
@@ -30,6 +30,7 @@ export interface Fault {
 
 export interface SimulatedDiskOptions {
   readonly root?: string;
+  readonly health?: Disk['health'];
   /** Files at the start, durable, by their path. */
   readonly files?: Readonly<Record<string, Uint8Array>>;
   /** Directories at the start, besides those of the files. */
@@ -60,6 +61,7 @@ const nothing: never = undefined as never;
  */
 export class SimulatedDisk implements Disk {
   readonly root: string;
+  readonly health: Disk['health'];
   readonly #options: SimulatedDiskOptions;
   readonly #store: SimulatedStore;
   #offlineReason: string | null = null;
@@ -71,6 +73,7 @@ export class SimulatedDisk implements Disk {
 
   constructor(options: SimulatedDiskOptions = {}) {
     this.#options = options;
+    this.health = options.health;
     this.root = options.root ?? '/simulated';
     const image = { files: options.files ?? {}, directories: options.directories ?? [] };
     this.#store = options.store ?? new SimulatedStore(image);

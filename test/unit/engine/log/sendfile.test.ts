@@ -8,6 +8,7 @@ import { completed, promised } from '../../../../engine/base/promised.ts';
 import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
 import type { ReadLocation } from '../../../../engine/log/reader.ts';
 import { batchLastOffset, batchSizeBytes } from '../../../../engine/protocol/records/batch-view.ts';
+import { canQueryPageCache } from '../../../../native-bindings/descriptors.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { appendTo, logFixture, openTestLog, readFrom } from '../../../support/worlds/log-fixture.ts';
@@ -146,7 +147,7 @@ describe('records that are sent from their file', () => {
     assert.ok(wasTruncated);
   });
 
-  it('are read instead if they are few, if the index is too coarse, or if they are no longer recent', async (t) => {
+  it('are read instead if they are few, if the index is too coarse, or if they are not known to be cached', async (t) => {
     const few = await filled(t, {}, [10, 10]);
     assert.equal((await regionFrom(few, 0)).range, null);
     const coarse = await filled(t, { indexIntervalBytes: 1 << 30 }, new Array(300).fill(kib));
@@ -157,7 +158,7 @@ describe('records that are sent from their file', () => {
     assert.ok((await regionFrom(log, 0)).range !== null);
     await completed((done) => log.close(done));
     const again = await openOn(root);
-    assert.equal((await regionFrom(again, 0)).range, null, 'written by an earlier process');
+    assert.equal((await regionFrom(again, 0)).range !== null, canQueryPageCache, 'written by an earlier process');
     assert.ok(logLimits.sentFromFileBytes < 64 * kib);
   });
 });

@@ -160,3 +160,19 @@ test('the low watermark is the minimum log start of live replicas, and unknown u
   leader.fetched(2, 100, 60, 20, 100, 0);
   assert.equal(leader.lowWatermark(50), 50);
 });
+
+test('a follower that the controller keeps rejecting is proposed less often, and holds back no commit', () => {
+  const made = leadership();
+  let proposals = 0;
+  for (let nowMs = 0; nowMs <= 60_000; nowMs += 100) {
+    made.fetched(3, 100, 0, 30, 100, nowMs);
+    const change = made.expansion(3, 100);
+    if (change === null) continue;
+    proposals += 1;
+    made.withdraw(change);
+  }
+  assert.equal(proposals, 16);
+  made.fetched(3, 100, 0, 30, 100, 80_000);
+  made.fetched(2, 110, 0, 20, 110, 80_600);
+  assert.equal(made.highWatermark(110, 100, 1, 80_600), 110);
+});

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { Disk } from '../../../../../engine/base/disk.ts';
-import type { SpeedPolicy } from '../../../../../engine/io/disk/speed-policy.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
 import { quickDirectory } from '../../../../support/worlds/quick-directory.ts';
@@ -15,21 +14,14 @@ const code = (expected: string) => (error: unknown) => (error as { code?: string
 /** Every Disk keeps the same promises; what is tested on the simulated one holds on the real one. */
 const kinds: Record<string, (t: TestContext) => Disk> = {
   'real, through the pool': (t) => realDisk(tempDirFor(t)),
-  'real, synchronous': (t) => realDisk(tempDirFor(t), { policy: alwaysDirect() }),
-  'real, beside others': (t) => realDisk(tempDirFor(t), { policy: alwaysDirect(), isOneOfMany: true }),
+  'real, synchronous': (t) => realDisk(tempDirFor(t), { policy: quickDirectory() }),
+  'real, beside others': (t) => realDisk(tempDirFor(t), { policy: quickDirectory(), isOneOfMany: true }),
   'real, beside others, one descriptor': (t) =>
-    realDisk(tempDirFor(t), { maxOpen: 1, policy: alwaysDirect(), isOneOfMany: true }),
-  'real, one descriptor': (t) => realDisk(tempDirFor(t), { maxOpen: 1, policy: alwaysDirect() }),
+    realDisk(tempDirFor(t), { maxOpen: 1, policy: quickDirectory(), isOneOfMany: true }),
+  'real, one descriptor': (t) => realDisk(tempDirFor(t), { maxOpen: 1, policy: quickDirectory() }),
   'simulated, immediate': () => new SimulatedDisk(),
   'simulated, later': () => new SimulatedDisk({ defer: (_operation, run) => setImmediate(run) }),
 };
-
-function alwaysDirect(): SpeedPolicy {
-  const policy = quickDirectory();
-  policy.pooled(0, 0, 0);
-  assert.ok(policy.isDirect);
-  return policy;
-}
 
 for (const [kind, make] of Object.entries(kinds)) {
   describe(`Disk: ${kind}`, () => {

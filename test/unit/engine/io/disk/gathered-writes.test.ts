@@ -21,6 +21,10 @@ class PlainWriter implements BriefWriter {
     return !this.isSlow;
   }
 
+  blockedMs(): number {
+    return 0;
+  }
+
   finish(done: () => void): void {
     this.end = () => {
       this.end = null;
@@ -34,8 +38,7 @@ function gathered() {
   const timed: number[] = [];
   let occupied = 0;
   const writes = new GatheredWrites(writer, {
-    monotonicMs: () => 0,
-    timed: (_startedMs, bytes) => timed.push(bytes),
+    timed: (_blockedMs, bytes) => timed.push(bytes),
     occupy: (run) => {
       occupied++;
       run(() => occupied--);

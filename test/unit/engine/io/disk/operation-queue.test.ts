@@ -95,3 +95,11 @@ it('lets a write pass names that wait to be made or changed', () => {
   trial.finish('n1');
   assert.deepEqual(trial.started, ['n1', 'w1']);
 });
+
+it('keeps slots for writes, however many cold reads and syncs wait', () => {
+  const trial = new Trial(10);
+  for (let index = 0; index < 40; index++) trial.submit(index % 2 === 0 ? lane.read : lane.sync, `o${index}`);
+  assert.equal(trial.started.length, 8);
+  for (const name of ['w1', 'w2']) trial.submit(lane.change, name);
+  assert.deepEqual(trial.started.slice(8), ['w1', 'w2']);
+});

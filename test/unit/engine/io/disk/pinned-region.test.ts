@@ -40,9 +40,9 @@ async function written(calls: DiskCalls, path: string): Promise<DiskFile> {
 const pin = ({ disk }: DiskCalls, file: DiskFile, positionBytes = 0, lengthBytes = text.length): FileRegion | null =>
   disk.pin!(file, positionBytes, lengthBytes, true);
 
-it('pins nothing while the directory is slow, the file not open or the directory offline', async (t) => {
+it('pins cached bytes while writes use the pool, but nothing if the file is not open or the directory offline', async (t) => {
   const slow = new DiskCalls(realDisk(tempDirFor(t)));
-  assert.equal(pin(slow, await written(slow, 'f')), null);
+  assert.equal(sent(pin(slow, await written(slow, 'f'))!), text);
   const calls = await quickDisk(tempDirFor(t));
   const file = await written(calls, 'f');
   assert.equal(pin(calls, calls.disk.file('f')), null, 'not open');

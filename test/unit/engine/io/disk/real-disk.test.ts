@@ -87,17 +87,18 @@ describe('a directory that responds at memory speed', () => {
     let stallMs = 0;
     // Every operation reads the clock when it starts and when it ends: the stall shows at the second reading.
     const clock = { ...systemClock, monotonicMs: () => (readings++ % 2 === 0 ? 1000 : 1000 + stallMs) };
-    const policy = new SpeedPolicy({ ...diskLimits.speed, promoteAfterOperations: 5 });
+    const policy = new SpeedPolicy();
     const logger = new MemoryLogger();
     const calls = new DiskCalls(realDisk(tempDirFor(t), { clock, policy, logger }));
     const quick = { ...systemClock, monotonicMs: () => 1000 };
-    const ready = new SpeedPolicy({ ...diskLimits.speed, promoteAfterOperations: 1 });
+    const ready = new SpeedPolicy();
     const healthy = new DiskCalls(realDisk(tempDirFor(t), { clock: quick, policy: ready }));
     const file = calls.disk.file('f');
     const other = healthy.disk.file('f');
-    for (let index = 0; index < 5; index++) assert.ok(!(await writesAtOnce(calls, file)));
+    assert.ok(!(await writesAtOnce(calls, file)), 'the file is opened in the pool');
     await writesAtOnce(healthy, other);
     assert.ok(await writesAtOnce(calls, file));
+    readings = 0;
     stallMs = 500;
     assert.ok(await writesAtOnce(calls, file), 'the one that stalls is still synchronous');
     stallMs = 0;
@@ -125,7 +126,7 @@ describe('a directory that responds at memory speed', () => {
     await calls.write(file, 0, new Uint8Array(100_000));
     const fd = openSync(join(root, 'f'), 'r');
     t.after(() => closeSync(fd));
-    // Linux before 6.5 does not tell, and then nothing old is read at once.
+    // Without native code, nothing old is read at once.
     const isTold = isCached(fd, 0, 100_000);
     assert.ok(!isCached(fd, 0, 200_000), 'what lies beyond the end is not there');
     assert.equal(await readsAtOnce(calls, file), isTold);
@@ -134,6 +135,28 @@ describe('a directory that responds at memory speed', () => {
     // A file system in memory keeps them.
     const isKept = isCached(fd, 0, 100_000);
     assert.equal(await readsAtOnce(calls, file), isKept);
+  });
+
+  it('asks the kernel about recent bytes too, and leaves its read-ahead to the pool', {
+    skip: isPortable,
+  }, async (t) => {
+    const root = tempDirFor(t);
+    let nowMs = 0;
+    const disk = realDisk(root, { policy: quickDirectory(), clock: { ...systemClock, monotonicMs: () => nowMs } });
+    const calls = new DiskCalls(disk);
+    const file = disk.file('f');
+    const isPinned = (positionBytes: number): boolean => {
+      const region = disk.pin(file, positionBytes, 100_000, true);
+      region?.release();
+      return region !== null;
+    };
+    // A hole is not cached on any file system.
+    await calls.write(file, 0, new Uint8Array(100_000));
+    await calls.write(file, 16 << 20, new Uint8Array(100_000));
+    nowMs += 10_000;
+    assert.deepEqual([isPinned(0), isPinned(8 << 20), isPinned(0), isPinned(16 << 20)], [true, false, false, true]);
+    nowMs += diskLimits.cache.coldMs + 1;
+    assert.ok(isPinned(0));
   });
 
   it('yields to other work during a long scan of cached data', async (t) => {
@@ -225,7 +248,6 @@ describe('failures', { skip: !isLinux }, () => {
     const calls = new DiskCalls(realDisk(root, { policy }));
     const file = calls.disk.file('full');
     await assert.rejects(calls.write(file, 0, new Uint8Array(10)), code('ENOSPC'));
-    assert.ok(policy.isDirect);
     await assert.rejects(calls.write(file, 0, new Uint8Array(10)), /ENOSPC.*no space left on device/);
     assert.ok(calls.disk.isOnline());
   });
@@ -240,13 +262,11 @@ describe('failures', { skip: !isLinux }, () => {
   });
 
   it('data larger than one system call is written contiguously, both directly and through the pool', async (t) => {
-    for (const promoteAfterOperations of [1, Number.POSITIVE_INFINITY]) {
+    for (const options of [{ policy: quickDirectory() }, {}]) {
       const root = tempDirFor(t);
-      const policy = quickDirectory(promoteAfterOperations);
-      const calls = new DiskCalls(realDisk(root, { policy }));
+      const calls = new DiskCalls(realDisk(root, options));
       const file = calls.disk.file('large');
       await calls.write(file, 0, Uint8Array.of(1, 2, 3));
-      assert.equal(policy.isDirect, promoteAfterOperations === 1);
       const sizes = [diskLimits.writeBytes + 5, 7, diskLimits.writeBytes - 7, 1, 300_000, 900_000, 0, 2];
       const pieces = sizes.map((size, index) => new Uint8Array(size).fill(index + 10));
       await calls.write(file, 3, ...pieces);

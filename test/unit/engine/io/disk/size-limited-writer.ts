@@ -1,6 +1,5 @@
-import { diskLimits } from '../../../../../engine/base/io-limits.ts';
-import { SpeedPolicy } from '../../../../../engine/io/disk/speed-policy.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
+import { quickDirectory } from '../../../../support/worlds/quick-directory.ts';
 import { realDisk } from '../../../../support/worlds/real-disk.ts';
 
 /**
@@ -10,9 +9,8 @@ import { realDisk } from '../../../../support/worlds/real-disk.ts';
 process.on('SIGXFSZ', () => {
   // The kernel's way to tell of the limit; without a listener it ends the process.
 });
-const policy = new SpeedPolicy({ ...diskLimits.speed, promoteAfterOperations: 2 });
-const calls = new DiskCalls(realDisk(process.argv[2]!, { policy }));
 for (const name of ['pooled', 'direct']) {
+  const calls = new DiskCalls(realDisk(process.argv[2]!, name === 'direct' ? { policy: quickDirectory() } : {}));
   const file = calls.disk.file(name);
   await calls.write(file, 0, new Uint8Array(100));
   const outcome = await calls.write(file, 0, new Uint8Array(10_000), new Uint8Array(6384)).then(
@@ -20,5 +18,4 @@ for (const name of ['pooled', 'direct']) {
     (error: { code: string }) => error.code,
   );
   console.log(name, outcome, calls.disk.isOnline());
-  policy.pooled(0, 0, 0);
 }

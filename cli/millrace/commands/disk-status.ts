@@ -1,0 +1,40 @@
+import type { Client } from '../../../client/client.ts';
+import { NoResponse, refuseError } from '../../../client/errors.ts';
+import { directoryCondition } from '../../../engine/base/directory-health.ts';
+import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { Obstacle } from '../doctor/advice.ts';
+
+const timeoutMs = 10_000;
+
+/** Log directories that are full or hung. */
+export async function unwritableDirectories(client: Client): Promise<Obstacle[]> {
+  const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
+  const found = brokers.map(({ nodeId }) =>
+    directoriesOf(client, nodeId).catch((error: unknown) => {
+      if (!(error instanceof NoResponse)) throw error;
+      return [{ what: `Could not check the log directories of broker ${nodeId}.`, advice: error.message }];
+    }),
+  );
+  return (await Promise.all(found)).flat();
+}
+
+async function directoriesOf(client: Client, node: number): Promise<Obstacle[]> {
+  const response = await client.call(apiKey.DescribeLogDirs, { topics: [] }, { node, timeoutMs });
+  refuseError(response.errorCode, 'DescribeLogDirs');
+  return response.results.flatMap(({ logDir, usableBytes, health }) => {
+    if (health == null) return [];
+    const subject = `The log directory ${logDir} of broker ${node}`;
+    if (health.condition === directoryCondition.hung) {
+      const advice = 'Check the disk and the kernel log. Leaderships return by themselves once it responds again.';
+      return { what: `${subject} does not respond.`, advice };
+    }
+    return {
+      what: `${subject} is full and rejects producers: ${inMib(Number(usableBytes))} are free, and ${inMib(health.reserveBytes)} are reserved.`,
+      advice: 'Delete topics or records, lower the retention, or enlarge the volume. Writes resume by themselves.',
+    };
+  });
+}
+
+function inMib(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+}

@@ -1,0 +1,153 @@
+import type { Clock, Timer } from '../base/clock.ts';
+import { type DirectoryHealth, directoryCondition, isUnwritable } from '../base/directory-health.ts';
+import type { VolumeSpace } from '../base/disk.ts';
+import type { Logger } from '../base/logger.ts';
+import { watchCell } from '../base/operation-watch.ts';
+
+const mib = 1 << 20;
+const maxCheckIntervalMs = 1000;
+/** A directory is slow after this fraction of the timeout, so the controller knows in time if all replicas are. */
+const slowFraction = 1 / 5;
+/** Fsyncs and cold reads queue at the device, so they may take this many timeouts. */
+const otherOperationTimeouts = 6;
+/** A full directory takes writes again with this multiple of its reserve. */
+const resumeFactor = 1.25;
+/** How many timeouts a directory counts as recovering. The time doubles with each relapse. */
+const recoveryTimeouts = { first: 6, max: 192 };
+const defaultTimeoutMs = 5000;
+
+export interface DirectoryMonitorOptions {
+  readonly path: string;
+  readonly health: DirectoryHealth;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** millrace.log.dir.reserve.bytes */
+  readonly reserveBytes: number;
+  /** millrace.log.dir.timeout.ms */
+  readonly timeoutMs: number;
+  measure(done: (space: VolumeSpace | undefined) => void): void;
+  /** The condition has changed. */
+  changed(): void;
+}
+
+/** 256 MiB for each TiB, within 256 MiB and 1 GiB, but at most a sixteenth of the volume. */
+export function defaultReserveBytes(totalBytes: number): number {
+  return Math.floor(Math.min(totalBytes / 16, Math.max(256 * mib, totalBytes / 4096), 1024 * mib));
+}
+
+interface WatchedCell {
+  readonly cell: Int32Array;
+  readonly timeouts: number;
+  operation: number;
+  waitedMs: number;
+}
+
+/**
+ * Finds out whether a log directory is full or hung, without ever waiting for it. Time is counted in checks, so a
+ * process that was suspended does not blame its disk.
+ */
+export class DirectoryMonitor {
+  private readonly options: DirectoryMonitorOptions;
+  private readonly watched: WatchedCell[] = [];
+  private readonly timeoutMs: number;
+  private readonly intervalMs: number;
+  private timer: Timer | undefined;
+  private isMeasuring = false;
+  private hasWarnedOfSpace = false;
+  private isFull = false;
+  /** The longest wait of an operation in flight, as a fraction of its timeout. */
+  private overdue = 0;
+  private sinceSlowMs = Number.POSITIVE_INFINITY;
+  private sinceUnwritableMs = Number.POSITIVE_INFINITY;
+  private recoveryMs = 0;
+
+  constructor(options: DirectoryMonitorOptions) {
+    this.options = options;
+    const { health, timeoutMs } = options;
+    this.timeoutMs = timeoutMs === 0 ? defaultTimeoutMs : timeoutMs;
+    this.intervalMs = Math.min(maxCheckIntervalMs, this.timeoutMs * slowFraction);
+    for (let thread = 0; timeoutMs > 0 && thread < health.threadCount; thread++) {
+      for (const index of Object.values(watchCell)) {
+        const timeouts = index === watchCell.other ? otherOperationTimeouts : 1;
+        this.watched.push({ cell: health.cellsOf(thread).subarray(index), timeouts, operation: 0, waitedMs: 0 });
+      }
+    }
+  }
+
+  start(): void {
+    this.timer = this.options.clock.schedule(this.intervalMs, () => this.start());
+    this.checkOperations();
+    this.measure();
+    this.publish();
+  }
+
+  close(): void {
+    this.timer?.cancel();
+  }
+
+  private checkOperations(): void {
+    const wasHung = this.overdue >= 1;
+    this.overdue = 0;
+    for (const watched of this.watched) {
+      const operation = Atomics.load(watched.cell, 0);
+      watched.waitedMs = operation !== 0 && operation === watched.operation ? watched.waitedMs + this.intervalMs : 0;
+      watched.operation = operation;
+      this.overdue = Math.max(this.overdue, watched.waitedMs / (watched.timeouts * this.timeoutMs));
+    }
+    this.sinceSlowMs = this.overdue >= slowFraction ? 0 : this.sinceSlowMs + this.intervalMs;
+    this.sinceUnwritableMs += this.intervalMs;
+    if (wasHung === this.overdue >= 1) return;
+    const { logger, path: directory, timeoutMs } = this.options;
+    if (wasHung) logger.info({ directory }, 'a log directory that was hung responds again');
+    else logger.error({ directory, timeoutMs }, 'a log directory is hung; replicas on healthy disks take over');
+  }
+
+  private measure(): void {
+    const { health, logger, path: directory, reserveBytes: configured } = this.options;
+    if (this.isMeasuring || configured === 0) return;
+    this.isMeasuring = true;
+    const measured = health.beginMeasurement();
+    this.options.measure((space) => {
+      this.isMeasuring = false;
+      // Some FUSE file systems report a size of 0.
+      if (space === undefined || space.totalBytes === 0) {
+        if (!this.hasWarnedOfSpace) logger.warn({ directory }, 'the free space of a log directory is unknown');
+        this.hasWarnedOfSpace = true;
+        return;
+      }
+      const { totalBytes, usableBytes } = space;
+      const reserveBytes = configured < 0 ? defaultReserveBytes(totalBytes) : configured;
+      const isFull = usableBytes <= reserveBytes * (health.isFull ? resumeFactor : 1);
+      measured(usableBytes, reserveBytes, isFull);
+      if (isFull === this.isFull) return;
+      this.isFull = isFull;
+      const fields = { directory, usableBytes, reserveBytes };
+      if (isFull) logger.error(fields, 'a log directory is full, and rejects producers until space is freed');
+      else logger.info(fields, 'a log directory that was full accepts producers again');
+      this.publish();
+    });
+  }
+
+  private publish(): void {
+    const { health, changed } = this.options;
+    const condition = this.condition();
+    if (isUnwritable(condition)) {
+      if (!isUnwritable(health.condition)) {
+        const maxMs = recoveryTimeouts.max * this.timeoutMs;
+        const isRelapse = this.sinceUnwritableMs <= 2 * maxMs;
+        this.recoveryMs = isRelapse ? Math.min(2 * this.recoveryMs, maxMs) : recoveryTimeouts.first * this.timeoutMs;
+      }
+      this.sinceUnwritableMs = 0;
+    }
+    if (condition === health.condition) return;
+    health.setCondition(condition);
+    changed();
+  }
+
+  private condition(): number {
+    if (this.overdue >= 1) return directoryCondition.hung;
+    if (this.isFull) return directoryCondition.full;
+    if (this.sinceSlowMs < this.timeoutMs) return directoryCondition.slow;
+    return this.sinceUnwritableMs <= this.recoveryMs ? directoryCondition.recovering : directoryCondition.healthy;
+  }
+}

@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DirectoryHealth, directoryCondition } from '#engine/base/directory-health.ts';
+import { OperationWatch } from '#engine/base/operation-watch.ts';
+import { DirectoryMonitor, defaultReserveBytes } from '#engine/coordinator/directory-monitor.ts';
+import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
+import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
+
+const [mib, gib, tib] = [2 ** 20, 2 ** 30, 2 ** 40];
+
+function monitored(overrides: { reserveBytes?: number; timeoutMs?: number } = {}) {
+  const clock = new SteppedClock();
+  const health = new DirectoryHealth(new Int32Array(DirectoryHealth.wordsFor(2)));
+  const volume = { totalBytes: 20 * tib, usableBytes: 20 * tib };
+  const changes: string[] = [];
+  const startMs = clock.monotonicMs();
+  new DirectoryMonitor({
+    path: '/d',
+    health,
+    clock,
+    logger: new MemoryLogger(),
+    reserveBytes: -1,
+    timeoutMs: 5000,
+    measure: (done) => {
+      const space = { ...volume };
+      clock.schedule(300, () => done(space));
+    },
+    changed: () =>
+      changes.push(`${Object.keys(directoryCondition)[health.condition]} ${(clock.monotonicMs() - startMs) / 1000}`),
+    ...overrides,
+  }).start();
+  return { clock, health, volume, changes, watch: new OperationWatch(health.cellsOf(1)) };
+}
+
+test('the default reserve suits small volumes, laptops and servers', () => {
+  assert.deepEqual([64 * mib, 500 * gib, 2 * tib, 20 * tib].map(defaultReserveBytes), [
+    4 * mib,
+    256 * mib,
+    512 * mib,
+    gib,
+  ]);
+});
+
+test('writers stop at the reserve at any rate, and resume a little above it', () => {
+  const { clock, health, volume } = monitored();
+  const random = new SeededRandom(1);
+  clock.advance(300);
+  while (!health.isFull) {
+    const bytes = (1 + random.below(200)) * mib;
+    health.take(0, bytes);
+    volume.usableBytes -= bytes;
+    clock.advance(random.below(5));
+  }
+  assert.ok(volume.usableBytes <= gib && volume.usableBytes > gib - 200 * mib, `${volume.usableBytes} bytes are left`);
+  assert.deepEqual([health.fits(300 * mib), health.tryTake(0, 513 * mib)], [true, false]);
+  const isFullWith = (usableBytes: number): boolean => {
+    volume.usableBytes = usableBytes;
+    clock.advance(2000);
+    return health.isFull;
+  };
+  assert.deepEqual([1.1 * gib, 1.3 * gib, 1.1 * gib, 0].map(isFullWith), [true, false, false, true]);
+});
+
+test('one stuck write makes a directory hung although others complete, and a relapse doubles the recovery', () => {
+  const { clock, watch, changes } = monitored();
+  for (let round = 0; round < 2; round++) {
+    const ended = watch.begin('write');
+    for (let second = 0; second < 100; second++) {
+      if (second === 10) ended();
+      const other = watch.begin('write');
+      clock.advance(1000);
+      other();
+    }
+  }
+  const first = ['slow 2', 'hung 6', 'slow 11', 'recovering 15', 'healthy 41'];
+  assert.deepEqual(changes, [...first, 'slow 102', 'hung 106', 'slow 111', 'recovering 115', 'healthy 171']);
+});
+
+test('an fsync may take longer, and time in which the process was suspended does not count', () => {
+  const { clock, watch, health } = monitored();
+  watch.begin('other');
+  clock.advance(20_000);
+  clock.stall(600_000);
+  clock.advance(2000);
+  assert.ok(!health.isHung);
+  clock.advance(10_000);
+  assert.ok(health.isHung);
+});
+
+test('both checks can be disabled', () => {
+  const { clock, watch, volume, health, changes } = monitored({ reserveBytes: 0, timeoutMs: 0 });
+  volume.usableBytes = 0;
+  watch.enterCall();
+  clock.advance(100_000);
+  assert.deepEqual([changes, health.isFull, health.fits(tib)], [[], false, true]);
+});

@@ -14,20 +14,27 @@ interface NativeInflate {
 }
 
 const tooLarge = -2;
+/** Memory is given back if more than this much of it may have been written to. */
+const maxKeptBytes = 16 * 1024 * 1024;
 
 const native = loadPrebuilt<NativeInflate>('inflate');
 
 /** This thread's memory. The system provides only those pages that were written to. */
-let into: Uint8Array | null = null;
+let memory: Uint8Array | null = null;
 
 export function inflatesBriefly(codec: CompressionCodec): boolean {
   return native !== null && ((native.codecs >>> codec) & 1) === 1;
 }
 
 /** Only for codecs that `inflatesBriefly` accepts. The result is valid until the next call. */
-export function inflateBriefly(codec: CompressionCodec, bytes: Uint8Array): Uint8Array {
-  into ??= new Uint8Array(batchLimits.nativeInlineInflateBytes);
+export function inflateBriefly(
+  codec: CompressionCodec,
+  bytes: Uint8Array,
+  maxBytes: number = batchLimits.nativeInlineInflateBytes,
+): Uint8Array {
+  const into = memory?.length === maxBytes ? memory : new Uint8Array(maxBytes);
   const length = native!.inflate(codec, bytes, into);
+  memory = (length < 0 ? maxBytes : length) <= maxKeptBytes ? into : null;
   if (length >= 0) return into.subarray(0, length);
   const [name] = Object.entries(compressionCodec)[codec]!;
   if (length === tooLarge)

@@ -180,6 +180,13 @@ export const plainCompression: Compression = makeCompression(plainBindings);
 /** Native codecs, each replaced by TypeScript if it is missing. */
 export const compression: Compression = makeCompression(bestBindings);
 
+/** For a thread that handles one batch at a time: the result of `decompress` is valid only until the next call. */
+export const reusingCompression: Compression = {
+  ...compression,
+  decompress: (codec, bytes, maxBytes) =>
+    inflatesBriefly(codec) ? inflateBriefly(codec, bytes, maxBytes) : compression.decompress(codec, bytes, maxBytes),
+};
+
 /** The choice, for the log at start. */
 export const chosenCompression = {
   gzip: 'node:zlib',

@@ -1,11 +1,13 @@
 import { createRequire } from 'node:module';
 import { MessageChannel } from 'node:worker_threads';
 import type { Piscina } from 'piscina';
+import { batchLimits } from '../engine/base/limits.ts';
 import type { Logger } from '../engine/base/logger.ts';
 import { cleanerLimits } from '../engine/base/partition-limits.ts';
 import { payloadLimits } from '../engine/base/payload-limits.ts';
 import type { AssignedPartitions, AssignmentTask } from '../engine/groups/consumer/assign/types.ts';
 import type { TaskAssignment, TaskTargets } from '../engine/groups/streams/sticky.ts';
+import { systemClock } from '../engine/io/clock.ts';
 import type {
   CleanedSegment,
   CleaningJob,
@@ -17,6 +19,8 @@ import type {
 import type { CompletedBatch } from '../engine/log/validation/complete-batch.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { BatchJobs } from '../engine/replica/host.ts';
+import { NodeTotal } from '../engine/threads/node-total.ts';
+import { idleMs, JobScheduler } from './job-scheduler.ts';
 import type { AssignPartitionsTask } from './jobs/assign-partitions.ts';
 import type { CleaningOrder, CleanLogTask } from './jobs/clean-log.ts';
 import type { ValidateDeepTask } from './jobs/validate-deep.ts';
@@ -24,10 +28,16 @@ import type { PatternResult, PatternTask } from './patterns.ts';
 import { threadModuleUrl } from './thread-module-url.ts';
 
 const require = createRequire(import.meta.url);
-const idleMs = 30_000;
 
 /** Loaded at the first task, because every shard starts but most never need it. */
 const loadPiscina = (): typeof Piscina => (require('piscina') as typeof import('piscina')).Piscina;
+
+/** What a shard needs to take its share of the node's background threads. */
+export interface NodeThreads {
+  readonly count: number;
+  readonly totals: SharedArrayBuffer;
+  readonly shard: number;
+}
 
 /** Short tasks on separate threads, which are started when first needed and stop when idle. */
 export class BackgroundPool implements BatchJobs, CleaningJobs {
@@ -35,19 +45,24 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   /** The shared state words of the log directories, by path. */
   private readonly directoryStates: ReadonlyMap<string, SharedArrayBuffer>;
   private readonly logLevel: CleanLogTask['logLevel'];
-  private pool: Piscina | undefined;
+  private readonly pool: SharedPool;
   /** Separate from the other pool: a cleaning takes long, while a producer waits for the check of its batch. */
   private cleaners: Piscina | undefined;
   /** The same: a client's expression may take long on many names. */
   private patterns: Piscina | undefined;
   /** The same: schemas are from clients, too, and other topics must not wait for theirs. */
-  private payloads: Piscina | undefined;
+  private readonly payloads: SharedPool;
 
   constructor(
     logger: Logger,
     directoryStates: ReadonlyMap<string, SharedArrayBuffer>,
     logLevel: CleanLogTask['logLevel'],
+    { count, totals, shard }: NodeThreads = { count: 1, totals: NodeTotal.allocate(1), shard: 0 },
   ) {
+    this.pool = new SharedPool(count, new NodeTotal(totals, 'batchJobs', shard));
+    this.payloads = new SharedPool(count, new NodeTotal(totals, 'payloadJobs', shard), {
+      resourceLimits: { maxOldGenerationSizeMb: payloadLimits.heapMb },
+    });
     this.logger = logger;
     this.directoryStates = directoryStates;
     this.logLevel = logLevel;
@@ -58,9 +73,13 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     config: ValidateDeepTask['config'],
     nowMs: number,
     done: (outcome: CompletedBatch) => void,
+    expectedBytes: number,
   ): void {
+    const isSmall = expectedBytes <= batchLimits.smallJobBytes;
     const task: ValidateDeepTask = { batch, config, nowMs };
-    const checked = config.schemas?.ofPayloads ? this.checkPayloads(task) : this.run('./jobs/validate-deep.ts', task);
+    const checked = config.schemas?.ofPayloads
+      ? this.payloads.run('./jobs/check-payloads.ts', task, isSmall)
+      : this.pool.run('./jobs/validate-deep.ts', task, isSmall);
     checked.then(
       (outcome) => done(outcome as CompletedBatch),
       (error: unknown) => {
@@ -70,26 +89,18 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     );
   }
 
-  private checkPayloads(task: ValidateDeepTask): Promise<unknown> {
-    this.payloads ??= poolOfOne({
-      filename: threadModuleUrl('./jobs/check-payloads.ts', import.meta.url).href,
-      resourceLimits: { maxOldGenerationSizeMb: payloadLimits.heapMb },
-    });
-    return this.payloads.run(task);
-  }
-
   tryPatterns(task: PatternTask): Promise<PatternResult> {
-    this.patterns ??= poolOfOne({ filename: threadModuleUrl('./jobs/try-patterns.ts', import.meta.url).href });
+    this.patterns ??= poolOf(1, { filename: threadModuleUrl('./jobs/try-patterns.ts', import.meta.url).href });
     return this.patterns.run(task) as Promise<PatternResult>;
   }
 
   assignPartitions(assignor: string, task: AssignmentTask): Promise<ReadonlyMap<string, AssignedPartitions>> {
     const job: AssignPartitionsTask = { assignor, task };
-    return this.run('./jobs/assign-partitions.ts', job) as Promise<ReadonlyMap<string, AssignedPartitions>>;
+    return this.pool.run('./jobs/assign-partitions.ts', job) as Promise<ReadonlyMap<string, AssignedPartitions>>;
   }
 
   assignTasks(input: TaskAssignment): Promise<TaskTargets> {
-    return this.run('./jobs/assign-tasks.ts', input) as Promise<TaskTargets>;
+    return this.pool.run('./jobs/assign-tasks.ts', input) as Promise<TaskTargets>;
   }
 
   clean(
@@ -106,12 +117,8 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
       ours.close();
       done(report);
     };
-    this.cleaners ??= new (loadPiscina())({
+    this.cleaners ??= poolOf(cleanerLimits.maxThreads, {
       filename: threadModuleUrl('./jobs/clean-log.ts', import.meta.url).href,
-      minThreads: 0,
-      maxThreads: cleanerLimits.maxThreads,
-      idleTimeout: idleMs,
-      atomics: 'async',
     });
     const task: CleanLogTask = { root, state, request, port, logLevel: this.logLevel };
     this.cleaners.run(task, { transferList: [port] }).then(
@@ -125,15 +132,40 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   }
 
   async close(): Promise<void> {
-    await this.pool?.destroy();
+    await this.pool.destroy();
     await this.cleaners?.destroy();
     await this.patterns?.destroy();
-    await this.payloads?.destroy();
+    await this.payloads.destroy();
+  }
+}
+
+type PoolOptions = ConstructorParameters<typeof Piscina>[0];
+
+/** A shard's part of the node's threads. Each is a Piscina of its own, because one would start all for a short burst. */
+class SharedPool {
+  private readonly queue: JobScheduler;
+  private readonly options: PoolOptions;
+  private readonly threads: (Piscina | undefined)[] = [];
+  private readonly filenames: Record<string, string> = {};
+  private isDestroyed = false;
+
+  constructor(nodeThreads: number, nodeJobs: NodeTotal, options: PoolOptions = {}) {
+    this.queue = new JobScheduler(nodeThreads, nodeJobs, systemClock);
+    this.options = options;
   }
 
-  private run(job: string, task: object): Promise<unknown> {
-    this.pool ??= poolOfOne();
-    return this.pool.run(task, { filename: threadModuleUrl(job, import.meta.url).href });
+  run(job: string, task: object, isSmall = false): Promise<unknown> {
+    this.filenames[job] ??= threadModuleUrl(job, import.meta.url).href;
+    return this.queue.run(isSmall, async (thread) => {
+      if (this.isDestroyed) throw new Error('the broker is stopping');
+      this.threads[thread] ??= poolOf(1, this.options);
+      return await this.threads[thread].run(task, { filename: this.filenames[job] });
+    });
+  }
+
+  async destroy(): Promise<void> {
+    this.isDestroyed = true;
+    await Promise.all(this.threads.map((thread) => thread?.destroy()));
   }
 }
 
@@ -157,7 +189,7 @@ const tooLarge: CompletedBatch = {
   errorMessage: "it takes too much memory to compare the batch's records with their schemas",
 };
 
-/** A pool of one thread, which ends when it is idle. */
-function poolOfOne(options: ConstructorParameters<typeof Piscina>[0] = {}): Piscina {
-  return new (loadPiscina())({ minThreads: 0, maxThreads: 1, idleTimeout: idleMs, atomics: 'async', ...options });
+/** Threads start when they are needed, and end when they are idle. */
+function poolOf(maxThreads: number, options: PoolOptions = {}): Piscina {
+  return new (loadPiscina())({ minThreads: 0, maxThreads, idleTimeout: idleMs, atomics: 'async', ...options });
 }

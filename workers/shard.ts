@@ -123,7 +123,11 @@ class ShardThread {
       loggerOf(this.clientLog, 'kafka.network').warn({ client, listener, reason }, handshakeFailed),
     );
     const states = new Map(task.directories.map(({ path, state }) => [path, state]));
-    this.jobs = new BackgroundPool(this.clientLog, states, task.logLevels);
+    this.jobs = new BackgroundPool(this.clientLog, states, task.logLevels, {
+      count: task.backgroundThreads,
+      totals: task.start.nodeTotals,
+      shard: task.start.memory.mesh.self,
+    });
     this.descriptors = new DescriptorCache(task.descriptorBudget);
     const environment = this.createEnvironment(tier);
     this.shard = new Shard(task.start, overrides.environment?.(environment) ?? environment);

@@ -269,7 +269,11 @@ export const batchLimits = {
   inlineInflateBytes: 64 * kib,
   nativeInlineInflateBytes: mib,
   /** All that one turn inflates on the shard; further batches go to the background pool. */
-  inflatedBytesPerTurn: 16 * mib,
+  inflatedBytesPerTurn: 4 * mib,
+  /** A batch that inflates to at most this size does not queue behind larger ones in the background pool. */
+  smallJobBytes: 64 * kib,
+  /** The largest batch that a share partition inflates on the shard. */
+  shareInflatedBytes: 16 * mib,
   /** The limit for any inflated batch, a hundred times the default `max.message.bytes`; then MESSAGE_TOO_LARGE. */
   inflatedBytes: 128 * mib,
   /**
@@ -311,9 +315,9 @@ export const logLimits = {
   lookupChunkBytes: 4 * kib,
   /** The largest batch, stored and inflated, whose records a lookup by timestamp reads; others count as a whole. */
   lookupBatchBytes: 64 * mib,
-  /** Memory for indexes of sealed segments, for all logs of a thread: some 5 MB for a segment of 1 GB. */
-  loadedIndexBytes: 128 * mib,
-  /** Producers of one partition; at the limit those silent longest are forgotten as if they had expired. */
+  /** Memory for the indexes of a log that is not on a shard; those share `millrace.index.cache.bytes`. */
+  loadedIndexBytes: 32 * mib,
+  /** Beyond this many producers, a partition evicts the oldest of those that no longer retry. */
   producersPerPartition: 100_000,
   /** How many producers one turn encodes for a snapshot. */
   producersPerSlice: 2048,

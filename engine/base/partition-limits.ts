@@ -12,6 +12,9 @@ export const cleanerLimits = {
   writeBytes: mib,
   /** Cleanings on the node at a time, whatever `log.cleaner.threads` says. */
   maxThreads: 32,
+  /** After cleaning for this long, a shard pauses for a tick, in which another shard can take the cleaner threads. */
+  streakMs: 15_000,
+  pauseMs: 1000,
   /** Logs of one directory that are opened at a time to find how dirty they are. */
   looksAtOnce: 2,
   /** Descriptors of one cleaning: the segment that is read, and the new one with its indexes. */
@@ -30,6 +33,21 @@ export const moveLimits = {
   throttleWaitMs: 500,
   /** Remembered directories for partitions that do not exist yet; the oldest are forgotten. */
   preferredDirectories: 10_000,
+} as const;
+
+/** Numbers of producers in one partition (docs/decisions/0058). */
+export const producerLimits = {
+  /** The node's budget evicts nothing from a partition with fewer. */
+  alwaysKept: 100,
+  /** A partition with fewer admits new producers even if the node's budget is exhausted. */
+  alwaysAdmitted: 1000,
+  /** A leader admits no more, whatever the budget. */
+  admitted: 500_000,
+  /**
+   * Recovery and catching up see hours of producers at once. Beyond this number the oldest are evicted anyway, because
+   * the leader must have done so to admit the others. A snapshot of that many fits `logLimits.snapshotFileBytes`.
+   */
+  replayed: 1_000_000,
 } as const;
 
 /** New producers whose first batch was refused (engine/replica/refused-producers). */
@@ -60,7 +78,7 @@ export const maintenanceLimits = {
   routineChecksPerTick: 200,
   routineTicks: 20,
   idleCheckMs: 5_000,
-  /** Partitions closed in one check: each costs a flush. */
+  /** Partitions that one check closes at a time: each costs a flush. */
   closesPerCheck: 1024,
   /** The same for partitions that were opened only to compare replicas, and have nothing to flush. */
   lightClosesPerCheck: 32_768,

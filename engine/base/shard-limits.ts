@@ -6,6 +6,8 @@ export const handoffLimits = {
   slotsAtOnce: 256,
   /** A slot whose requests have not finished after this time stays where it is. */
   drainMs: 50,
+  /** The same while requests wait for followers, which takes two round trips. */
+  replicatedDrainMs: 500,
   /** How often a request that waits for a handoff, or a handoff that waits for requests, checks again. */
   retryMs: 1,
   /** A partition with more producers stays, because copying their state would take too long. */

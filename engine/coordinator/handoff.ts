@@ -116,7 +116,7 @@ export class Handoffs {
       'handoff: a slot is left unsettled',
     );
     this.current = undefined;
-    placement.countHandoffs(current.movedSlots);
+    placement.countHandoffs(current.movedSlots, current.slots.length - current.movedSlots);
     this.options.resumePublisher();
     current.done(current.movedSlots);
   }

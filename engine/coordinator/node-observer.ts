@@ -197,7 +197,7 @@ export class NodeObserver {
     cells.set('writtenAtMs', sharedMs());
   }
 
-  private lookAtShards({ runningShards, shardsInUse, handoffs }: ShardPlacement): void {
+  private lookAtShards({ runningShards, shardsInUse, handoffs, failedHandoffs }: ShardPlacement): void {
     const { shards, failures } = this.options;
     for (let shard = 0; shard < runningShards; shard++) {
       const lateMs = failures.pulseMonitor.silentMs(shard);
@@ -209,6 +209,7 @@ export class NodeObserver {
     this.cells.set('unstartedShards', shards - runningShards);
     this.cells.set('shardsInUse', shardsInUse);
     this.cells.set('handoffs', handoffs);
+    this.cells.set('failedHandoffs', failedHandoffs);
   }
 
   /** The current value for topics that have none of their own. */

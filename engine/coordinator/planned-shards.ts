@@ -5,10 +5,25 @@ import { type BrokerConfig, shardCount } from '../metadata/config/broker-config.
 /** Read once, because the thread pool and the node must agree even if a quota changes during the start. */
 let host: { readonly cores: number; readonly memoryBytes: number } | undefined;
 
+/** A background thread may hold a batch of `batchLimits.inflatedBytes`, and its recompressed form. */
+const memoryBytesPerBackgroundThread = 512 * 1024 * 1024;
+
+function hostResources(): NonNullable<typeof host> {
+  host ??= { cores: availableCores(), memoryBytes: availableMemory() };
+  return host;
+}
+
 /** The maximum number of shards on this host. */
 export function plannedShards(config: BrokerConfig): number {
-  host ??= { cores: availableCores(), memoryBytes: availableMemory() };
-  return shardCount(config, host.cores, host.memoryBytes);
+  const { cores, memoryBytes } = hostResources();
+  return shardCount(config, cores, memoryBytes);
+}
+
+/** The number of threads that recompress and validate batches at a time. */
+export function backgroundThreads({ values }: BrokerConfig): number {
+  const { cores, memoryBytes } = hostResources();
+  const affordable = Math.floor(memoryBytes / memoryBytesPerBackgroundThread);
+  return Math.max(1, Math.min(values.number('millrace.cores') || cores, affordable));
 }
 
 /** The number of shards that `millrace.shards.min` keeps in use. */

@@ -16,6 +16,7 @@ import { allocateReplicationRates } from '../shard/partitions/replication-quotas
 import { HeapBudget } from '../shard/shard-ingress.ts';
 import { ClientLog } from '../threads/client-log.ts';
 import { MemoryShortage } from '../threads/memory-shortage.ts';
+import { NodeTotal } from '../threads/node-total.ts';
 import { Pulse, PulseMonitor } from '../threads/pulse.ts';
 import type { ReplicationRates } from '../threads/shared-rate.ts';
 
@@ -47,6 +48,7 @@ export class ShardFailures {
   readonly cleanerSlots = CleanerSlots.allocate();
   readonly replicationRates: ReplicationRates;
   readonly moveShares: SharedArrayBuffer;
+  readonly nodeTotals: SharedArrayBuffer;
   readonly pulses: SharedArrayBuffer;
   readonly metrics: readonly SharedArrayBuffer[];
   readonly pulseMonitor: PulseMonitor;
@@ -61,6 +63,7 @@ export class ShardFailures {
     this.connectionCounts = ConnectionCounts.allocate(shards);
     this.heapBudget = HeapBudget.allocate(shards);
     this.moveShares = MoveShares.allocate(shards);
+    this.nodeTotals = NodeTotal.allocate(shards);
     this.pulses = Pulse.allocate(shards);
     this.replicationRates = allocateReplicationRates(shards, config);
     // How many topics have counters of their own on each shard.

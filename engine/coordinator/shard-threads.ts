@@ -17,6 +17,7 @@ import { Handoffs, type HandoffsOptions } from './handoff.ts';
 import type { NodeDirectory } from './log-directories.ts';
 import { Milestones } from './milestones.ts';
 import type { NodeOptions } from './node-options.ts';
+import { backgroundThreads } from './planned-shards.ts';
 import type { ShardFailures } from './shard-failures.ts';
 import { ShardPool, type ShardRunner } from './shard-pool.ts';
 import { ShardScaler } from './shard-scaler.ts';
@@ -212,6 +213,7 @@ export class ShardThreads {
         metrics: failures.metrics[shard]!,
         heapBudget: failures.heapBudget,
         memoryShortage: failures.memoryShortage,
+        nodeTotals: failures.nodeTotals,
         cleanerSlots: failures.cleanerSlots,
         replicationRates: failures.replicationRates,
         moveShares: failures.moveShares,
@@ -232,6 +234,7 @@ export class ShardThreads {
         logs: logsWord,
       })),
       descriptorBudget: descriptorBudget(openFileLimit(), maxConnections, placement.homeShards),
+      backgroundThreads: backgroundThreads(config),
       clientLines: failures.clientLines,
       logLevels: logLevels.buffer,
       tls: this.options.tls,

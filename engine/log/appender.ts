@@ -10,6 +10,7 @@ import {
 } from '../protocol/records/batch-view.ts';
 import { StoredHeader, storedLastOffset } from '../protocol/records/old-batches.ts';
 import type { Flusher } from './flusher.ts';
+import { pageOf } from './index-pages.ts';
 import { closedError, type Finished, type LogFailure } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { makePartitionDirectory } from './partition-metadata.ts';
@@ -53,6 +54,8 @@ export class Appender {
   /** Index, in the group that is being written, of the current segment. */
   #run = 0;
   #runEndOffset = 0;
+  /** The page of the last offset index entry, as of the previous write. */
+  #indexPage = 0;
   readonly #header = new StoredHeader();
   readonly #begin = () => this.#startWrite();
   readonly #onWritten = (error: DiskError | null) => this.#completed(error);
@@ -216,8 +219,17 @@ export class Appender {
     state.logEndOffset = this.#runEndOffset;
     state.positions.remember(state.logEndOffset, segment, segment.sizeBytes);
     this.#run++;
-    if (isLast) this.#commitWritten();
-    else this.#writeRun();
+    if (isLast) {
+      this.#noteIndexPage(segment);
+      this.#commitWritten();
+    } else this.#writeRun();
+  }
+
+  #noteIndexPage({ indexes }: Segment): void {
+    const page = pageOf((indexes?.offsets.table.count ?? 0) - 1);
+    if (page === this.#indexPage) return;
+    this.#indexPage = page;
+    this.#flusher.indexesGrew();
   }
 
   #commitWritten(): void {

@@ -1,6 +1,7 @@
 /**
  * A log whose older records are in tiered storage starts with the state derived from them: leader epochs and producers.
  */
+
 import { logLimits } from '../base/limits.ts';
 import { inOrder } from './continuation.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
@@ -9,6 +10,7 @@ import { type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { makePartitionDirectory } from './partition-metadata.ts';
 import { decodeProducerSnapshot } from './producer-snapshot.ts';
+import { ProducerTable } from './producer-table.ts';
 import { rollSegment, takeSnapshot } from './roll.ts';
 import { syncNames, writeEpochs, writeSnapshots } from './state-files.ts';
 import { truncateWholeLog } from './truncation.ts';
@@ -32,7 +34,8 @@ export interface LogBeginning {
 export function beginLog(state: LogState, beginning: LogBeginning, done: Finished): void {
   const { localLogStartOffset: offset, producerSnapshot } = beginning;
   const { checksum, clock } = state.environment;
-  const producers = producerSnapshot === null ? new Map() : decodeProducerSnapshot(producerSnapshot, checksum);
+  const producers =
+    producerSnapshot === null ? new ProducerTable() : decodeProducerSnapshot(producerSnapshot, checksum);
   if (producers === null) {
     done(new LogError('corrupt', `the producer snapshot for ${state.directory} at offset ${offset} is damaged`));
     return;

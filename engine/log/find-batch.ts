@@ -1,7 +1,9 @@
 /** Finds batches in a segment for readers, without trusting a base offset that its neighbours contradict. */
+
 import { logLimits } from '../base/limits.ts';
 import { batchBaseOffset, batchLastOffset } from '../protocol/records/batch-view.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from './batch-scanner.ts';
+import { findPosition } from './index-lookup.ts';
 import { type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import type { OffsetIndex } from './offset-index.ts';
@@ -37,7 +39,7 @@ export function findBatch(
 ): void {
   const done = segment.held(respond);
   const search = (indexedOffset: number, then: LogDone<FoundBatch>): void =>
-    scanFor(state, segment, offsets.positionFor(indexedOffset), offset, then);
+    findPosition(state, segment, offsets, indexedOffset, (bytes) => scanFor(state, segment, bytes, offset, then));
   search(offset, (error, found) => {
     // The indexed batch may have been skipped because its base offset is too low, which its predecessor would show.
     if (error === null && found.baseOffset > offset) search(offset - 1, done);

@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import { logLimits } from '../base/limits.ts';
+import { countActiveIndexes, writeActiveIndexes } from './active-indexes.ts';
 import { ClosingDisk } from './closing-disk.ts';
 import { eachAtOnce, inOrder } from './continuation.ts';
 import { persistIndexes } from './index-files.ts';
@@ -42,6 +43,18 @@ export class Flusher {
   /** Moves the recovery point to the start of the active segment, in the background. */
   flushSealed(): void {
     this.#enqueue();
+  }
+
+  /** The active segment's offset index has begun a new page. */
+  indexesGrew(): void {
+    const state = this.#state;
+    if (!countActiveIndexes(state)) return;
+    state.flushes.runUntilDone(
+      (finished) => writeActiveIndexes(state, finished),
+      (error) => {
+        if (error !== null) this.#failed(error);
+      },
+    );
   }
 
   #enqueue(): void {
@@ -166,7 +179,7 @@ function flushSegment(state: LogState, segment: Segment, sealed: Segment[], done
       (next) => persistIndexes(state, segment, true, next),
       (next) => {
         sealed.push(segment);
-        state.loadedIndexes.note(segment);
+        state.loadedIndexes.note(segment, state.environment.checksum);
         state.areNamesDirty = true;
         next(null);
       },

@@ -18,6 +18,7 @@ export function hasTail({ offsets, times, transactions }: SegmentIndexes): boole
  */
 export function persistIndexes(state: LogState, segment: Segment, durable: boolean, done: Finished): void {
   const indexes = segment.indexes;
+  if (durable) segment.hasUnflushedIndexes = false;
   if (indexes === null) {
     if (durable) syncIndexes(state, segment, done);
     else done(null);

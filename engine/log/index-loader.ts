@@ -134,6 +134,8 @@ function replaceIndexFiles(state: LogState, segment: Segment, fresh: SegmentInde
 }
 
 function install(state: LogState, segment: Segment, loaded: SegmentIndexes): null {
+  // Another lookup may have loaded them meanwhile.
+  if (segment.indexes !== null) state.loadedIndexes.forget(segment);
   segment.indexes = loaded;
   const times = loaded.times;
   const last = times.table.count - 1;
@@ -141,7 +143,7 @@ function install(state: LogState, segment: Segment, loaded: SegmentIndexes): nul
     segment.maxTimestampMs = times.timestampAt(last);
     segment.offsetOfMaxTimestamp = times.offsetAt(last);
   }
-  if (segment !== state.activeSegment && !segment.isGone) state.loadedIndexes.note(segment);
+  if (segment !== state.activeSegment && !segment.isGone) state.loadedIndexes.note(segment, state.environment.checksum);
   return null;
 }
 

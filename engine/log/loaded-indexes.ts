@@ -1,50 +1,118 @@
+import type { Checksum } from '../base/codec.ts';
 import { logLimits } from '../base/limits.ts';
 import type { EntryTable } from './entry-table.ts';
+import type { CachedPage } from './index-pages.ts';
 import type { Segment } from './segment.ts';
 
-/**
- * Sealed segments whose indexes are in memory, for all logs of a thread: a broker has thousands of segments, with
- * megabytes of indexes each. Beyond the limit, those that were unused the longest are dropped.
- */
-export class LoadedIndexes {
-  readonly #maxBytes: number;
-  /** With the bytes that were counted; the most recently used segment is last. */
-  readonly #segments = new Map<Segment, number>();
-  #bytes = 0;
+/** The shares of the budget that tails and summaries may take. Cached pages get whatever these leave. */
+const share = { sealed: 0.6, active: 0.25 } as const;
 
-  constructor(maxBytes: number = logLimits.loadedIndexBytes) {
-    this.#maxBytes = maxBytes;
+/** Sizes of items in LRU order: the most recently used one is last. */
+class Sizes<Item> {
+  readonly items = new Map<Item, number>();
+  bytes = 0;
+
+  set(item: Item, bytes: number): void {
+    this.delete(item);
+    this.items.set(item, bytes);
+    this.bytes += bytes;
   }
 
-  /** The segment's indexes are in memory from now on, and also in its files. */
-  note(segment: Segment): void {
-    this.forget(segment);
-    const bytes = indexBytes(segment);
-    this.#segments.set(segment, bytes);
-    this.#bytes += bytes;
-    if (this.#bytes > this.#maxBytes) this.#trim(segment);
+  touch(item: Item): void {
+    const bytes = this.items.get(item);
+    if (bytes !== undefined) this.set(item, bytes);
+  }
+
+  delete(item: Item): void {
+    this.bytes -= this.items.get(item) ?? 0;
+    this.items.delete(item);
+  }
+}
+
+/** The memory budget for the indexes of all logs of a thread (docs/decisions/0057). */
+export class LoadedIndexes {
+  private maxBytes: number;
+  private readonly sealed = new Sizes<Segment>();
+  /** An active segment is counted once its indexes have more than a page. */
+  private readonly active = new Sizes<Segment>();
+  private readonly pages = new Sizes<CachedPage>();
+
+  constructor(maxBytes: number = logLimits.loadedIndexBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  get bytes(): number {
+    return this.sealed.bytes + this.active.bytes + this.pages.bytes;
+  }
+
+  /** Whether active segments should write each page as soon as it is full. */
+  get areTailsOverBudget(): boolean {
+    return this.active.bytes > share.active * this.maxBytes;
+  }
+
+  resize(maxBytes: number): void {
+    this.maxBytes = maxBytes;
+    this.evictPages();
+  }
+
+  /** The indexes of a sealed segment are in memory from now on, and also in its files. */
+  note(segment: Segment, checksum: Checksum): void {
+    this.splitOffPages(segment, checksum);
+    this.active.delete(segment);
+    this.sealed.set(segment, indexBytes(segment));
+    for (const oldest of this.sealed.items.keys()) {
+      if (this.sealed.bytes <= share.sealed * this.maxBytes || oldest === segment) break;
+      if (!arePersisted(oldest)) continue;
+      this.forget(oldest);
+      oldest.indexes = null;
+    }
+    this.evictPages();
+  }
+
+  /** The indexes of an active segment have grown, or were written. */
+  noteActive(segment: Segment, checksum: Checksum): void {
+    this.splitOffPages(segment, checksum);
+    this.active.set(segment, indexBytes(segment));
+    this.evictPages();
   }
 
   used(segment: Segment): void {
-    const bytes = this.#segments.get(segment);
-    if (bytes === undefined) return;
-    this.#segments.delete(segment);
-    this.#segments.set(segment, bytes);
+    this.sealed.touch(segment);
   }
 
-  /** The segment was removed, or is active again: its indexes are no longer counted here. */
+  /** The page stays in memory at least until the next call of this object. */
+  usedPage(page: CachedPage): void {
+    this.pages.set(page, page.view.byteLength);
+    this.evictPages(page);
+  }
+
+  /** The segment was removed, or is being truncated: its indexes are no longer counted here. */
   forget(segment: Segment): void {
-    this.#bytes -= this.#segments.get(segment) ?? 0;
-    this.#segments.delete(segment);
+    this.sealed.delete(segment);
+    this.active.delete(segment);
+    for (const { pages } of tablesOf(segment)) pages?.cached.forEach((page) => void this.evict(page));
   }
 
-  #trim(newest: Segment): void {
-    for (const segment of this.#segments.keys()) {
-      if (this.#bytes <= this.#maxBytes || segment === newest) return;
-      if (!arePersisted(segment)) continue;
-      segment.indexes = null;
-      this.forget(segment);
+  private splitOffPages({ indexes }: Segment, checksum: Checksum): void {
+    if (indexes === null) return;
+    // Fetches need the offset index, so its pages are the later ones to be evicted.
+    for (const { table } of [indexes.times, indexes.offsets]) {
+      for (const page of table.splitOffPages(checksum)) this.pages.set(page, page.view.byteLength);
     }
+  }
+
+  private evictPages(kept?: CachedPage): void {
+    if (this.bytes <= this.maxBytes) return;
+    for (const page of this.pages.items.keys()) {
+      if (this.bytes <= this.maxBytes || page === kept) return;
+      this.evict(page);
+    }
+  }
+
+  private evict(page: CachedPage): void {
+    this.pages.delete(page);
+    // After a truncation, the number may belong to a newer page.
+    if (page.owner.cached.get(page.number) === page) page.owner.cached.delete(page.number);
   }
 }
 

@@ -11,6 +11,7 @@ import { LeaderEpochs } from './leader-epochs.ts';
 import { LoadedIndexes } from './loaded-indexes.ts';
 import type { LogFailure } from './log-error.ts';
 import { PositionCache } from './position-cache.ts';
+import type { ProducerBudget } from './producer-budget.ts';
 import type { ProducerSnapshotEncoder } from './producer-snapshot.ts';
 import { ProducerState } from './producer-state.ts';
 import type { CorruptRanges } from './scrub/corrupt-ranges.ts';
@@ -25,6 +26,7 @@ export interface LogEnvironment {
   readonly logger: Logger;
   /** Shared by all logs of the thread; if absent, each log has its own. */
   readonly loadedIndexes?: LoadedIndexes;
+  readonly producerBudget?: ProducerBudget;
   /** Called with the time that a flush took. */
   readonly flushed?: (ms: number) => void;
 }
@@ -140,7 +142,7 @@ export class LogState {
     this.topicId = topicId;
     this.directory = directory;
     this.config = config;
-    this.producers = new ProducerState(maxProducers);
+    this.producers = new ProducerState(maxProducers, environment.producerBudget);
     this.loadedIndexes = environment.loadedIndexes ?? new LoadedIndexes();
     this.lastFlushMs = environment.clock.wallMs();
   }

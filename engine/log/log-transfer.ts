@@ -2,7 +2,9 @@
  * Takes an open log from one thread to another as plain data. Nothing is written or flushed: what was only in memory
  * stays only in memory, and is as durable afterwards as it was before.
  */
+
 import { assert } from '../base/assert.ts';
+import { countActiveIndexes } from './active-indexes.ts';
 import { closeFiles } from './close.ts';
 import type { TableData } from './entry-table.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
@@ -44,6 +46,7 @@ const segmentFields = [
   'appendedBefore',
   'mayHaveAborts',
   'isFlushed',
+  'hasUnflushedIndexes',
 ] as const;
 
 interface SegmentData {
@@ -86,12 +89,13 @@ export function importLog(state: LogState, data: LogData): void {
   assert(state.segments.length === 0, 'a log is imported into an empty state');
   Object.assign(state, data.fields);
   state.segments = data.segments.map((segment) => importSegment(state, segment));
+  countActiveIndexes(state);
   state.epochs = LeaderEpochs.of(data.epochs.entries);
   state.epochs.isDirty = data.epochs.isDirty;
   state.producers.import(data.producers);
   state.pendingSnapshots = data.pendingSnapshots.map(({ endOffset, bytes }) => ({
     endOffset,
-    producers: new ProducerSnapshotEncoder(new Map(), bytes),
+    producers: new ProducerSnapshotEncoder(bytes),
   }));
 }
 

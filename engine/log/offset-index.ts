@@ -25,14 +25,14 @@ export class OffsetIndex {
   }
 
   offsetAt(index: number): number {
-    return this.#baseOffset + this.table.view.getInt32(index * entryBytes);
+    return this.#baseOffset + this.table.int32(index, 0);
   }
 
   positionAt(index: number): number {
-    return this.table.view.getInt32(index * entryBytes + 4);
+    return this.table.int32(index, 4);
   }
 
-  /** The position from which a scan finds `offset`: that of the last entry at or before it, 0 if there is none. */
+  /** The position from which a scan finds `offset`: that of the last entry in memory at or before it, or 0. */
   positionFor(offset: number): number {
     const index = this.indexFor(offset);
     return index < 0 ? 0 : this.positionAt(index);

@@ -14,6 +14,7 @@ import { RecordCursor } from '../protocol/records/record-cursor.ts';
 import { upgradeOldBatch } from '../protocol/records/upgrade-old-batch.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from './batch-scanner.ts';
 import { loadIndexes, loadMaxTimestamp } from './index-loader.ts';
+import { findEntry, findPosition } from './index-lookup.ts';
 import { type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogEnvironment, LogState } from './log-state.ts';
 import type { Segment, SegmentIndexes } from './segment.ts';
@@ -124,11 +125,11 @@ function latestWritten(
   respond: LogDone<Latest>,
 ) {
   const done = segment.held(respond);
-  let entry = times.table.count - 1;
-  while (entry >= 0 && times.offsetAt(entry) >= state.logEndOffset) entry--;
+  const entry = times.indexBefore(state.logEndOffset);
   let timestampMs = entry < 0 ? -1 : times.timestampAt(entry);
   let offset = entry < 0 ? -1 : times.offsetAt(entry);
-  const request = scanRequest(segment, offsets.positionFor(state.logEndOffset - 1), logLimits.lookupChunkBytes);
+  const fromOffset = times.table.isEvicted(entry) ? offset : state.logEndOffset - 1;
+  const request = scanRequest(segment, offsets.positionFor(fromOffset), logLimits.lookupChunkBytes);
   const visit: BatchVisitor = (bytes, start) => {
     if (batchMaxTimestamp(bytes, start) > timestampMs) {
       timestampMs = batchMaxTimestamp(bytes, start);
@@ -170,14 +171,9 @@ function findInSegment(
   respond: LogDone<OffsetAndTimestamp | null>,
 ) {
   const done = segment.held(respond);
-  loadIndexes(state, segment, (loadError) => {
-    if (loadError !== null) return done(loadError, null);
-    if (segment.isGone || segment.indexes === null) return done(new LogError('gone', segment.file.path), null);
-    const { offsets, times } = segment.indexes;
-    const entry = times.indexFor(timestampMs);
-    const indexed = entry < 0 ? segment.baseOffset : times.offsetAt(entry);
-    let fromBytes = offsets.positionFor(Math.max(indexed, startOffset));
-    return repeat((again) => {
+  const scan = (indexedBytes: number): void => {
+    let fromBytes = indexedBytes;
+    repeat((again) => {
       findByHeader(state, segment, fromBytes, timestampMs, startOffset, (error, positionBytes, sizeBytes) => {
         if (error !== null || sizeBytes === 0) return done(error, null);
         fromBytes = positionBytes + sizeBytes;
@@ -186,6 +182,16 @@ function findInSegment(
           return again();
         });
       });
+    });
+  };
+  loadIndexes(state, segment, (loadError) => {
+    if (loadError !== null) return done(loadError, null);
+    if (segment.isGone || segment.indexes === null) return done(new LogError('gone', segment.file.path), null);
+    const { offsets, times } = segment.indexes;
+    const search = () => times.indexFor(timestampMs);
+    return findEntry(state, segment, times, search, (entry) => {
+      const indexed = entry < 0 ? segment.baseOffset : times.offsetAt(entry);
+      findPosition(state, segment, offsets, Math.max(indexed, startOffset), scan);
     });
   });
 }

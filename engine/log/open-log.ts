@@ -3,6 +3,7 @@ import type { DirectoryEntry, Disk, Done } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
 import type { LogConfig } from '../base/log-config.ts';
 import { batchLastOffset } from '../protocol/records/batch-view.ts';
+import { writeActiveIndexes } from './active-indexes.ts';
 import { scanBatches } from './batch-scanner.ts';
 import { closeFiles } from './close.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
@@ -163,6 +164,7 @@ class Opening {
         (next) => this.#trim(next),
         (next) => removeStraySnapshots(state, this.#trustedOffset, next),
         (next) => restoreProducers(state, this.#trustedOffset, next),
+        (next) => writeActiveIndexes(state, next),
       ],
       done,
     );

@@ -9,8 +9,9 @@ import {
   writeInt32,
   writeInt64,
 } from '../protocol/records/big-endian.ts';
-import { ProducerEntry } from './producer-entry.ts';
-import { type ProducerKey, readProducerKey, writeProducerKey } from './producer-key.ts';
+import { writeProducerKey } from './producer-key.ts';
+import { rowBytes } from './producer-rows.ts';
+import { floatField, intField, ProducerTable } from './producer-table.ts';
 
 const version = 1;
 const at = { version: 0, crc: 2, count: 6, entries: 10 } as const;
@@ -22,8 +23,7 @@ function producerSnapshotBytes(count: number): number {
 }
 
 /**
- * Encodes the producers as they are when this object is made. That happens in slices, while producers change: one that
- * is about to change is encoded first (`keep`).
+ * Encodes a table of producers in slices. The table must not change meanwhile.
  *
  * `.snapshot`: version (int16 = 1), crc-32c of everything after it (uint32), count (int32), and for each producer: id
  * int64, epoch int16, last sequence int32, last offset int64, offset delta int32, timestamp int64, coordinator epoch
@@ -31,17 +31,18 @@ function producerSnapshotBytes(count: number): number {
  */
 export class ProducerSnapshotEncoder {
   readonly #bytes: Uint8Array;
-  readonly #producers: Iterator<[ProducerKey, ProducerEntry]>;
+  readonly #producers: ProducerTable | null = null;
   #end: number = at.entries;
 
-  /** `encoded`: a snapshot that another thread has finished, in place of the producers. */
-  constructor(producers: ReadonlyMap<ProducerKey, ProducerEntry>, encoded?: Uint8Array) {
-    this.#bytes = encoded ?? new Uint8Array(producerSnapshotBytes(producers.size));
-    this.#producers = producers.entries();
-    if (encoded !== undefined) {
-      this.#end = encoded.length;
+  /** Bytes are a snapshot that another thread has finished. */
+  constructor(producers: ProducerTable | Uint8Array) {
+    if (!(producers instanceof ProducerTable)) {
+      this.#bytes = producers;
+      this.#end = producers.length;
       return;
     }
+    this.#bytes = new Uint8Array(producerSnapshotBytes(producers.size));
+    this.#producers = producers;
     writeInt16(this.#bytes, at.version, version);
     writeInt32(this.#bytes, at.count, producers.size);
   }
@@ -49,20 +50,17 @@ export class ProducerSnapshotEncoder {
   /** Encodes at most `max` producers. True when all are encoded. */
   encode(max: number): boolean {
     for (let count = 0; count < max && this.#end < this.#bytes.length; count++) {
-      const next = this.#producers.next();
-      assert(next.done !== true, 'a producer changed before it was encoded');
-      this.keep(next.value[0], next.value[1]);
+      this.#encodeNext(this.#producers!);
     }
     return this.#end === this.#bytes.length;
   }
 
-  /** Encodes one producer, unless that was done already. */
-  keep(producerId: ProducerKey, entry: ProducerEntry): void {
-    if (entry.encodedBy === this || this.#end === this.#bytes.length) return;
-    entry.encodedBy = this;
+  #encodeNext(producers: ProducerTable): void {
+    const row = ((this.#end - at.entries) / entryBytes) * rowBytes;
+    const entry = producers.entryAt(row);
     const bytes = this.#bytes;
     const start = this.#end;
-    writeProducerKey(bytes, start, producerId);
+    writeProducerKey(bytes, start, producers.keyAt(row));
     writeInt16(bytes, start + 8, entry.epoch);
     writeInt32(bytes, start + 10, entry.lastSequence);
     writeInt64(bytes, start + 14, entry.lastOffset);
@@ -81,34 +79,30 @@ export class ProducerSnapshotEncoder {
   }
 }
 
-export function encodeProducerSnapshot(
-  producers: ReadonlyMap<ProducerKey, ProducerEntry>,
-  checksum: Checksum,
-): Uint8Array {
+export function encodeProducerSnapshot(producers: ProducerTable, checksum: Checksum): Uint8Array {
   const encoder = new ProducerSnapshotEncoder(producers);
   encoder.encode(producers.size);
   return encoder.finish(checksum);
 }
 
 /** Null if the bytes are not a snapshot, or the checksum is wrong. */
-export function decodeProducerSnapshot(bytes: Uint8Array, checksum: Checksum): Map<ProducerKey, ProducerEntry> | null {
+export function decodeProducerSnapshot(bytes: Uint8Array, checksum: Checksum): ProducerTable | null {
   if (bytes.length < at.entries || readInt16(bytes, at.version) !== version) return null;
   const count = readInt32(bytes, at.count);
   if (count < 0 || producerSnapshotBytes(count) !== bytes.length) return null;
   if (checksum.crc32c(bytes.subarray(at.count)) !== readUint32(bytes, at.crc)) return null;
-  const producers = new Map<ProducerKey, ProducerEntry>();
+  const producers = new ProducerTable();
+  producers.resize(count);
   for (let start = at.entries; start < bytes.length; start += entryBytes) {
-    const entry = new ProducerEntry();
-    const epoch = readInt16(bytes, start + 8);
+    const row = producers.rowFor(bytes, start);
+    producers.setEpoch(row, readInt16(bytes, start + 8));
     const lastSequence = readInt32(bytes, start + 10);
     const lastOffset = readInt64(bytes, start + 14);
     const timestampMs = readInt64(bytes, start + 26);
-    if (lastOffset >= 0) entry.addBatch(epoch, lastSequence, lastOffset, readInt32(bytes, start + 22), timestampMs);
-    entry.setEpoch(epoch);
-    entry.lastTimestampMs = timestampMs;
-    entry.coordinatorEpoch = readInt32(bytes, start + 34);
-    entry.currentTxnFirstOffset = readInt64(bytes, start + 38);
-    producers.set(readProducerKey(bytes, start), entry);
+    if (lastOffset >= 0) producers.addBatch(row, lastSequence, readInt32(bytes, start + 22), lastOffset, timestampMs);
+    producers.setFloat(row, floatField.lastTimestampMs, timestampMs);
+    producers.setInt(row, intField.coordinatorEpoch, readInt32(bytes, start + 34));
+    producers.setFloat(row, floatField.currentTxnFirstOffset, readInt64(bytes, start + 38));
   }
   return producers;
 }

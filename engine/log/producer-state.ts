@@ -1,7 +1,9 @@
+import { producerLimits } from '../base/partition-limits.ts';
 import { batchLayout } from '../protocol/batch-layout.ts';
 import {
   batchBaseOffset,
   batchBaseSequence,
+  batchHasProducerId,
   batchIsControl,
   batchIsTransactional,
   batchLastOffsetDelta,
@@ -10,9 +12,12 @@ import {
   noSequence,
 } from '../protocol/records/batch-view.ts';
 import { readEndTransactionMarker } from './control-record.ts';
-import { noEpoch, noOffset, type ProducerData, ProducerEntry, sequenceAfter } from './producer-entry.ts';
+import { ProducerBudget } from './producer-budget.ts';
+import { noEpoch, noOffset, type ProducerEntry, sequenceAfter } from './producer-entry.ts';
 import { type ProducerKey, readProducerKey } from './producer-key.ts';
+import { rowBytes } from './producer-rows.ts';
 import { ProducerSnapshotEncoder } from './producer-snapshot.ts';
+import { floatField, intField, ProducerTable, type ProducerTableData } from './producer-table.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 
 /**
@@ -28,6 +33,7 @@ export type ProducerVerdict =
   | 'out-of-order-sequence-number'
   | 'invalid-producer-epoch'
   | 'invalid-txn-state'
+  | 'too-many-producers'
   | 'transaction-coordinator-fenced';
 
 const maxProducerEpoch = 32767;
@@ -43,7 +49,9 @@ interface EndedTransaction extends OpenTransaction {
 
 /** The producer state in the form in which it is transferred between threads. */
 export interface ProducersData {
-  readonly entries: readonly (readonly [ProducerKey, ProducerData])[];
+  readonly table: ProducerTableData;
+  /** The time of the old thread, on which the times in the table are based. */
+  readonly nowSeconds: number;
   readonly unreplicated: readonly EndedTransaction[];
   readonly mapEndOffset: number;
 }
@@ -51,13 +59,16 @@ export interface ProducersData {
 /** The producers of one partition: idempotence, and open transactions (Kafka's producer state, KIP-98). */
 export class ProducerState {
   readonly #maxProducers: number;
-  #entries = new Map<ProducerKey, ProducerEntry>();
+  readonly #budget: ProducerBudget;
+  #table = new ProducerTable();
+  /** The size at which a new producer causes the next eviction. */
+  #evictionSize: number;
+  /** No producer without an open transaction was last seen before this time. */
+  oldestSeconds = 0;
   /** Open transactions by ascending first offset; there are few. */
   readonly #open: OpenTransaction[] = [];
   /** Ended transactions whose marker is not below the high watermark yet. */
   readonly #unreplicated: EndedTransaction[] = [];
-  /** The snapshot that was begun last. */
-  #snapshot: ProducerSnapshotEncoder | null = null;
   /** The state covers everything below this offset. */
   mapEndOffset = 0;
   /** Set by `check` when it returns `duplicate`: the response that the original batch got. */
@@ -65,12 +76,15 @@ export class ProducerState {
   duplicateLastOffset = noOffset;
   duplicateTimestampMs = -1;
 
-  constructor(maxProducers: number) {
+  constructor(maxProducers: number, budget = new ProducerBudget()) {
+    this.#budget = budget;
+    this.#evictionSize = maxProducers;
+    this.oldestSeconds = budget.nowSeconds;
     this.#maxProducers = maxProducers;
   }
 
   get size(): number {
-    return this.#entries.size;
+    return this.#table.size;
   }
 
   get hasOpenTransaction(): boolean {
@@ -82,25 +96,23 @@ export class ProducerState {
     return this.#open;
   }
 
-  entries(): ReadonlyMap<ProducerKey, ProducerEntry> {
-    return this.#entries;
+  entries(): ProducerTable {
+    return this.#table;
   }
 
   /** Begins a snapshot of the current producers. They may change before it is encoded. */
   beginSnapshot(): ProducerSnapshotEncoder {
-    // Only one snapshot at a time can be isolated from later changes.
-    this.#snapshot?.encode(Number.POSITIVE_INFINITY);
-    this.#snapshot = new ProducerSnapshotEncoder(this.#entries);
-    return this.#snapshot;
-  }
-
-  /** The snapshot is written, and its memory can be freed. */
-  endSnapshot(snapshot: ProducerSnapshotEncoder): void {
-    if (this.#snapshot === snapshot) this.#snapshot = null;
+    return new ProducerSnapshotEncoder(ProducerTable.import(this.#table.export()));
   }
 
   entryOf(producerId: ProducerKey): ProducerEntry | undefined {
-    return this.#entries.get(producerId);
+    return this.#table.get(producerId);
+  }
+
+  /** Sets `endedAtMs` of the producer of the marker at `at`. */
+  noteEnd(bytes: Uint8Array, at: number, endedAtMs: number): void {
+    const row = this.#table.find(bytes, at + batchLayout.producerId);
+    if (row >= 0) this.#table.setFloat(row, floatField.endedAtMs, endedAtMs);
   }
 
   /**
@@ -115,25 +127,33 @@ export class ProducerState {
   }
 
   /**
-   * Validates a batch's producer id, epoch and sequence, and so fences producers with an old epoch. Changes nothing.
+   * Validates a batch's producer id, epoch and sequence, and so fences producers with an old epoch.
    * From `transactionVersion` 2 on (KIP-890), a marker has the bumped epoch, and an unknown producer must begin with
    * sequence 0.
    */
   check(bytes: Uint8Array, at: number, origin: AppendOrigin, transactionVersion = 0): ProducerVerdict {
-    const producerId = readProducerKey(bytes, at + batchLayout.producerId);
-    if (producerId < 0) return 'ok';
-    const entry = this.#entries.get(producerId);
+    if (!batchHasProducerId(bytes, at)) return 'ok';
+    const table = this.#table;
+    const row = table.find(bytes, at + batchLayout.producerId);
     const epoch = batchProducerEpoch(bytes, at);
-    if (batchIsControl(bytes, at)) return checkMarker(entry, bytes, at, origin, transactionVersion);
+    if (batchIsControl(bytes, at))
+      return row < 0 ? 'ok' : checkMarker(table.entryAt(row), bytes, at, origin, transactionVersion);
     const firstSequence = batchBaseSequence(bytes, at);
-    if (entry === undefined) {
-      const isLate = origin === 'client' && transactionVersion >= 2 && firstSequence !== 0;
-      return isLate ? 'out-of-order-sequence-number' : 'ok';
+    if (row < 0) {
+      if (origin !== 'client') return 'ok';
+      return transactionVersion >= 2 && firstSequence !== 0 ? 'out-of-order-sequence-number' : this.#admit();
     }
-    if (origin === 'client' && this.#isDuplicate(entry, bytes, at, epoch, firstSequence)) return 'duplicate';
-    if (epoch < entry.epoch && origin !== 'replication') return 'invalid-producer-epoch';
-    if (origin === 'client' && !isInSequence(entry, epoch, firstSequence)) return 'out-of-order-sequence-number';
-    if (entry.currentTxnFirstOffset >= 0 && !batchIsTransactional(bytes, at)) return 'invalid-txn-state';
+    const knownEpoch = table.int(row, intField.epoch);
+    if (epoch < knownEpoch && origin !== 'replication') return 'invalid-producer-epoch';
+    if (origin === 'client' && !isInSequence(knownEpoch, table.int(row, intField.lastSequence), epoch, firstSequence)) {
+      return epoch === knownEpoch && this.#isDuplicate(row, bytes, at, firstSequence)
+        ? 'duplicate'
+        : 'out-of-order-sequence-number';
+    }
+    // Without an epoch every sequence is accepted, but duplicates are still detected.
+    if (epoch === noEpoch && origin === 'client' && this.#isDuplicate(row, bytes, at, firstSequence))
+      return 'duplicate';
+    if (table.isInTransaction(row) && !batchIsTransactional(bytes, at)) return 'invalid-txn-state';
     return 'ok';
   }
 
@@ -142,16 +162,14 @@ export class ProducerState {
     const baseOffset = batchBaseOffset(bytes, at);
     const lastOffset = baseOffset + batchLastOffsetDelta(bytes, at);
     this.mapEndOffset = lastOffset + 1;
-    const producerId = readProducerKey(bytes, at + batchLayout.producerId);
-    if (producerId < 0) return null;
-    const epoch = batchProducerEpoch(bytes, at);
-    if (batchIsControl(bytes, at)) return this.#applyMarker(bytes, at, producerId, epoch);
-    const entry = this.#entryFor(producerId);
-    const delta = lastOffset - baseOffset;
-    entry.addBatchOf(epoch, batchBaseSequence(bytes, at), lastOffset, delta, batchMaxTimestamp(bytes, at));
-    if (batchIsTransactional(bytes, at) && entry.currentTxnFirstOffset < 0) {
-      entry.currentTxnFirstOffset = baseOffset;
-      this.#open.push({ producerId, firstOffset: baseOffset });
+    if (!batchHasProducerId(bytes, at)) return null;
+    if (batchIsControl(bytes, at)) return this.#applyMarker(bytes, at);
+    const table = this.#table;
+    const row = this.#rowFor(bytes, at);
+    table.applyBatch(row, bytes, at);
+    if (batchIsTransactional(bytes, at) && !table.isInTransaction(row)) {
+      table.setFloat(row, floatField.currentTxnFirstOffset, baseOffset);
+      this.#open.push({ producerId: table.keyAt(row), firstOffset: baseOffset });
     }
     return null;
   }
@@ -175,69 +193,86 @@ export class ProducerState {
 
   /** Forgets producers without an open transaction whose last batch is `expirationMs` old. Returns how many. */
   removeExpired(nowMs: number, expirationMs: number): number {
-    let removed = 0;
-    for (const [producerId, entry] of this.#entries) {
-      if (entry.currentTxnFirstOffset >= 0 || nowMs - entry.lastTimestampMs < expirationMs) continue;
-      this.#snapshot?.keep(producerId, entry);
-      this.#entries.delete(producerId);
-      removed++;
-    }
-    return removed;
+    const table = this.#table;
+    return table.remove((row) => nowMs - table.float(row, floatField.lastTimestampMs) >= expirationMs);
   }
 
-  /** Replaces the present producers by those of a snapshot. */
-  load(entries: Map<ProducerKey, ProducerEntry>, endOffset: number): void {
-    this.clear(endOffset);
-    this.#entries = entries;
-    for (const [producerId, entry] of entries) {
-      if (entry.currentTxnFirstOffset >= 0) this.#open.push({ producerId, firstOffset: entry.currentTxnFirstOffset });
-    }
-    this.#open.sort((a, b) => a.firstOffset - b.firstOffset);
+  /** Evicts the producers that were last seen at or before `seconds`, unless they may still retry. */
+  evictSeenUntil(seconds: number): void {
+    const untilSeconds = Math.min(seconds, this.#budget.idleSeconds);
+    if (this.oldestSeconds <= untilSeconds) this.#evict(untilSeconds, Number.POSITIVE_INFINITY);
+  }
+
+  /** Replaces the present producers by those of a snapshot. That has no times, so all count as just seen. */
+  load(table: ProducerTable, endOffset: number): void {
+    this.#install(table, endOffset, () => 0);
   }
 
   export(): ProducersData {
-    const entries = Array.from(this.#entries, ([producerId, entry]) => [producerId, entry.export()] as const);
-    return { entries, unreplicated: [...this.#unreplicated], mapEndOffset: this.mapEndOffset };
+    const { nowSeconds } = this.#budget;
+    return {
+      table: this.#table.export(),
+      nowSeconds,
+      unreplicated: [...this.#unreplicated],
+      mapEndOffset: this.mapEndOffset,
+    };
   }
 
-  import({ entries, unreplicated, mapEndOffset }: ProducersData): void {
-    this.load(new Map(entries.map(([producerId, data]) => [producerId, ProducerEntry.import(data)])), mapEndOffset);
+  import({ table, nowSeconds, unreplicated, mapEndOffset }: ProducersData): void {
+    this.#install(ProducerTable.import(table), mapEndOffset, (seenSeconds) => nowSeconds - seenSeconds);
     for (const transaction of unreplicated) this.#unreplicated.push(transaction);
   }
 
-  /** Adds earlier batches of a producer that were found after a snapshot was loaded. */
-  recall(producerId: ProducerKey, batches: ProducerEntry): void {
-    this.#entries.get(producerId)?.recall(batches);
-  }
-
   clear(endOffset: number): void {
-    // Entries that the snapshot still has to encode do not change any more: only the snapshot refers to them.
-    this.#snapshot = null;
-    this.#entries = new Map();
+    if (this.size > 0) this.#table = new ProducerTable();
+    this.#evictionSize = this.#maxProducers;
     this.#open.length = 0;
     this.#unreplicated.length = 0;
     this.mapEndOffset = endOffset;
   }
 
-  #isDuplicate(entry: ProducerEntry, bytes: Uint8Array, at: number, epoch: number, firstSequence: number): boolean {
-    const lastSequence = sequenceAfter(firstSequence, batchLastOffsetDelta(bytes, at));
-    const index = entry.findDuplicate(epoch, firstSequence, lastSequence);
-    if (index < 0) return false;
-    this.duplicateLastOffset = entry.lastOffsetOf(index);
-    this.duplicateBaseOffset = this.duplicateLastOffset - entry.offsetDeltaOf(index);
-    this.duplicateTimestampMs = entry.timestampOf(index);
+  #install(table: ProducerTable, endOffset: number, ageOf: (seenSeconds: number) => number): void {
+    this.clear(endOffset);
+    this.#table = table;
+    this.#budget.hasGrown ||= table.size > 0;
+    for (let row = 0; row < table.size * rowBytes; row += rowBytes) {
+      const seenSeconds = this.#budget.nowSeconds - ageOf(table.int(row, intField.seenSeconds));
+      table.setInt(row, intField.seenSeconds, seenSeconds);
+      this.oldestSeconds = Math.min(this.oldestSeconds, seenSeconds);
+      const firstOffset = table.float(row, floatField.currentTxnFirstOffset);
+      if (firstOffset >= 0) this.#open.push({ producerId: table.keyAt(row), firstOffset });
+    }
+    this.#open.sort((a, b) => a.firstOffset - b.firstOffset);
+  }
+
+  #admit(): ProducerVerdict {
+    if (this.size < (this.#budget.isExhausted ? producerLimits.alwaysAdmitted : producerLimits.admitted)) return 'ok';
+    this.#budget.refusedCount++;
+    return 'too-many-producers';
+  }
+
+  #isDuplicate(row: number, bytes: Uint8Array, at: number, firstSequence: number): boolean {
+    const offsetDelta = batchLastOffsetDelta(bytes, at);
+    const original = this.#table.findBatch(row, sequenceAfter(firstSequence, offsetDelta), offsetDelta);
+    if (original === null) return false;
+    this.duplicateLastOffset = original.lastOffset;
+    this.duplicateBaseOffset = original.lastOffset - offsetDelta;
+    this.duplicateTimestampMs = original.timestampMs;
+    this.#table.setInt(row, intField.seenSeconds, this.#budget.nowSeconds);
     return true;
   }
 
-  #applyMarker(bytes: Uint8Array, at: number, producerId: ProducerKey, epoch: number): AbortedTransaction | null {
+  #applyMarker(bytes: Uint8Array, at: number): AbortedTransaction | null {
     const marker = readEndTransactionMarker(bytes, at);
     if (marker === null) return null;
-    const entry = this.#entryFor(producerId);
-    entry.setEpoch(epoch);
-    entry.coordinatorEpoch = marker.coordinatorEpoch;
-    entry.lastTimestampMs = batchMaxTimestamp(bytes, at);
-    const firstOffset = entry.currentTxnFirstOffset;
-    entry.currentTxnFirstOffset = noOffset;
+    const table = this.#table;
+    const row = this.#rowFor(bytes, at);
+    const producerId = readProducerKey(bytes, at + batchLayout.producerId);
+    table.setEpoch(row, batchProducerEpoch(bytes, at));
+    table.setInt(row, intField.coordinatorEpoch, marker.coordinatorEpoch);
+    table.setFloat(row, floatField.lastTimestampMs, batchMaxTimestamp(bytes, at));
+    const firstOffset = table.float(row, floatField.currentTxnFirstOffset);
+    table.setFloat(row, floatField.currentTxnFirstOffset, noOffset);
     if (firstOffset < 0) return null;
     const lastOffset = batchBaseOffset(bytes, at);
     const index = this.#open.findIndex((transaction) => transaction.firstOffset === firstOffset);
@@ -255,49 +290,63 @@ export class ProducerState {
     ended.splice(at, 0, transaction);
   }
 
-  #entryFor(producerId: ProducerKey): ProducerEntry {
-    let entry = this.#entries.get(producerId);
-    if (entry === undefined) {
-      if (this.#entries.size >= this.#maxProducers) this.#evict();
-      entry = new ProducerEntry();
-      entry.encodedBy = this.#snapshot;
-      this.#entries.set(producerId, entry);
-    } else this.#snapshot?.keep(producerId, entry);
-    return entry;
+  #rowFor(bytes: Uint8Array, at: number): number {
+    const table = this.#table;
+    let row = table.find(bytes, at + batchLayout.producerId);
+    if (row < 0) {
+      if (table.size >= this.#evictionSize) this.#evictSurplus();
+      row = table.rowFor(bytes, at + batchLayout.producerId);
+      this.#budget.hasGrown = true;
+    }
+    table.setInt(row, intField.seenSeconds, this.#budget.nowSeconds);
+    return row;
   }
 
-  /** At the limit, evicts the sixteenth of the producers that have been idle longest, as if they had expired. */
-  #evict(): void {
-    const idle: [ProducerKey, number][] = [];
-    for (const [producerId, entry] of this.#entries) {
-      if (entry.currentTxnFirstOffset < 0) idle.push([producerId, entry.lastOffset]);
-    }
-    idle.sort((a, b) => a[1] - b[1]);
-    const count = Math.min(idle.length, Math.max(1, this.#maxProducers >> 4));
-    for (let i = 0; i < count; i++) {
-      const producerId = idle[i][0];
-      this.#snapshot?.keep(producerId, this.#entries.get(producerId)!);
-      this.#entries.delete(producerId);
-    }
+  /** At the partition's limit, evicts about the oldest sixteenth of the producers, as if they had expired. */
+  #evictSurplus(): void {
+    const { nowSeconds, idleSeconds } = this.#budget;
+    const isOverfull = this.size >= producerLimits.replayed;
+    this.#evict(isOverfull ? nowSeconds : idleSeconds, oldestSixteenthOf(this.#table));
+  }
+
+  #evict(untilSeconds: number, untilOffset: number): void {
+    const table = this.#table;
+    this.oldestSeconds = this.#budget.nowSeconds;
+    this.#budget.evictedCount += table.remove((row) => {
+      const seenSeconds = table.int(row, intField.seenSeconds);
+      if (seenSeconds <= untilSeconds && table.float(row, floatField.lastOffset) <= untilOffset) return true;
+      this.oldestSeconds = Math.min(this.oldestSeconds, seenSeconds);
+      return false;
+    });
+    this.#evictionSize = Math.max(this.#maxProducers, table.size + (table.size >> 5));
   }
 }
 
-function isInSequence(entry: ProducerEntry, epoch: number, firstSequence: number): boolean {
-  if (epoch !== entry.epoch) return firstSequence === 0 || entry.epoch === noEpoch;
-  const last = entry.lastSequence;
-  if (entry.epoch === noEpoch) return true;
+/** Estimates from a sample the offset up to which a sixteenth of the producers wrote their last batch. */
+function oldestSixteenthOf(table: ProducerTable): number {
+  const offsets: number[] = [];
+  const stepBytes = Math.ceil(table.size / 512) * rowBytes;
+  for (let row = 0; row < table.size * rowBytes; row += stepBytes) {
+    if (!table.isInTransaction(row)) offsets.push(table.float(row, floatField.lastOffset));
+  }
+  return offsets.sort((a, b) => a - b)[(offsets.length - 1) >> 4] ?? noOffset;
+}
+
+function isInSequence(knownEpoch: number, last: number, epoch: number, firstSequence: number): boolean {
+  if (knownEpoch === noEpoch) return true;
+  if (epoch !== knownEpoch) return firstSequence === 0;
   return firstSequence === (last === noSequence ? 0 : sequenceAfter(last, 1));
 }
 
 function checkMarker(
-  entry: ProducerEntry | undefined,
+  entry: ProducerEntry,
   bytes: Uint8Array,
   at: number,
   origin: AppendOrigin,
   transactionVersion: number,
 ): ProducerVerdict {
   const marker = readEndTransactionMarker(bytes, at);
-  if (entry === undefined || marker === null || origin === 'replication') return 'ok';
+  if (marker === null || origin === 'replication') return 'ok';
   const epoch = batchProducerEpoch(bytes, at);
   if (transactionVersion >= 2) {
     // A repeated marker finds its epoch already set. At the last epoch there is no higher one.

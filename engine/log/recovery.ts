@@ -54,7 +54,7 @@ function continuesWith(state: LogState, next: number, writer: LogWriter): boolea
  */
 function persistSealedIndexes(state: LogState, segment: Segment, done: Finished): void {
   persistIndexes(state, segment, false, (error) => {
-    if (error === null) state.loadedIndexes.note(segment);
+    if (error === null) state.loadedIndexes.note(segment, state.environment.checksum);
     done(error);
   });
 }

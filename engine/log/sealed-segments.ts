@@ -1,10 +1,11 @@
 /** What tiered storage needs from a log: which segments are waiting to be uploaded, and what is uploaded with each. */
+
 import { logLimits } from '../base/limits.ts';
 import { scanOrFail, scanRequest } from './batch-scanner.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
-import type { EntryTable } from './entry-table.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
 import { loadIndexes } from './index-loader.ts';
+import { readWholeIndex } from './index-lookup.ts';
 import { closedError, type Finished, type LogDone } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts';
@@ -114,24 +115,26 @@ function describe(state: LogState, segment: Segment, nextOffset: number, done: L
     return loadIndexes(state, segment, (error) => {
       const { baseOffset, sizeBytes, indexes } = segment;
       if (error !== null || indexes === null) return done(error, null);
-      return done(null, {
-        baseOffset,
-        nextOffset,
-        sizeBytes,
-        producerSnapshot,
-        root: state.disk.root,
-        path: segment.path(fileSuffix.log),
-        maxTimestampMs: largestTimestampMs(segment),
-        offsetIndex: bytesOf(indexes.offsets.table),
-        timeIndex: bytesOf(indexes.times.table),
-        transactionIndex: indexes.transactions.table.count === 0 ? null : bytesOf(indexes.transactions.table),
-      });
+      const aborts = indexes.transactions.table;
+      return readWholeIndex(state, segment, indexes.offsets, (offsetError, offsetIndex) =>
+        readWholeIndex(state, segment, indexes.times, (timeError, timeIndex) => {
+          if (offsetError !== null || timeError !== null) return done(offsetError ?? timeError, null);
+          return done(null, {
+            baseOffset,
+            nextOffset,
+            sizeBytes,
+            producerSnapshot,
+            root: state.disk.root,
+            path: segment.path(fileSuffix.log),
+            maxTimestampMs: largestTimestampMs(segment),
+            offsetIndex,
+            timeIndex,
+            transactionIndex: aborts.count === 0 ? null : aborts.tailBytes().slice(),
+          });
+        }),
+      );
     });
   });
-}
-
-function bytesOf({ view, count, entryBytes }: EntryTable): Uint8Array {
-  return new Uint8Array(view.buffer, view.byteOffset, count * entryBytes).slice();
 }
 
 /**

@@ -5,7 +5,7 @@ import { OffsetIndex } from './offset-index.ts';
 import { TimeIndex } from './time-index.ts';
 import { TransactionIndex } from './transaction-index.ts';
 
-/** The three indexes of a segment; always in memory for the active segment, loaded when needed for sealed ones. */
+/** The three indexes of a segment; the active segment always has them, and sealed ones load them when needed. */
 export interface SegmentIndexes {
   readonly offsets: OffsetIndex;
   readonly times: TimeIndex;
@@ -69,6 +69,8 @@ export class Segment {
   isGone = false;
   /** The data and indexes of a sealed segment, and the names of its files, are durable. */
   isFlushed = false;
+  /** Index entries were written while the segment was active, and are not durable yet. */
+  hasUnflushedIndexes = false;
   /** How many lookups are reading its files now. */
   #holds = 0;
   #whenFree: (() => void)[] = [];
@@ -117,6 +119,7 @@ export class Segment {
     left.warmFromBytes = Math.min(this.warmFromBytes, sizeBytes);
     left.appendedBefore = this.appendedBefore;
     left.mayHaveAborts = this.mayHaveAborts;
+    left.hasUnflushedIndexes = this.hasUnflushedIndexes;
     return left;
   }
 

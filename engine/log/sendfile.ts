@@ -3,6 +3,7 @@ import { logLimits } from '../base/limits.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 import { batchBaseOffset, batchSizeBytes } from '../protocol/records/batch-view.ts';
 import { storedLastOffset } from '../protocol/records/old-batches.ts';
+import { findEntry } from './index-lookup.ts';
 import type { LogState } from './log-state.ts';
 import type { OffsetIndex } from './offset-index.ts';
 import { isRecent, type ReadLocation } from './reader.ts';
@@ -41,22 +42,26 @@ export function pinRecords(
   };
   // The next lookup of an offset loads the indexes; this read does without them.
   if (segment.indexes === null) return refuse();
-  const at = lastBatchStart(segment.indexes.offsets, location);
-  const header = new Uint8Array(batchHeaderBytes);
-  return state.disk.read(segment.file, at, header, true, (error, read) => {
-    if (error !== null || read < batchHeaderBytes || segment.isGone) return refuse();
-    const regionEnd = regionEndAt(header, at, location, minOneBatch, segment.sizeBytes);
-    if (regionEnd === null) return refuse();
-    range.lengthBytes = regionEnd.endBytes - positionBytes;
-    state.positions.remember(regionEnd.nextOffset, segment, regionEnd.endBytes);
-    return done(range, regionEnd.nextOffset);
+  const { offsets } = segment.indexes;
+  const search = () => lastEntryIn(offsets, location);
+  return findEntry(state, segment, offsets, search, (entry) => {
+    if (segment.isGone) return refuse();
+    const at = entry < 0 ? positionBytes : Math.max(positionBytes, offsets.positionAt(entry));
+    const header = new Uint8Array(batchHeaderBytes);
+    return state.disk.read(segment.file, at, header, true, (error, read) => {
+      if (error !== null || read < batchHeaderBytes || segment.isGone) return refuse();
+      const regionEnd = regionEndAt(header, at, location, minOneBatch, segment.sizeBytes);
+      if (regionEnd === null) return refuse();
+      range.lengthBytes = regionEnd.endBytes - positionBytes;
+      state.positions.remember(regionEnd.nextOffset, segment, regionEnd.endBytes);
+      return done(range, regionEnd.nextOffset);
+    });
   });
 }
 
-/** The last known start of a batch in the range that is whole below the bound; at least the start of the range. */
-function lastBatchStart(offsets: OffsetIndex, { positionBytes, lengthBytes, upToOffset }: ReadLocation): number {
-  const entry = Math.min(offsets.indexAt(positionBytes + lengthBytes), offsets.indexFor(upToOffset - 1));
-  return entry < 0 ? positionBytes : Math.max(positionBytes, offsets.positionAt(entry));
+/** The last index entry whose batch begins before the end of the range, and is whole below the bound. */
+function lastEntryIn(offsets: OffsetIndex, { positionBytes, lengthBytes, upToOffset }: ReadLocation): number {
+  return Math.min(offsets.indexAt(positionBytes + lengthBytes), offsets.indexFor(upToOffset - 1));
 }
 
 /**

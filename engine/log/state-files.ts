@@ -32,7 +32,9 @@ export function takeTails(state: LogState): void {
  * end, retention would consider records older than they are.
  */
 export function writeIndexTails(state: LogState, done: Finished): void {
-  const unwritten = state.segments.filter(({ indexes }) => indexes !== null && hasTail(indexes));
+  const unwritten = state.segments.filter(
+    ({ indexes, hasUnflushedIndexes }) => hasUnflushedIndexes || (indexes !== null && hasTail(indexes)),
+  );
   if (unwritten.length > 0) state.areNamesDirty = true;
   eachInOrder(state.segments, (each, next) => persistIndexes(state, each, unwritten.includes(each), next), done);
 }
@@ -63,7 +65,6 @@ function writeSnapshot(state: LogState, snapshot: PendingSnapshot, done: Finishe
     clock.schedule(0, () => writeSnapshot(state, snapshot, done));
     return;
   }
-  state.producers.endSnapshot(producers);
   const path = state.path(offsetFileName(endOffset, fileSuffix.snapshot));
   state.disk.replaceFile(path, producers.finish(checksum), done, false);
 }

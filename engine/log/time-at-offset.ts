@@ -13,6 +13,7 @@ import { unreadTime } from '../protocol/unread-times.ts';
 import { collectAborted } from './aborted-transactions.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from './batch-scanner.ts';
 import { loadIndexes } from './index-loader.ts';
+import { findPosition } from './index-lookup.ts';
 import { type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { type Segment, segmentIndexFor } from './segment.ts';
@@ -90,7 +91,9 @@ function scanFrom(
   loadIndexes(state, segment, (error) => {
     if (error !== null) return done(error, null);
     if (segment.isGone || segment.indexes === null) return done(new LogError('gone', segment.file.path), null);
-    const request = scanRequest(segment, segment.indexes.offsets.positionFor(offset), logLimits.lookupChunkBytes);
-    return scanOrFail(state.disk, request, visit, (scanError) => done(scanError, null));
+    return findPosition(state, segment, segment.indexes.offsets, offset, (fromBytes) => {
+      const request = scanRequest(segment, fromBytes, logLimits.lookupChunkBytes);
+      scanOrFail(state.disk, request, visit, (scanError) => done(scanError, null));
+    });
   });
 }

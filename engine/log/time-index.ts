@@ -31,12 +31,11 @@ export class TimeIndex {
   }
 
   timestampAt(index: number): number {
-    const view = this.table.view;
-    return view.getInt32(index * entryBytes) * 4294967296 + view.getUint32(index * entryBytes + 4);
+    return this.table.int32(index, 0) * 4294967296 + (this.table.int32(index, 4) >>> 0);
   }
 
   offsetAt(index: number): number {
-    return this.#baseOffset + this.table.view.getInt32(index * entryBytes + 8);
+    return this.#baseOffset + this.table.int32(index, 8);
   }
 
   /** Index of the last entry with a timestamp at or below `timestampMs`, or -1. */
@@ -44,11 +43,14 @@ export class TimeIndex {
     return this.table.lastAtMost(timestampMs, (index) => this.timestampAt(index));
   }
 
+  /** Index of the last entry whose offset is below `offset`, or -1. */
+  indexBefore(offset: number): number {
+    return this.table.lastAtMost(offset - 1, (index) => this.offsetAt(index));
+  }
+
   /** Removes the entries whose offset is at or after `offset`. */
   truncateTo(offset: number): void {
-    let count = this.table.count;
-    while (count > 0 && this.offsetAt(count - 1) >= offset) count--;
-    this.table.truncateTo(count);
+    this.table.truncateTo(this.indexBefore(offset) + 1);
   }
 
   /**

@@ -2,16 +2,17 @@ import { assert } from '../base/assert.ts';
 import type { Checksum } from '../base/codec.ts';
 import { logLimits } from '../base/limits.ts';
 import { batchBaseOffset, batchLastOffset, batchMaxTimestamp } from '../protocol/records/batch-view.ts';
+import { writeActiveIndexes } from './active-indexes.ts';
 import { scanBatches, scanOrFail, scanRequest } from './batch-scanner.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
 import { removeSegmentFiles } from './directory-files.ts';
-import type { EntryTable } from './entry-table.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
 import { loadFirstTimestamp, loadIndexes } from './index-loader.ts';
+import { findEntry, findPosition } from './index-lookup.ts';
 import type { Finished, LogDone } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
-import type { Segment } from './segment.ts';
+import type { Segment, SegmentIndexes } from './segment.ts';
 import { syncNames, writeSnapshots } from './state-files.ts';
 
 /**
@@ -48,6 +49,8 @@ export function truncateLog(state: LogState, offset: number, done: Finished) {
         state.loadedIndexes.forget(last);
         loadIndexes(state, last, next);
       },
+      // This loads the index page from which the truncation point is searched.
+      (next) => findPosition(state, last, last.indexes!.offsets, offset - 1, () => next(null)),
       (next) => truncateSegment(state, last, offset, next),
       (next) => refreshTimestamps(state, state.activeSegment!, next),
       (next) => {
@@ -57,6 +60,7 @@ export function truncateLog(state: LogState, offset: number, done: Finished) {
       },
       (next) => syncRemovals(state, next),
       (next) => restoreProducers(state, state.logEndOffset, next),
+      (next) => writeActiveIndexes(state, next),
     ],
     (error) => {
       state.heldStableOffset = Number.POSITIVE_INFINITY;
@@ -195,32 +199,41 @@ function findTruncationPoint(
 
 function truncateFiles(state: LogState, segment: Segment, offset: number, done: Finished) {
   const { offsets, times, transactions } = segment.indexes!;
-  const tables: readonly (readonly [string, EntryTable, () => void])[] = [
-    [fileSuffix.offsetIndex, offsets.table, () => offsets.truncateTo(offset)],
-    [fileSuffix.timeIndex, times.table, () => times.truncateTo(offset)],
-    [fileSuffix.transactionIndex, transactions.table, () => transactions.truncateTo(offset)],
-  ];
+  const truncate = (suffix: string, index: SegmentIndexes[keyof SegmentIndexes], next: Finished) => () =>
+    truncateIndex(state, segment.path(suffix), index, offset, next);
   inOrder(
     [
       (next) => state.disk.truncate(segment.file, segment.sizeBytes, next),
       // Retention may begin a new segment before anything is written to this one.
       (next) => state.disk.sync(segment.file, next),
-      (next) => eachInOrder(tables, (named, each) => truncateTable(state, segment, named, each), next),
+      (next) =>
+        findEntry(
+          state,
+          segment,
+          offsets,
+          () => offsets.indexFor(offset - 1),
+          truncate(fileSuffix.offsetIndex, offsets, next),
+        ),
+      (next) =>
+        findEntry(state, segment, times, () => times.indexBefore(offset), truncate(fileSuffix.timeIndex, times, next)),
+      (next) => truncate(fileSuffix.transactionIndex, transactions, next)(),
     ],
     done,
   );
 }
 
-function truncateTable(
+function truncateIndex(
   state: LogState,
-  segment: Segment,
-  [suffix, table, truncate]: readonly [string, EntryTable, () => void],
+  path: string,
+  index: SegmentIndexes[keyof SegmentIndexes],
+  offset: number,
   done: Finished,
 ) {
+  const { table } = index;
   const before = table.persistedCount;
-  truncate();
+  index.truncateTo(offset);
   if (table.persistedCount === before) return done(null);
-  const file = state.disk.file(segment.path(suffix));
+  const file = state.disk.file(path);
   // The file may get no more writes, and the truncated entries must not reappear after a crash.
   return inOrder(
     [

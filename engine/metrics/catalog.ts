@@ -188,6 +188,7 @@ millrace_shards | gauge | | Running shard threads.
 millrace_shards_max | gauge | | The maximum number of shards.
 millrace_shards_in_use | gauge | | Shards that currently receive connections and partitions.
 millrace_shard_handoffs_total | counter | | Partition handoffs between shards. Partitions that share a hash slot count as one.
+millrace_shard_failed_handoffs_total | counter | | Partition handoffs that were abandoned, because the partition cannot move or its requests did not finish in time.
 millrace_shard_load | gauge | shard | The fraction of a core (0 to 1) that the shard used in the last 250 ms.
 millrace_shard_busy_seconds_total | counter | shard | Time that the shard's event loop was busy.
 millrace_shard_idle_seconds_total | counter | shard | Time that the shard's event loop was idle.
@@ -203,6 +204,11 @@ millrace_ring_fill | gauge | shard | How full the fullest of the shard's outboun
 millrace_requests_in_flight | gauge | shard | In-flight requests beyond the first of each connection, limited by queued.max.requests.
 millrace_requests_waiting | gauge | shard | Requests waiting for a credit, for memory or for a request slot.
 millrace_heap_request_bytes | gauge | shard | Bytes of requests and responses outside the arena.
+millrace_index_cache_bytes | gauge | shard | Memory for segment indexes, which millrace.index.cache.bytes limits.
+millrace_producer_state_entries | gauge | shard | Producers that the open partitions remember. A producer counts once in each partition that it wrote to.
+millrace_producer_state_bytes | gauge | shard | Memory for producer state, which millrace.producer.state.bytes limits.
+millrace_producer_state_evictions_total | counter | shard | Idle producers that were evicted before producer.id.expiration.ms.
+millrace_producer_state_refusals_total | counter | shard | Batches of new producers that were refused because too many producers were active recently.
 millrace_delayed_records | gauge | shard | Pending delayed records and retries, in the open partitions that this node leads.
 millrace_retry_dead_letters_waiting | gauge | shard | Records in retry topics that are waiting to be written to their dead-letter topic.
 millrace_open_partitions | gauge | shard | Partitions whose log is open.

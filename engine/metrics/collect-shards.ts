@@ -18,6 +18,7 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   out.single('millrace_shards_max', source.shards);
   out.single('millrace_shards_in_use', node.get('shardsInUse'));
   out.single('millrace_shard_handoffs_total', node.get('handoffs'));
+  out.single('millrace_shard_failed_handoffs_total', node.get('failedHandoffs'));
   out.begin('millrace_shard_load');
   eachShard(source, (shard) => out.sample(node.ofShard(shard, 'load'), shard));
   counter(out, source, 'millrace_shard_busy_seconds_total', 'busyMs', 1 / 1000);
@@ -39,6 +40,11 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   gauge(out, source, 'millrace_requests_in_flight', 'requestsInFlight');
   gauge(out, source, 'millrace_requests_waiting', 'waiting');
   gauge(out, source, 'millrace_open_partitions', 'openPartitions');
+  gauge(out, source, 'millrace_index_cache_bytes', 'indexBytes');
+  gauge(out, source, 'millrace_producer_state_entries', 'producerEntries');
+  gauge(out, source, 'millrace_producer_state_bytes', 'producerBytes');
+  counter(out, source, 'millrace_producer_state_evictions_total', 'evictedProducers', 1);
+  counter(out, source, 'millrace_producer_state_refusals_total', 'refusedProducers', 1);
   gauge(out, source, 'millrace_delayed_records', 'delayedRecords');
   gauge(out, source, 'millrace_retry_dead_letters_waiting', 'retryDeadLetters');
   out.single('millrace_schema_topic_refused', maxOfGauge(source, 'schemaTopicRefused'));

@@ -34,6 +34,7 @@ const nodeFields = [
   'unstartedShards',
   'shardsInUse',
   'handoffs',
+  'failedHandoffs',
 ] as const;
 
 const shardFields = ['lateMs', 'isAlive', 'deaths', 'load'] as const;

@@ -17,6 +17,9 @@ type OwnGauges = Pick<
   | 'replicaMaxLag'
   | 'delayedRecords'
   | 'retryDeadLetters'
+  | 'indexBytes'
+  | 'producerEntries'
+  | 'producerBytes'
   | 'schemaTopicRefused'
   | 'unrepairedRanges'
   | GroupGauge

@@ -10,11 +10,22 @@ export interface Service<Request, Response> {
 /** Why a request has no response: the other side is not there, has started again, or has failed. */
 export class LinkError extends Error {}
 
+/** The request is about a replica that another shard owns. It has had no effect. */
+export class MovedError extends LinkError {
+  readonly shard: number;
+
+  constructor(shard: number) {
+    super(`shard ${shard} owns the replica`);
+    this.shard = shard;
+  }
+}
+
 export type LinkReply<Response> = (error: Error | null, response?: Response) => void;
 
 export type LinkMessage =
   | { readonly kind: 'hello' | 'welcome' }
   | { readonly kind: 'ask'; readonly id: string; readonly service: string; readonly request: unknown }
+  | { readonly kind: 'moved'; readonly id: string; readonly shard: number }
   | { readonly kind: 'response'; readonly id: string; readonly failure: string | null; readonly response: unknown };
 
 /** Beyond this many requests in flight, more fail at once: the other side is stuck, or dead and not started again. */
@@ -92,10 +103,11 @@ export class Link {
     if (!this.isOpen) return;
     if (message.kind === 'ask') {
       this.respond(message.id, message.service, message.request);
-    } else if (message.kind === 'response') {
+    } else if (message.kind === 'response' || message.kind === 'moved') {
       const done = this.pending.get(message.id);
       this.pending.delete(message.id);
-      done?.(message.failure === null ? null : new LinkError(message.failure), message.response as never);
+      if (message.kind === 'moved') done?.(new MovedError(message.shard));
+      else done?.(message.failure === null ? null : new LinkError(message.failure), message.response as never);
     } else if (message.kind === 'hello' || !this.isUp) {
       if (message.kind === 'hello') this.send({ kind: 'welcome' });
       this.fail('the other thread has started again');
@@ -119,7 +131,11 @@ export class Link {
 
   private respond(id: string, service: string, request: unknown): void {
     const reply: LinkReply<unknown> = (error, response) =>
-      this.send({ kind: 'response', id, failure: error?.message ?? null, response });
+      this.send(
+        error instanceof MovedError
+          ? { kind: 'moved', id, shard: error.shard }
+          : { kind: 'response', id, failure: error?.message ?? null, response },
+      );
     const respond = this.services.get(service);
     if (respond === undefined) reply(new LinkError(`nothing serves ${service}`));
     else respond(request as never, reply);

@@ -4,9 +4,9 @@ import type { Semaphore } from '../base/semaphore.ts';
 import type { Backlog } from '../log/sealed-segments.ts';
 import type { Gauges } from './counts.ts';
 import { firstReadableOffset, retainedFrom, tieredThrough, unneededSegments } from './expiry.ts';
-import type { Link } from './link.ts';
 import { lostEpochs } from './lost-epochs.ts';
 import { type InclusiveRange, missingRanges, overlap, UnlistedSegments } from './missing-offsets.ts';
+import type { OwnerLink } from './owner-link.ts';
 import type { ListedSegment } from './partition-catalog.ts';
 import type { Remover } from './remover.ts';
 import { segmentState, type TieredPartition } from './segment-metadata.ts';
@@ -37,7 +37,7 @@ export class ReplicaTask {
   gauges: Gauges | null = null;
   /** Whether the replica was the leader when it was last seen. */
   hasLed = false;
-  private readonly link: Link;
+  private readonly link: OwnerLink;
   private readonly parts: TierParts;
   private readonly workers: Workers;
   private readonly attempt: Attempt = { current: null };
@@ -46,7 +46,7 @@ export class ReplicaTask {
   private caughtUpEpoch = -1;
   private isInRound = false;
 
-  constructor(partition: TieredPartition, link: Link, parts: TierParts, workers: Workers) {
+  constructor(partition: TieredPartition, link: OwnerLink, parts: TierParts, workers: Workers) {
     this.partition = partition;
     this.link = link;
     this.parts = parts;

@@ -8,8 +8,8 @@ import type { SealedSegment } from '../log/sealed-segments.ts';
 import { BatchStreamCheck } from '../protocol/records/batch-stream-check.ts';
 import { randomUuid } from '../protocol/uuid.ts';
 import { epochsBetween } from './lineage.ts';
-import type { Link } from './link.ts';
 import { changeEvent } from './metadata-records.ts';
+import type { OwnerLink } from './owner-link.ts';
 import type { Remover } from './remover.ts';
 import { type RemoteSegment, segmentState, withState } from './segment-metadata.ts';
 import * as services from './shard-services.ts';
@@ -51,7 +51,7 @@ export class SegmentUploader {
   }
 
   /** Uploads the oldest segment that is due. False if there is none, or if it failed, which is reported here. */
-  uploadNext(link: Link, view: services.LogView, attempt: Attempt): Promise<boolean> {
+  uploadNext(link: OwnerLink, view: services.LogView, attempt: Attempt): Promise<boolean> {
     const { health, counts } = this.parts;
     return this.slots.run(async () => {
       try {
@@ -70,7 +70,12 @@ export class SegmentUploader {
     });
   }
 
-  private async upload(link: Link, view: services.LogView, sealed: SealedSegment, attempt: Attempt): Promise<void> {
+  private async upload(
+    link: OwnerLink,
+    view: services.LogView,
+    sealed: SealedSegment,
+    attempt: Attempt,
+  ): Promise<void> {
     const { metadata, counts, clock, logger } = this.parts;
     const started = await this.announce(view, sealed, attempt);
     counts.add(started.topic, 'copyRequests');
@@ -93,7 +98,7 @@ export class SegmentUploader {
   }
 
   private async write(
-    link: Link,
+    link: OwnerLink,
     view: services.LogView,
     sealed: SealedSegment,
     started: RemoteSegment,
@@ -189,7 +194,7 @@ export class SegmentUploader {
   }
 
   private async *records(
-    link: Link,
+    link: OwnerLink,
     term: services.PartitionInEpoch,
     sealed: SealedSegment,
     watchdog: Watchdog,

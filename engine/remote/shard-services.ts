@@ -8,7 +8,7 @@ import type { Service } from './link.ts';
 import type { TieredPartition } from './segment-metadata.ts';
 
 export interface Survey {
-  /** The shard's replicas of topics with remote.storage.enable. */
+  /** The node's replicas of topics with remote.storage.enable. */
   readonly replicas: readonly TieredPartition[];
   /** Whether the cluster has such a topic at all. */
   readonly hasTieredTopics: boolean;
@@ -38,7 +38,7 @@ export interface LogView extends Lineage {
   readonly rules: Pick<LogConfig, 'retentionMs' | 'retentionBytes' | 'cleanupDelete' | 'isCopyDisabled'>;
 }
 
-/** Null if the shard has no such replica now, or its log is offline. */
+/** Null if the node has no such replica now, or its log is offline. */
 export const look: Service<TieredPartition, LogView | null> = { name: 'look' };
 
 /** Tells the shard the highest tiered offset and its leader epoch. Local retention may then delete up to there. */

@@ -7,6 +7,7 @@ import { TierCounts } from './counts.ts';
 import { TierHealth } from './health.ts';
 import { type Link, LinkError } from './link.ts';
 import { type MetadataSettings, metadataSettings } from './metadata-settings.ts';
+import { OwnerLink } from './owner-link.ts';
 import { TierReads } from './read/serve-reads.ts';
 import { Remover } from './remover.ts';
 import { ReplicaTask, type Workers } from './replica-task.ts';
@@ -117,11 +118,12 @@ export class Tier {
 
   private async survey(): Promise<void> {
     const { metadata } = this.parts;
-    const surveys = await Promise.all(this.links.map((link) => link.call(services.survey, null)));
-    const [{ dynamicConfigs, hasTieredTopics, brokerCount, ledMetadataPartitions }] = surveys;
+    // The first shard always runs, and every shard has all metadata.
+    const survey = await this.links[0].call(services.survey, null);
+    const { dynamicConfigs, hasTieredTopics, brokerCount, ledMetadataPartitions } = survey;
     this.brokerCount = brokerCount;
     this.configure(dynamicConfigs);
-    this.assign(surveys);
+    this.assign(survey.replicas);
     if (!metadata.isReady) {
       // The topic is made when it is first needed, because all brokers have usually joined by then.
       if (hasTieredTopics || (await this.hasMetadataTopic())) {
@@ -152,17 +154,13 @@ export class Tier {
     this.values = resolveBroker(this.config, { clusterWide: new Map(cluster), ofBroker: new Map(broker) }).values;
   }
 
-  private assign(surveys: readonly services.Survey[]): void {
+  private assign(replicas: readonly TieredPartition[]): void {
     const earlier = this.tasks;
     this.tasks = new Map();
-    for (const [shard, { replicas }] of surveys.entries()) {
-      for (const partition of replicas) {
-        const key = tieredKey(partition);
-        this.tasks.set(
-          key,
-          earlier.get(key) ?? new ReplicaTask(partition, this.links[shard], this.parts, this.workers),
-        );
-      }
+    for (const partition of replicas) {
+      const key = tieredKey(partition);
+      const task = earlier.get(key) ?? new ReplicaTask(partition, new OwnerLink(this.links), this.parts, this.workers);
+      this.tasks.set(key, task);
     }
     for (const [key, { partition, hasLed }] of earlier) {
       if (this.tasks.has(key)) continue;

@@ -1,4 +1,5 @@
 import type { TimestampMs } from '../base/brands.ts';
+import { compressionCodec } from '../base/codec.ts';
 import { Fifo } from '../base/fifo.ts';
 import { batchLimits } from '../base/limits.ts';
 import type { ProduceDetail } from '../base/produce-entry.ts';
@@ -8,7 +9,7 @@ import type { ProducerVerdict } from '../log/producer-state.ts';
 import { assignOffsets } from '../log/validation/assign-offsets.ts';
 import { type CompletedBatch, takeCompleted } from '../log/validation/complete-batch.ts';
 import { validateSmallInflated } from '../log/validation/inflate-batch.ts';
-import { validateBatch } from '../log/validation/validate-batch.ts';
+import { keepsCodec, validateBatch } from '../log/validation/validate-batch.ts';
 import { type ValidationConfig, ValidationResult, type ValidationStatus } from '../log/validation/validation-types.ts';
 import { batchLayout } from '../protocol/batch-layout.ts';
 import { errorCode } from '../protocol/errors.ts';
@@ -71,6 +72,8 @@ export class AppendQueue {
   readonly refusedProducers: RefusedProducers;
   private schemaWait: SchemaWait | undefined;
   private isAway = false;
+  /** By what factor the last compressed batch inflated. It predicts which batches are too large for the shard. */
+  private inflationRatio = 1;
   private staged: Append[] = [];
   /**
    * When the first of them came. The other batches of a turn use the same time, because reading the clock is expensive.
@@ -142,9 +145,10 @@ export class AppendQueue {
     const { checksum, compression, recordWalk, logger } = this.host;
     try {
       const status = validateBatch(bytes, from, length, validation, checksum, nowMs, result, recordWalk);
-      if (status !== 'needs-inflate' || inflatedBytes >= batchLimits.inflatedBytesPerTurn) return status;
+      if (status !== 'needs-inflate' || !this.shouldInflateHere()) return status;
       const inflated = validateSmallInflated(bytes, from, validation, compression, nowMs, result, recordWalk);
       inflatedBytes += result.inflatedBytes;
+      this.noteInflated(result.inflatedBytes, length);
       return inflated;
     } catch (error) {
       logger.error({ err: error, partition: validation.topicPartition }, 'the check of a batch failed unexpectedly');
@@ -152,14 +156,29 @@ export class AppendQueue {
     }
   }
 
+  /** A batch that will need the background pool anyway would be inflated twice. */
+  private shouldInflateHere(): boolean {
+    const { validation } = this.target;
+    if (!keepsCodec(validation, result.codec) || validation.schemas?.ofPayloads === true) return false;
+    const fits = result.batchBytes * this.inflationRatio <= batchLimits.nativeInlineInflateBytes;
+    return fits && inflatedBytes < batchLimits.inflatedBytesPerTurn;
+  }
+
+  private noteInflated(bytes: number, batchBytes: number): void {
+    if (bytes > 0) this.inflationRatio = bytes / batchBytes;
+  }
+
   private sendAway(append: Append, nowMs: number): void {
     this.isAway = true;
     const batch = append.bytes.subarray(append.from, append.from + append.length);
-    this.host.jobs.checkBatch(batch, this.target.validation, nowMs, (outcome) => {
+    const expectedBytes = batch.length * (result.codec === compressionCodec.none ? 1 : this.inflationRatio);
+    const checked = (outcome: CompletedBatch): void => {
       this.isAway = false;
+      this.noteInflated(outcome.inflatedBytes ?? 0, batch.length);
       this.comeBack(append, outcome);
       this.takeWaiting();
-    });
+    };
+    this.host.jobs.checkBatch(batch, this.target.validation, nowMs, checked, expectedBytes);
   }
 
   private takeWaiting(): void {
@@ -194,7 +213,8 @@ export class AppendQueue {
       return;
     }
     if (verdict !== 'ok') {
-      append.fail(verdictCode[verdict]);
+      if (verdict === 'too-many-producers') this.refuse(append, verdictCode[verdict], tooManyProducers);
+      else append.fail(verdictCode[verdict]);
       return;
     }
     if (append.origin === 'client' && this.refusedProducers.holdsBack(append, log.producers)) {
@@ -215,7 +235,7 @@ export class AppendQueue {
     append.endOffset = append.baseOffset + result.recordCount;
     assignOffsets(bytes, from, append.baseOffset, leaderEpoch, result, validation, this.host.checksum);
     log.stage(bytes, from, batchBytes);
-    if (isMarker(append)) this.noteEnd(append);
+    if (isMarker(append)) log.producers.noteEnd(bytes, from, append.verifiedAtMs);
     this.enterStaged(append);
     this.target.countAppended(batchBytes, result.recordCount);
   }
@@ -230,11 +250,6 @@ export class AppendQueue {
     if (entry !== undefined && entry.currentTxnFirstOffset >= 0) return 0;
     if (verifiedAtMs <= (entry?.endedAtMs ?? 0)) return errorCode.INVALID_TXN_STATE;
     return verifiedAtMs <= this.target.markersKnownSinceMs ? errorCode.NOT_ENOUGH_REPLICAS : 0;
-  }
-
-  private noteEnd({ bytes, from, verifiedAtMs }: Append): void {
-    const entry = this.target.log.producers.entryOf(readProducerKey(bytes, from + batchLayout.producerId));
-    if (entry !== undefined) entry.endedAtMs = verifiedAtMs;
   }
 
   /**
@@ -291,9 +306,16 @@ function acceptOwn({ bytes, from }: Append): ValidationStatus {
   return (result.status = 'ok');
 }
 
+const tooManyProducers: ProduceDetail = {
+  message: 'The partition has too many recent producers. Reuse producers, or raise millrace.producer.state.bytes.',
+  recordErrors: [],
+};
+
 const verdictCode: Readonly<Record<Exclude<ProducerVerdict, 'ok' | 'duplicate'>, number>> = {
   'out-of-order-sequence-number': errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   'invalid-producer-epoch': errorCode.INVALID_PRODUCER_EPOCH,
+  // All clients retry after this code.
+  'too-many-producers': errorCode.NOT_ENOUGH_REPLICAS,
   'invalid-txn-state': errorCode.INVALID_TXN_STATE,
   'transaction-coordinator-fenced': errorCode.TRANSACTION_COORDINATOR_FENCED,
 };

@@ -44,9 +44,15 @@ export interface ReplicationQuota {
 export interface BatchJobs {
   /**
    * Inflates and checks a batch, compares it with its schemas if the topic requires that, and recompresses it if the
-   * topic uses another codec.
+   * topic uses another codec. `expectedBytes` estimates its inflated size.
    */
-  checkBatch(batch: Uint8Array, config: ValidationConfig, nowMs: number, done: (outcome: CompletedBatch) => void): void;
+  checkBatch(
+    batch: Uint8Array,
+    config: ValidationConfig,
+    nowMs: number,
+    done: (outcome: CompletedBatch) => void,
+    expectedBytes: number,
+  ): void;
 }
 
 /** Writes to dead-letter topics, on whichever broker. */

@@ -11,8 +11,12 @@ import { Partition } from './partition.ts';
 import { identityOf } from './partition-identity.ts';
 import type { ShardReplicas, ShardReplicasOptions } from './shard-replicas.ts';
 
-/** `busy`: something is in flight that ends soon. `pinned`: the replica has state that cannot leave its shard. */
-export type Readiness = 'ready' | 'busy' | 'pinned';
+/**
+ * - busy: something is in flight that ends soon.
+ * - replicating: requests wait for followers.
+ * - pinned: the replica has state that cannot leave its shard.
+ */
+export type Readiness = 'ready' | 'busy' | 'replicating' | 'pinned';
 
 /** An open replica in the form in which it is transferred between shards. */
 interface OpenReplica {
@@ -64,8 +68,9 @@ export class ReplicaHandoff {
     if (partition === undefined) return 'ready';
     if (!partition.isOpen) return 'busy';
     if (this.isPinned(partition)) return 'pinned';
+    if (partition.replication.hasWaitingRequests) return 'replicating';
     const isInTerm = !partition.isToLead && partition.leaderEpoch === partitions.leaderEpoch(row);
-    const isIdle = !partition.replication.hasWaitingRequests && partition.isQuiescent && partition.log.isExportable;
+    const isIdle = partition.isQuiescent && partition.log.isExportable;
     return partition.usage.isRequested && isInTerm && isIdle && partition.leadership?.isChanging !== true
       ? 'ready'
       : 'busy';
@@ -104,8 +109,8 @@ export class ReplicaHandoff {
   private isPinned(partition: Partition): boolean {
     if (!partition.isOnline || partition.log.isUnderRepair || partition.move !== null || partition.delays !== null)
       return true;
-    const { log, logConfig, identity } = partition;
-    if (log.failure !== null || log.isBeingCleaned || logConfig.isTiered) return true;
+    const { log, identity } = partition;
+    if (log.failure !== null || log.isBeingCleaned) return true;
     if (log.producers.size > handoffLimits.producers || partition.hasRefusedProducers) return true;
     return this.options.followers?.refusesTruncation?.(identity.row) === true;
   }
@@ -128,6 +133,7 @@ export class ReplicaHandoff {
     });
     // Fetches that wait here go to the new owner when they get this code.
     partition.forget(errorCode.NOT_LEADER_OR_FOLLOWER);
+    this.options.host.tier?.forget(partition);
     const { isAsleep, neededMs } = sleepState;
     return {
       row,

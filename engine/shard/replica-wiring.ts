@@ -1,5 +1,4 @@
 import { loggerOf } from '../base/logger.ts';
-import { LoadedIndexes } from '../log/loaded-indexes.ts';
 import { plainRecordWalk } from '../log/validation/walk-records.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { isCordoned } from '../metadata/config/cordoned.ts';
@@ -9,6 +8,7 @@ import type { CheckpointFiles, DeadLetterSink, ReplicaHost } from '../replica/ho
 import { ShardReplicas } from '../replica/shard-replicas.ts';
 import type { ReplicaTier } from '../replica/tier.ts';
 import type { CheckpointRequests } from './partitions/checkpoint-requests.ts';
+import type { LogMemory } from './partitions/log-memory.ts';
 import { moveBounds } from './partitions/move-bounds.ts';
 import type { ShardReplication } from './partitions/shard-replication.ts';
 import type { ShardConfig } from './shard-config.ts';
@@ -21,6 +21,7 @@ export interface ReplicaParts {
   readonly metadata: SharedMetadata;
   readonly config: ShardConfig;
   readonly metrics: Metrics;
+  readonly logMemory: LogMemory;
   readonly replication: ShardReplication;
   readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
   readonly deadLetters: DeadLetterSink;
@@ -47,7 +48,8 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       logger: loggerOf(logger, 'org.apache.kafka.storage.internals.log'),
       checksum,
       compression,
-      loadedIndexes: new LoadedIndexes(),
+      loadedIndexes: parts.logMemory.indexes,
+      producerBudget: parts.logMemory.producers,
       flushed: (ms) => metrics.countFlush(ms),
     },
     directories,

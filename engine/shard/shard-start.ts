@@ -43,6 +43,7 @@ export interface ShardStart {
   readonly metrics: SharedArrayBuffer;
   readonly heapBudget: SharedArrayBuffer;
   readonly memoryShortage: SharedArrayBuffer;
+  readonly nodeTotals: SharedArrayBuffer;
   readonly cleanerSlots: SharedArrayBuffer;
   readonly replicationRates: ReplicationRates;
   readonly moveShares: SharedArrayBuffer;

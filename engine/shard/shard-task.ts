@@ -24,6 +24,8 @@ export interface ShardTask {
   readonly directories: readonly ShardDirectory[];
   /** While only the home shards run. */
   readonly descriptorBudget: number;
+  /** The number of background threads that all shards share. */
+  readonly backgroundThreads: number;
   /** The memory that the `ClientLog`s of all threads share. */
   readonly clientLines: SharedArrayBuffer;
   /** The buffer of the node's `LogLevels`. */

@@ -37,6 +37,7 @@ import { CheckpointRequests } from './partitions/checkpoint-requests.ts';
 import { CleanerSlots } from './partitions/cleaner-slots.ts';
 import { ShardRequests } from './partitions/cross-shard-requests.ts';
 import { LogCleaner } from './partitions/log-cleaner.ts';
+import { LogMemory } from './partitions/log-memory.ts';
 import { PartitionMaintenance } from './partitions/partition-maintenance.ts';
 import { respondToPartitionRequest } from './partitions/partition-requests.ts';
 import { ShardReplication } from './partitions/shard-replication.ts';
@@ -82,6 +83,7 @@ export class Shard {
   readonly maintenance: PartitionMaintenance;
   readonly cleaner: LogCleaner;
   readonly scrubbing: ShardScrubbing;
+  private readonly logMemory: LogMemory;
   readonly groups: GroupMachines;
   readonly groupTopics: ShardTopics;
   readonly transactions: ShardTransactions;
@@ -123,6 +125,7 @@ export class Shard {
     const requestTurn = (): void => this.turn.request();
     this.checkpoints = { all: this.checkpointRequests('all'), 'log-starts': this.checkpointRequests('log-starts') };
     this.replication = this.createReplication();
+    this.logMemory = new LogMemory(start, environment, this.config, this.metrics);
     this.replicas = this.createReplicas();
     const { clock, logger, defer, stepsPerSlice } = environment;
     this.slices = new Slices({ clock, defer, maxSteps: stepsPerSlice });
@@ -134,9 +137,7 @@ export class Shard {
       this.metadata.placement.homeShards,
       this.slices,
     );
-    const { replicas, config, slices } = this;
-    const ofTier = loggerOf(logger, 'org.apache.kafka.server.log.remote');
-    this.tier = environment.tier?.({ replicas, config, slices, clock, logger: ofTier, cluster: () => this.cluster });
+    this.tier = this.createTier();
     this.cleaner = this.createCleaner();
     this.groupTopics = new ShardTopics(this.metadata, () => this.cluster);
     this.groups = createGroups(this.coordinatorParts());
@@ -144,28 +145,20 @@ export class Shard {
     this.shareState = createShareState(this.coordinatorParts());
     // Metadata has a slice of its own, so that a leader change never waits behind maintenance.
     this.deltas = new ShardDeltas(this, new Slices({ clock, defer, maxSteps: stepsPerSlice }));
-    const { memory } = start;
+    const { self } = start.memory.mesh;
     const heapLimit = this.config.number('queued.max.request.bytes');
     const heapBytes = heapLimit > 0 ? heapLimit : limits.requestHeapBytes;
-    const budget = new HeapBudget(start.heapBudget, memory.mesh.self, heapBytes, this.shortage);
+    const budget = new HeapBudget(start.heapBudget, self, heapBytes, this.shortage);
     this.heapBudget = budget;
     const waiters = new Waiters(requestTurn);
     this.waiters = waiters;
-    const ingress = new ShardIngress(this.mesh.arena, memory.mesh.self, budget, this.metrics, waiters);
-    const fetchMemory = new ShardFetchMemory(
-      this.mesh.arena,
-      memory.mesh.self,
-      budget,
-      this.shortage,
-      waiters,
-      slices.later,
-    );
+    const ingress = new ShardIngress(this.mesh.arena, self, budget, this.metrics, waiters);
+    const fetchMemory = new ShardFetchMemory(this.mesh.arena, self, budget, this.shortage, waiters, this.slices.later);
     this.produceRouter = new ProduceRouter(this.mesh, this.replicas, waiters);
     const { placement } = this.metadata;
     this.produce = new PlacedProduce(this.produceRouter, placement, clock);
     this.fetch = this.createFetches(fetchMemory);
     const slots = Math.ceil(this.config.number('max.incremental.fetch.session.cache.slots') / placement.homeShards);
-    const { self } = memory.mesh;
     const sessionLimits = { slots, bytes: limits.fetchSessionBytes, evictionMs: 120_000 };
     this.fetchSessions = new FetchSessionCache(sessionLimits, environment.random, self, start.shards);
     this.requests = new ShardRequests(this.mesh, requestHandler(this, this.produceRouter, environment.sharedMs));
@@ -226,6 +219,7 @@ export class Shard {
       ...countGroups(this.groups),
       ...this.cleaner.gauges(),
       ...this.maintenance.gauges,
+      ...this.logMemory.gauges,
       ...this.shares.gauges(),
     });
     const loop = this.environment.loopTimes?.();
@@ -252,6 +246,7 @@ export class Shard {
     this.maintenance.tick();
     this.cleaner.tick();
     this.scrubbing.scrubber?.tick();
+    this.logMemory.tick(this.replicas, this.slices);
     this.replication.tick(this.replicas, this.slices);
     this.replicas.moves.tick();
     this.transactions.tick();
@@ -353,6 +348,7 @@ export class Shard {
       metrics,
       replication,
       checkpoints,
+      logMemory: this.logMemory,
       cluster: () => this.cluster,
       tier: () => this.tier?.reads,
       deadLetters: { write: (...what) => this.shares.deadLetters.write(...what) },
@@ -362,6 +358,14 @@ export class Shard {
         this.ensureTurn();
       },
     });
+  }
+
+  private createTier(): ShardTier | undefined {
+    const { replicas, config, slices } = this;
+    const { clock, tier } = this.environment;
+    const logger = loggerOf(this.environment.logger, 'org.apache.kafka.server.log.remote');
+    const requests = () => this.handoffs.requests;
+    return tier?.({ replicas, config, slices, clock, logger, requests, cluster: () => this.cluster });
   }
 
   private createCleaner(): LogCleaner {

@@ -142,7 +142,7 @@ test("we go on with Apache Kafka's directory, and it with ours", async (t) => {
     assert.equal(log.logEndOffset, before);
     assert.equal(log.latestEpoch, 0);
     assert.ok(log.segmentCount >= 3);
-    const [entry] = [...log.producers.entries().values()];
+    const [[, entry]] = log.producers.entries();
     assert.equal(entry.lastSequence, 2999);
     const middle = await readFrom(log, 1500, 100_000);
     assert.ok(middle !== 'out-of-range' && middle.bytes.length > 1000);

@@ -1,4 +1,5 @@
 /** Partitions are handed between real threads under load, and their clients notice nothing. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,6 +11,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
+import { Client } from '../../client/client.ts';
 import { ClientConnection } from '../../client/connection.ts';
 import { defaultSettings } from '../../client/settings.ts';
 import { createTopic, readAll } from '../support/clients/calls.ts';
@@ -17,6 +19,8 @@ import { batchOf, produceMessage, versions } from '../support/clients/messages.t
 import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
 import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
 import { byLength } from '../support/nodes/run-length.ts';
+import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
+import { TieredTopic, tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 
@@ -170,4 +174,35 @@ test('an ACL holds on a shard that was started after it, and during the handoff 
   const connections = (await node.quietStats()).map((stats) => stats.connections);
   for (const client of clients) await client[Symbol.asyncDispose]();
   assert.ok(connections[1]! > 0, 'the added shard served some of these clients');
+});
+
+test('a node with tiered storage scales by load, and uploads and reads follow handoffs', { skip }, async (t) => {
+  const store = makeTempDir('millrace-tier-');
+  const properties = { ...tieringProperties(store), 'num.io.threads': '2', 'millrace.shards.min': '1' };
+  const node = await EmbeddedNode.start(t, { properties });
+  t.after(() => removeTempDir(store));
+  const placement = node.node.placement!;
+  assert.equal(placement.homeShards, 1);
+  await using client = await Client.connect({ bootstrap: `127.0.0.1:${node.port}` });
+  await createTopic(node.port, 'tiered', 1, { configs: tieredAtOnce });
+  const topic = new TieredTopic(client, 'tiered', store);
+  await node.inflict({ shard: 0, kind: 'load', load: 0.5 });
+  await until(() => placement.runningShards === 2, 'a second shard has started');
+  await node.inflict({ shard: 1, kind: 'load', load: 0.5 });
+  const slot = slotOf(node, 'tiered', 0);
+  const keepMoving = setInterval(() => {
+    const [handoffs, from] = [node.node.handoffs!, placement.ownerOf(slot)];
+    if (!handoffs.isInProgress) handoffs.begin(from, 1 - from, [slot], () => {});
+  }, 30);
+  try {
+    for (let round = 0; round < byLength(3, 20) || placement.handoffs < 10; round++) {
+      await topic.write(100);
+      await topic.leftDisk();
+    }
+  } finally {
+    clearInterval(keepMoving);
+  }
+  await topic.assertReadable();
+  await topic.tidy();
+  assert.deepEqual([node.deaths(), node.fatal], [0, []]);
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { byLength } from '../support/nodes/run-length.ts';
 import { assertSeedsHold } from './assert-seeds-hold.ts';
 import { handoffMutations } from './handoffs/mutations.ts';
-import { handoffPaths, plainHandoffPaths, transactionHandoffPaths } from './handoffs/slot-moves.ts';
+import { handoffPaths, plainHandoffPaths, tierHandoffPaths, transactionHandoffPaths } from './handoffs/slot-moves.ts';
 import { findMutation } from './mutations/find-mutation.ts';
 import { range, withGroups } from './run-seeds.ts';
 
@@ -21,7 +21,10 @@ test('transactions survive handoffs', (t) =>
 test('delayed records survive handoffs', (t) =>
   assertSeedsHold(t, range(1, byLength(1, 20)), { ...kind, withDelays: true }));
 
-for (const other of byLength([], ['withShares', 'withTier', 'withDamage'])) {
+test('tiered partitions survive handoffs', (t) =>
+  assertSeedsHold(t, range(1, byLength(2, 40)), { ...kind, withTier: true }, tierHandoffPaths));
+
+for (const other of byLength([], ['withShares', 'withDamage'])) {
   test(`handoffs combine with ${other}`, (t) => assertSeedsHold(t, range(1, 20), { ...kind, [other]: true }));
 }
 

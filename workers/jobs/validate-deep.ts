@@ -1,7 +1,7 @@
 import { type CompletedBatch, completeBatch } from '../../engine/log/validation/complete-batch.ts';
 import type { ValidationConfig } from '../../engine/log/validation/validation-types.ts';
 import { checksum } from '../../native-bindings/checksum.ts';
-import { compression } from '../../native-bindings/compression.ts';
+import { reusingCompression } from '../../native-bindings/compression.ts';
 
 export interface ValidateDeepTask {
   /**
@@ -17,7 +17,7 @@ export interface ValidateDeepTask {
  * that.
  */
 export default function validateDeep(task: ValidateDeepTask): Promise<CompletedBatch> {
-  return completeBatch(task.batch, task.config, task.nowMs, checksum, compression);
+  return completeBatch(task.batch, task.config, task.nowMs, checksum, reusingCompression);
 }
 
 // For the pool, which uses `require`: Node aborts if the process ends while `require` wraps a default export.

@@ -65,7 +65,7 @@ function swap(
       (next) => renameAll(fileSuffix.swap, '', next),
     ],
     (error) => {
-      if (error === null) state.loadedIndexes.note(segment);
+      if (error === null) state.loadedIndexes.note(segment, state.environment.checksum);
       else failed(state, segment, error);
       done(error, 'replaced');
     },

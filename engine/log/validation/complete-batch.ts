@@ -18,6 +18,8 @@ export interface CompletedBatch {
   readonly replacement: Uint8Array | null;
   readonly status: 'ok' | 'rejected';
   readonly batchBytes: number;
+  /** Absent or 0 if the batch was not inflated. */
+  readonly inflatedBytes?: number;
   readonly recordCount: number;
   readonly maxTimestampMs: number;
   readonly needsSeal: boolean;
@@ -55,6 +57,7 @@ export async function completeBatch(
     replacement,
     status: out.status === 'ok' ? 'ok' : 'rejected',
     batchBytes: out.batchBytes,
+    inflatedBytes: out.inflatedBytes,
     recordCount: out.recordCount,
     maxTimestampMs: out.maxTimestampMs,
     needsSeal: out.needsSeal,
@@ -97,6 +100,7 @@ async function complete(
   let records = batch.subarray(batchHeaderBytes, out.batchBytes);
   if (status === 'needs-inflate') {
     records = compression.decompress(out.codec as CompressionCodec, records, batchLimits.inflatedBytes);
+    out.inflatedBytes = records.length;
     status = validateInflated(batch, 0, records, config, nowMs, out);
   }
   if (status === 'needs-payload-check') {

@@ -28,7 +28,9 @@ export function validateSmallInflated(
     inflated = compression.decompressBriefly(out.codec as CompressionCodec, deflated);
   } catch (error) {
     if (!(error instanceof CompressionError)) throw error;
-    return error.reason === 'too-large' ? out.status : rejectInflating(error, out);
+    if (error.reason !== 'too-large') return rejectInflating(error, out);
+    out.inflatedBytes = batchLimits.nativeInlineInflateBytes;
+    return out.status;
   }
   out.inflatedBytes = inflated.length;
   return validateInflated(bytes, at, inflated, config, nowMs, out, walk);

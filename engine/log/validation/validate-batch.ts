@@ -194,7 +194,7 @@ export function statusOfGood(config: ValidationConfig, out: ValidationResult): V
 }
 
 /** Whether the topic stores batches of this codec as they are. */
-function keepsCodec({ targetCodec }: ValidationConfig, codec: number): boolean {
+export function keepsCodec({ targetCodec }: ValidationConfig, codec: number): boolean {
   return targetCodec === null || targetCodec === codec;
 }
 

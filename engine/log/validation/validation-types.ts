@@ -86,7 +86,7 @@ export class ValidationResult {
   maxTimestampMs = -1;
   /** The codec of the original bytes. */
   codec = 0;
-  /** The size of the inflated records, if they were inflated on this thread. */
+  /** The size of the inflated records, or the limit for a shard if they exceeded it. */
   inflatedBytes = 0;
   /** Header fields covered by the checksum must be written again. */
   needsSeal = false;

@@ -16,7 +16,15 @@ export type Slot = number;
 export const slotState = { settled: 0, draining: 1, inTransit: 2 } as const;
 type SlotState = (typeof slotState)[keyof typeof slotState];
 
-const word = { homeShards: 0, runningShards: 1, shardsInUse: 2, version: 3, handoffs: 4, slots: 16 } as const;
+const word = {
+  homeShards: 0,
+  runningShards: 1,
+  shardsInUse: 2,
+  version: 3,
+  handoffs: 4,
+  failedHandoffs: 5,
+  slots: 16,
+} as const;
 const stateBits = 2;
 const stateMask = (1 << stateBits) - 1;
 /** The entry of a slot that has never left its home shard. */
@@ -73,8 +81,14 @@ export class ShardPlacement {
     return Atomics.load(this.words, word.handoffs);
   }
 
-  countHandoffs(slots: number): void {
-    Atomics.add(this.words, word.handoffs, slots);
+  /** How many times a slot has stayed with its owner although it was to be handed off. */
+  get failedHandoffs(): number {
+    return Atomics.load(this.words, word.failedHandoffs);
+  }
+
+  countHandoffs(movedSlots: number, failedSlots: number): void {
+    Atomics.add(this.words, word.handoffs, movedSlots);
+    Atomics.add(this.words, word.failedHandoffs, failedSlots);
   }
 
   /** Grows with every change of a slot. A plain read is enough, because a handoff synchronizes through the rings. */

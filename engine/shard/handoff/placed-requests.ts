@@ -55,6 +55,23 @@ export class PlacedRequests {
     }
   }
 
+  /** Waits out a handoff of the partition. If this shard owns it then, it keeps it until `serve` calls `ended`. */
+  ifOwned(
+    name: { readonly topic: string; readonly partition: number },
+    serve: (ended: () => void) => void,
+    otherwise: (owner: ThreadIndex) => void,
+  ): void {
+    const { placement, clock, self } = this.options;
+    const slots = [placement.slotOf(topicNameHashOfString(name.topic), name.partition)];
+    const owner = placement.settledOwnerOf(slots[0]);
+    if (owner === -1) clock.schedule(handoffLimits.retryMs, () => this.ifOwned(name, serve, otherwise));
+    else if (owner !== self) otherwise(owner);
+    else {
+      this.pending.add(slots);
+      serve(() => this.pending.delete(slots));
+    }
+  }
+
   private passOn(request: ItemRequest, owners: readonly ThreadIndex[], respond: ResponseCallback): void {
     const byOwner = Map.groupBy(owners.keys(), (index) => owners[index]!);
     const responses: unknown[] = new Array(owners.length);

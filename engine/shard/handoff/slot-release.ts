@@ -30,7 +30,9 @@ export class SlotRelease {
   private readonly options: SlotReleaseOptions;
   /** The slots that are still draining, with their replicas on this node. */
   private readonly draining = new Map<Slot, PartitionRow[]>();
-  private readonly deadlineMs: number;
+  private readonly startedMs: number;
+  /** When each slot was last seen waiting for followers. Its `drainMs` count from then. */
+  private readonly replicatingMs = new Map<Slot, number>();
   /** Shards that have not passed the barrier. One that dies never does. */
   private behindBarrier: number;
   /** Groups of released slots whose files are being closed. */
@@ -46,7 +48,7 @@ export class SlotRelease {
     for (const [slot, rows] of placement.rowsOf(slots)) {
       this.draining.set(slot, rows.filter(isHere));
     }
-    this.deadlineMs = options.clock.monotonicMs() + handoffLimits.drainMs;
+    this.startedMs = options.clock.monotonicMs();
     this.behindBarrier = placement.runningShards;
   }
 
@@ -68,13 +70,14 @@ export class SlotRelease {
 
   private look(): void {
     const { clock, replicas, self } = this.options;
-    const isLate = clock.monotonicMs() >= this.deadlineMs;
+    const nowMs = clock.monotonicMs();
     const busy = this.options.busySlots();
     const ready: Slot[] = [];
     for (const [slot, rows] of this.draining) {
       const readiness = this.readinessOf(rows);
+      if (readiness === 'replicating') this.replicatingMs.set(slot, nowMs);
       if (readiness === 'ready' && this.behindBarrier === 0 && !busy.has(slot)) ready.push(slot);
-      else if (readiness === 'pinned' || isLate) {
+      else if (readiness === 'pinned' || nowMs >= this.deadlineMs(slot)) {
         this.draining.delete(slot);
         replicas.metadata.placement.assign(slot, self, slotState.settled);
       }
@@ -83,10 +86,16 @@ export class SlotRelease {
     this.endIfDone();
   }
 
+  private deadlineMs(slot: Slot): number {
+    const sinceMs = this.replicatingMs.get(slot) ?? this.startedMs;
+    return Math.min(sinceMs + handoffLimits.drainMs, this.startedMs + handoffLimits.replicatedDrainMs);
+  }
+
   private readinessOf(rows: readonly PartitionRow[]): Readiness {
     const { replicas, isPinned } = this.options;
     const all = rows.map((row) => (isPinned(row) ? 'pinned' : replicas.handoff.readinessOf(row)));
     if (all.includes('pinned')) return 'pinned';
+    if (all.includes('replicating')) return 'replicating';
     return all.includes('busy') ? 'busy' : 'ready';
   }
 

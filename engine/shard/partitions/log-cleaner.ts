@@ -60,6 +60,8 @@ export class LogCleaner {
   /** The logs that the last check found due and that wait for a cleaner thread; the next one is last. */
   private due: Candidate[] = [];
   private isBeginning = false;
+  /** Since when this shard has been cleaning without a pause; in the future during a pause. */
+  private streakFromMs = 0;
   private isClosed = false;
   private readonly cleaning = new Set<PartitionRow>();
   /** Logs that can't be cleaned while this process lives, with the generation of their topic. */
@@ -97,6 +99,7 @@ export class LogCleaner {
   tick(): void {
     const { clock, config } = this.options;
     const now = clock.monotonicMs();
+    if (this.cleaning.size === 0) this.streakFromMs = Math.max(this.streakFromMs, now);
     // Another shard may have had all cleaner threads.
     this.beginDue();
     if (this.due.length > 0 && now < this.checkedMs + config.number('log.cleaner.backoff.ms')) return;
@@ -159,7 +162,7 @@ export class LogCleaner {
 
   /** A cleaning may end within `begin`, so this loops instead of recursing. */
   private beginDue(): void {
-    if (this.isBeginning || this.isClosed) return;
+    if (this.isBeginning || this.isClosed || this.options.clock.monotonicMs() < this.streakFromMs) return;
     this.isBeginning = true;
     const { partitions } = this.options.replicas.metadata;
     for (let next = this.due.at(-1); next !== undefined; next = this.due.at(-1)) {
@@ -255,11 +258,19 @@ export class LogCleaner {
       () => {
         this.cleaning.delete(row);
         slots.giveBack(slot);
+        this.pauseIfDue();
         if (isFirstTry) this.nextCheckMs = clock.monotonicMs();
         this.beginDue();
       },
     );
     return true;
+  }
+
+  private pauseIfDue(): void {
+    const { clock, replicas } = this.options;
+    const nowMs = clock.monotonicMs();
+    if (replicas.metadata.placement.runningShards === 1 || nowMs - this.streakFromMs < cleanerLimits.streakMs) return;
+    this.streakFromMs = nowMs + cleanerLimits.pauseMs;
   }
 
   private clean(partition: Partition, plan: CleaningPlan, next: () => void): void {

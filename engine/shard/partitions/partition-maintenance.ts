@@ -271,19 +271,28 @@ export class PartitionMaintenance {
     );
   }
 
-  /** Closes logs that were not used for a while. */
+  /** Closes logs that were not used for a while. If there are too many, it continues once the first have closed. */
   private *closeIdle(now: number): Generator<void> {
     const before = now - this.replicas.idleMs;
     let [closes, lightCloses] = [0, 0];
+    const closed = countdown(1, () => this.clock.schedule(0, () => this.slices.run(this.closeIdle(now))));
     for (const partition of this.replicas.live()) {
       yield;
       const isUsed = Math.max(partition.usage.lastUsedMs, partition.usage.keptSinceMs) > before;
       if (isUsed || !partition.isIdle || !partition.isOnline) continue;
       const isLight = partition.usage.lastUsedMs === usedByReplicasMs && !partition.sleepState.wasNeeded;
-      if (!this.replicas.dropIdle(partition, () => {})) continue;
+      closed.add();
+      if (!this.replicas.dropIdle(partition, closed)) {
+        closed();
+        continue;
+      }
       if (isLight) lightCloses += 1;
       else closes += 1;
-      if (closes >= maintenanceLimits.closesPerCheck || lightCloses >= maintenanceLimits.lightClosesPerCheck) return;
+      if (closes >= maintenanceLimits.closesPerCheck || lightCloses >= maintenanceLimits.lightClosesPerCheck) {
+        this.nextIdleCheckMs = this.clock.monotonicMs() + this.idleCheckMs;
+        closed();
+        return;
+      }
     }
   }
 }

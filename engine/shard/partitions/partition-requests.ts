@@ -240,7 +240,7 @@ function describeProducers(
   item: ProducersItem,
   done: (response: ProducersResponse) => void,
 ): void {
-  const some = partition.log.producers.entries().entries().drop(item.skip).take(limits.producersPerResponse);
+  const some = partition.log.producers.entries().entries(item.skip).take(limits.producersPerResponse);
   const producers = some.map(([producerId, entry]) => ({
     producerId: BigInt(producerId),
     producerEpoch: entry.epoch,

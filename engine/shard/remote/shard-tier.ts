@@ -5,12 +5,13 @@ import type { Slices } from '../../base/slices.ts';
 import type { Backlog } from '../../log/sealed-segments.ts';
 import type { ClusterView, ShardDelta } from '../../metadata/delta.ts';
 import type { TierStatusResponse } from '../../protocol/tier-report.ts';
-import type { Link, LinkReply } from '../../remote/link.ts';
+import { type Link, type LinkReply, MovedError, type Service } from '../../remote/link.ts';
 import { remoteMetadataTopic } from '../../remote/metadata-records.ts';
 import type { TieredPartition } from '../../remote/segment-metadata.ts';
 import * as services from '../../remote/shard-services.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { PlacedRequests } from '../handoff/placed-requests.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import { ShardReads } from './read/shard-reads.ts';
 
@@ -21,6 +22,8 @@ export interface ShardTierParts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly cluster: () => ClusterView;
+  /** They are created after the tier. */
+  readonly requests: () => PlacedRequests;
 }
 
 const statusWaitMs = 10_000;
@@ -44,31 +47,31 @@ export class ShardTier {
     this.link = link;
     this.reads = new ShardReads(link, parts.clock, () => parts.config.effective.values);
     link.serve(services.survey, (_, reply) => parts.slices.run(this.survey(reply)));
-    link.serve(services.look, (partition, reply) => this.look(partition, reply));
+    this.serveOwned(services.look, (partition, reply) => this.look(partition, reply));
     link.serve(services.fatesOf, (partitions, reply) => {
       reply(null, { imageOffset: this.imageOffset, fates: partitions.map((each) => this.fateOf(each)) });
     });
-    link.serve(services.reportTiered, ({ offset, epoch, ...term }, reply) => {
+    this.serveOwned(services.reportTiered, ({ offset, epoch, ...term }, reply) => {
       this.inLeaderEpoch(term, (partition) => reply(null, partition && this.setTiered(partition, offset, epoch)));
     });
-    link.serve(services.nextSealed, (term, reply) => {
+    this.serveOwned(services.nextSealed, (term, reply) => {
       this.leading(term, (partition) => {
         if (partition === null) reply(null, null);
         else partition.log.sealedSegments().next(parts.clock.wallMs(), reply);
       });
     });
-    link.serve(services.confirm, ({ segment, ...term }, reply) => {
+    this.serveOwned(services.confirm, ({ segment, ...term }, reply) => {
       this.leading(term, (partition) => {
         reply(null, partition !== null && (segment === undefined || partition.log.sealedSegments().has(segment)));
       });
     });
-    link.serve(services.suspectSegment, ({ baseOffset, ...term }, reply) => {
+    this.serveOwned(services.suspectSegment, ({ baseOffset, ...term }, reply) => {
       this.leading(term, (partition) => {
         partition?.readFailures.suspect(baseOffset);
         reply(null, partition !== null);
       });
     });
-    link.serve(services.recoverEpochs, ({ epochs, ...term }, reply) => {
+    this.serveOwned(services.recoverEpochs, ({ epochs, ...term }, reply) => {
       this.leading(term, (partition) => {
         partition?.log.prependEpochs(epochs);
         if (partition !== null)
@@ -76,7 +79,7 @@ export class ShardTier {
         reply(null, partition !== null);
       });
     });
-    link.serve(services.raiseLogStart, ({ offset, ...term }, reply) => {
+    this.serveOwned(services.raiseLogStart, ({ offset, ...term }, reply) => {
       this.leading(term, (partition) => {
         if (partition === null || offset > partition.log.highWatermark) reply(null, false);
         // Followers are not waited for: one that becomes the leader finds the log start in the catalog.
@@ -113,6 +116,21 @@ export class ShardTier {
     this.link.ask(services.somethingChanged, null, () => {});
   }
 
+  /** Serves requests about one replica. Those that reach the wrong shard are redirected to its owner. */
+  private serveOwned<Request extends TieredPartition, Response>(
+    service: Service<Request, Response>,
+    respond: (request: Request, reply: LinkReply<Response>) => void,
+  ): void {
+    this.link.serve(service, (request, reply) => {
+      const serve = (ended: () => void): void =>
+        respond(request, (error, response) => {
+          ended();
+          reply(error, response);
+        });
+      this.parts.requests().ifOwned(request, serve, (owner) => reply(new MovedError(owner)));
+    });
+  }
+
   private *survey(reply: LinkReply<services.Survey>): Generator<void> {
     const { replicas: own, config, cluster } = this.parts;
     const { topics, partitions } = own.metadata;
@@ -127,7 +145,7 @@ export class ShardTier {
       hasTieredTopics = true;
       const name = { topic: topics.nameOf(topicRow), topicId: topics.idOf(topicRow) };
       for (const [partition, row] of this.rowsOf(topicRow).entries()) {
-        if (own.owns(row) && partitions.hasReplica(row, nodeId)) replicas.push({ ...name, partition });
+        if (partitions.hasReplica(row, nodeId)) replicas.push({ ...name, partition });
       }
     }
     const ledMetadataPartitions = this.rowsOf(topics.findByNameString(remoteMetadataTopic)).flatMap((row, partition) =>

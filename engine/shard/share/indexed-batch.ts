@@ -80,7 +80,7 @@ function recordsOf(batch: Uint8Array, { checksum, compression }: BatchCodecs): U
   const stored = batch.subarray(batchHeaderBytes);
   if (codec === compressionCodec.none) return stored;
   try {
-    return compression.decompress(codec, stored, batchLimits.inflatedBytesPerTurn);
+    return compression.decompress(codec, stored, batchLimits.shareInflatedBytes);
   } catch (error) {
     if (error instanceof CompressionError) return null;
     throw error;

@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { transactionLimits as limits } from '../../base/coordinator-limits.ts';
 import type { Logger } from '../../base/logger.ts';
+import { repeat } from '../../base/repeat.ts';
 import type { MarkerItem } from '../../broker/transaction-requests.ts';
 import type { ProducerKey } from '../../log/producer-key.ts';
 import type { Partition } from '../../replica/partition.ts';
@@ -54,13 +55,18 @@ export class HangingTransactions {
     this.nextCheckMs = nowMs + limits.hangingCheckIntervalMs;
     this.scan(nowMs);
     const beforeMs = nowMs - this.options.longestMs() - limits.hangingMarginMs;
-    const late = [...this.open.values()].filter(({ sinceMs }) => sinceMs <= beforeMs).slice(0, limits.hangingAtOnce);
-    if (late.length === 0) return;
-    this.isSearching = true;
-    const producerIds = new Set(late.map(({ producerId }) => BigInt(producerId)));
-    this.options.search.search([...producerIds], (found) => {
-      this.isSearching = false;
-      if (found !== null) this.judge(late, found);
+    const late = [...this.open.values()].filter(({ sinceMs }) => sinceMs <= beforeMs);
+    repeat((again) => {
+      const some = late.splice(0, limits.hangingAtOnce);
+      this.isSearching = some.length > 0;
+      if (!this.isSearching) return;
+      const producerIds = new Set(some.map(({ producerId }) => BigInt(producerId)));
+      this.options.search.search([...producerIds], (found) => {
+        this.isSearching = false;
+        if (found === null) return;
+        this.judge(some, found);
+        again();
+      });
     });
   }
 

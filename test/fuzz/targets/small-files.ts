@@ -8,8 +8,8 @@ import {
 } from '#engine/log/checkpoints.ts';
 import { formatEpochs, parseEpochs } from '#engine/log/epoch-checkpoint.ts';
 import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/partition-metadata.ts';
-import { ProducerEntry } from '#engine/log/producer-entry.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
+import { ProducerTable } from '#engine/log/producer-table.ts';
 import { brokerConfigWarnings, parseBrokerConfig, shardCount } from '#engine/metadata/config/broker-config.ts';
 import { brokerKeys } from '#engine/metadata/config/definitions.ts';
 import { decodeProperties, PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
@@ -99,13 +99,13 @@ const cleanShutdown: FileKind = {
 const producerSnapshot: FileKind = {
   name: 'producer snapshot',
   make: (random) => {
-    const producers = new Map<bigint, ProducerEntry>();
+    const producers = new ProducerTable();
     for (let n = random.below(5); n > 0; n--) {
-      const entry = new ProducerEntry();
-      entry.epoch = random.below(9);
-      producers.set(BigInt(random.below(1000)), entry);
+      const id = new Uint8Array(8);
+      writeInt32(id, 4, random.below(1000));
+      producers.setEpoch(producers.rowFor(id, 0), random.below(9));
     }
-    const bytes = encodeProducerSnapshot(producers as never, checksum);
+    const bytes = encodeProducerSnapshot(producers, checksum);
     // Changed under a checksum that is right all the same.
     if (random.oneIn(2) && bytes.length > 10) {
       bytes[10 + random.below(bytes.length - 10)] = random.below(256);

@@ -13,7 +13,7 @@ export const handoffMutations: readonly Mutation[] = [
     name: 'the producer state is not handed off',
     file: 'engine/log/log-transfer.ts',
     from: 'state.producers.import(data.producers);',
-    to: 'state.producers.import({ ...data.producers, entries: [] });',
+    to: 'state.producers.import({ ...data.producers, table: state.producers.export().table });',
     seeds: 50,
     withHandoffs: true,
   },

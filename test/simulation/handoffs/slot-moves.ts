@@ -1,4 +1,5 @@
 /** Hands slots from shard to shard on every broker, adds shards, stalls them and kills them. */
+import { ProducerTable } from '#engine/log/producer-table.ts';
 import { handoffLimits } from '../../../engine/base/shard-limits.ts';
 import { topicNameHashOfString } from '../../../engine/metadata/columns/placement.ts';
 import type { Slot } from '../../../engine/metadata/columns/shard-placement.ts';
@@ -34,8 +35,14 @@ export const plainHandoffPaths = [
   'handoff with unflushed sealed segments',
 ] as const;
 export const transactionHandoffPaths = ['handoff with an open transaction'] as const;
+export const tierHandoffPaths = ['handoff with tiered segments'] as const;
 
-type Path = (typeof handoffPaths | typeof plainHandoffPaths | typeof transactionHandoffPaths)[number];
+type Path = (
+  | typeof handoffPaths
+  | typeof plainHandoffPaths
+  | typeof transactionHandoffPaths
+  | typeof tierHandoffPaths
+)[number];
 
 /** A handoff waits for the disk when it closes files, and for a restart when a shard dies. */
 const maxPausedMs = 5_000;
@@ -214,9 +221,14 @@ export class SlotMoves {
         continue;
       }
       this.count(`handoff of a ${role}`);
+      if (log.fields.highestTieredOffset >= 0) this.count('handoff with tiered segments');
       if (log.segments.slice(0, -1).some(({ fields }) => !fields.isFlushed))
         this.count('handoff with unflushed sealed segments');
-      if (log.producers.entries.some(([, entry]) => entry.currentTxnFirstOffset >= 0))
+      if (
+        ProducerTable.import(log.producers.table)
+          .entries()
+          .some(([, entry]) => entry.currentTxnFirstOffset >= 0)
+      )
         this.count('handoff with an open transaction');
     }
   }

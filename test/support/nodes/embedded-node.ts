@@ -79,6 +79,7 @@ export class EmbeddedNode {
       logger,
       logLevels: levelsFrom((process.env.MILLRACE_LOG_LEVEL as LogLevel | undefined) ?? 'silent'),
       shardEntry: new URL('./faulty-shard.ts', import.meta.url),
+      remoteEntry: new URL('../../../workers/remote.ts', import.meta.url),
       metricsEntry: new URL('../../../workers/metrics.ts', import.meta.url),
       checksum,
       compression,

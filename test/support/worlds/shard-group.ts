@@ -49,12 +49,13 @@ export class ShardGroup {
     disk: Disk = new SimulatedDisk(),
     jobs: ShardEnvironment['jobs'] = new BackgroundPool(this.logger, new Map(), 'warn'),
     more: Pick<ShardEnvironment, 'connect' | 'stepsPerSlice'> & Partial<Pick<ShardEnvironment, 'sharedMs'>> = {},
+    settings: Readonly<Record<string, string>> = {},
   ) {
     const ring = ringLimitsFor(shards);
     const arena = { ...arenaLimitsFor(shards, 8 * 2 ** 30), slabs: 12 };
     this.memory = new ProcessMemory(shards, ring, arena, arena);
     this.metadata = publish(topics, shards);
-    const properties = builtInProperties();
+    const properties = new Map([...builtInProperties(), ...Object.entries(settings)]);
     const shared = sharedByShards(shards);
     for (let shard = 0; shard < shards; shard++) {
       this.shards.push(

@@ -20,6 +20,7 @@ import { HeapBudget } from '../../../engine/shard/shard-ingress.ts';
 import { MemoryShortage } from '../../../engine/threads/memory-shortage.ts';
 import { type LinkDescription, Mesh } from '../../../engine/threads/mesh.ts';
 import type { ControlMessage, ForwardMessage, ForwardReply } from '../../../engine/threads/messages.ts';
+import { NodeTotal } from '../../../engine/threads/node-total.ts';
 import { Pulse } from '../../../engine/threads/pulse.ts';
 import type { ProcessMemory } from '../../../engine/threads/thread-memory.ts';
 import { Turn } from '../../../engine/threads/turn.ts';
@@ -35,6 +36,7 @@ export function sharedByShards(shards: number) {
   return {
     heapBudget: HeapBudget.allocate(shards),
     memoryShortage: MemoryShortage.allocate(),
+    nodeTotals: NodeTotal.allocate(shards),
     cleanerSlots: CleanerSlots.allocate(),
     replicationRates: allocateReplicationRates(shards, nodeConfig),
     moveShares: MoveShares.allocate(shards),

@@ -56,7 +56,13 @@ test('a segment waits for its transaction, and a snapshot that is missing is mad
   log.setHighWatermark(4);
   log.setHighestTieredOffset(0);
   const { producerSnapshot } = (await next(log))!;
-  assert.equal(decodeProducerSnapshot(producerSnapshot, checksum)!.values().next().value!.currentTxnFirstOffset, 0);
+  assert.equal(
+    decodeProducerSnapshot(producerSnapshot, checksum)!
+      .entries()
+      .map(([, entry]) => entry)
+      .next().value!.currentTxnFirstOffset,
+    0,
+  );
   await completed((done) => disk.remove('topic-0/00000000000000000002.snapshot', done));
   assert.deepEqual((await next(log))!.producerSnapshot, producerSnapshot);
   log.setHighestTieredOffset(1);

@@ -3,13 +3,15 @@ import { test } from 'node:test';
 import { compressionCodec } from '#engine/base/codec.ts';
 import { batchLimits } from '#engine/base/limits.ts';
 import type { CompletedBatch } from '#engine/log/validation/complete-batch.ts';
+import type { ValidationConfig } from '#engine/log/validation/validation-types.ts';
 import { plainRecordWalk } from '#engine/log/validation/walk-records.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { Append } from '#engine/replica/append.ts';
 import { AppendQueue, type AppendTarget } from '#engine/replica/append-queue.ts';
-import type { ReplicaHost } from '#engine/replica/host.ts';
+import type { BatchJobs, ReplicaHost } from '#engine/replica/host.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
+import validateDeep from '#workers/jobs/validate-deep.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
 import { builderWith, plainRecords } from '../../../support/samples/record-samples.ts';
 import { validationConfig } from '../../../support/samples/validation-config.ts';
@@ -109,4 +111,43 @@ test('batches that waited for one in the background are taken in time proportion
     comeBack({ status: 'rejected', errorCode: errorCode.CORRUPT_MESSAGE, errorMessage: null, recordErrors: [] });
     assert.deepEqual([responded, queue.isIdle], [count + 1, true]);
   });
+});
+
+test('batches that need the background pool are not inflated on the shard first', async () => {
+  const batchOf = (count: number) =>
+    builderWith(plainRecords(count, 60_000)).buildCompressed(checksum, compression, compressionCodec.gzip);
+  const [small, large] = [await batchOf(1), await batchOf(20)];
+  const attemptsFor = async (batches: Uint8Array[], validation: ValidationConfig): Promise<number[]> => {
+    let [attempts, staged] = [0, 0];
+    let job = Promise.resolve();
+    const decompressBriefly: typeof compression.decompressBriefly = (codec, bytes) => {
+      attempts++;
+      return compression.decompressBriefly(codec, bytes);
+    };
+    const checkBatch: BatchJobs['checkBatch'] = (batch, config, nowMs, done) => {
+      job = validateDeep({ batch, config, nowMs }).then(done);
+    };
+    const host = {
+      clock: { wallMs: Date.now },
+      checksum,
+      compression: { decompressBriefly },
+      jobs: { checkBatch },
+      needsSubmit() {},
+    };
+    const log = { checkProducer: () => 'ok', nextOffset: 0, stage: () => staged++, submit() {} };
+    const target = { log, leaderEpoch: 0, validation, appendError: () => 0, countAppended() {} };
+    const queue = new AppendQueue(target as unknown as AppendTarget, host as unknown as ReplicaHost);
+    const sink = appendSink(() => assert.fail('rejected'));
+    const counts: number[] = [];
+    for (const batch of batches) {
+      queue.submit();
+      queue.push(new Append(batch.slice(), 0, batch.length, -1, sink, 0));
+      await job;
+      counts.push(attempts);
+    }
+    assert.equal(staged, batches.length);
+    return counts;
+  };
+  assert.deepEqual(await attemptsFor([large, large, large, small], validationConfig({})), [1, 1, 1, 2]);
+  assert.deepEqual(await attemptsFor([small], validationConfig({ targetCodec: compressionCodec.zstd })), [0]);
 });

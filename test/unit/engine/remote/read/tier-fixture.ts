@@ -1,4 +1,5 @@
 /** A tier in memory with both sides of its reads, and a partition whose records lie only there. */
+
 import { setImmediate as turn } from 'node:timers/promises';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
 import { completed } from '#engine/base/promised.ts';
@@ -6,6 +7,7 @@ import { AivenLayout } from '#engine/buckets/aiven/aiven-layout.ts';
 import { formatEpochs } from '#engine/log/epoch-checkpoint.ts';
 import { OffsetIndex } from '#engine/log/offset-index.ts';
 import { encodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
+import { ProducerTable } from '#engine/log/producer-table.ts';
 import { type AbortedTransaction, TransactionIndex } from '#engine/log/transaction-index.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
@@ -99,7 +101,7 @@ export class TierStage {
         offset: offsets.table.unpersisted(),
         time: new Uint8Array(0),
         transaction: aborted.length === 0 ? null : transactions.table.unpersisted(),
-        producerSnapshot: encodeProducerSnapshot(new Map(), checksum),
+        producerSnapshot: encodeProducerSnapshot(new ProducerTable(), checksum),
         leaderEpoch: formatEpochs(epochs),
       },
     );

@@ -19,12 +19,13 @@ async function dirtyShard(
   partitions: number,
   replicas: readonly number[],
   clean: (jobs: CleaningJobs) => CleaningJobs['clean'],
+  shards = 1,
 ) {
   const disk = new SimulatedDisk();
   const checkBatch = (): never => assert.fail('nothing is compressed');
   const jobs = { checkBatch, clean: clean(jobsOver(disk)) };
   const topic = { name: 'keyed', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions, configs, replicas };
-  const group = new ShardGroup(1, [topic], disk, jobs);
+  const group = new ShardGroup(shards, [topic], disk, jobs);
   for (let partition = 0; partition < partitions; partition++) await write(group, partition, 30);
   return group;
 }
@@ -38,11 +39,9 @@ async function write(group: ShardGroup, partition: number, records: number): Pro
     const builder = new BatchBuilder({});
     builder.append(group.clock.wallMs(), Buffer.from(`key-${n % 5}`), new Uint8Array(100));
     const batch = builder.build(checksum);
-    group.shards[0]!.replicas.append(
-      row,
-      topics.generationOf(topicRow),
-      new Append(batch, 0, batch.length, 1, sink, 0),
-    );
+    group.shards
+      .find(({ replicas }) => replicas.owns(row))!
+      .replicas.append(row, topics.generationOf(topicRow), new Append(batch, 0, batch.length, 1, sink, 0));
     await group.settle();
   }
 }
@@ -127,4 +126,25 @@ test('gauges show the dirtiest log, the number of uncleanable logs, and the age 
   // One at a time.
   for (let looks = 0; looks < 4; looks++) await look(group);
   assert.deepEqual(cleaner.gauges(), { dirtiestPercent: 0, uncleanableLogs: 1, cleanerLookAgeMs: 0 });
+});
+
+test('a shard with a long backlog lets another shard have the cleaner thread', async () => {
+  const parities = new Set<number>();
+  let finish = (): void => {};
+  const slowly =
+    (jobs: CleaningJobs): CleaningJobs['clean'] =>
+    (root, request, replace, done) => {
+      parities.add(Number(request.directory.split('-')[1]) % 2);
+      return jobs.clean(root, request, replace, (report) => (finish = () => done(report)));
+    };
+  const group = await dirtyShard(12, [1], slowly, 2);
+  for (let round = 0; round < 4; round++) {
+    for (const shard of group.shards) shard.tick();
+    for (let turn = 0; turn < 10; turn++) await group.settle();
+    group.clock.advance(10_000);
+    finish();
+    finish = () => {};
+    await group.settle();
+  }
+  assert.equal(parities.size, 2);
 });

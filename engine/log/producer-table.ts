@@ -1,0 +1,264 @@
+import {
+  batchBaseSequence,
+  batchLastOffset,
+  batchLastOffsetDelta,
+  batchMaxTimestamp,
+  batchProducerEpoch,
+  noSequence,
+} from '../protocol/records/batch-view.ts';
+import {
+  type ChunkedBytes,
+  cloned,
+  copyBytes,
+  floatAt,
+  intAt,
+  lengthOf,
+  noBytes,
+  resized,
+  setFloatAt,
+  setIntAt,
+} from './chunked-bytes.ts';
+import { noEpoch, noOffset, type ProducerEntry, sequenceAfter } from './producer-entry.ts';
+import type { ProducerKey } from './producer-key.ts';
+import { grown, ProducerRows, rowBytes } from './producer-rows.ts';
+
+/** A batch, in a row or in a history: two int32 and two float64. An unused one has no offset. */
+const batch = { lastSequence: 0, offsetDelta: 4, lastOffset: 8, timestampMs: 16, bytes: 24 } as const;
+const newestBatch = 48;
+
+/** The int32 fields of a row. `history` is a position in the histories, or -1. */
+export const intField = {
+  epoch: 8,
+  coordinatorEpoch: 12,
+  seenSeconds: 16,
+  history: 20,
+  lastSequence: newestBatch + batch.lastSequence,
+} as const;
+
+export const floatField = {
+  lastTimestampMs: 24,
+  currentTxnFirstOffset: 32,
+  endedAtMs: 40,
+  lastOffset: newestBatch + batch.lastOffset,
+} as const;
+
+/** A history is a ring of the four batches before the newest, followed by the position of the oldest one. */
+const ringBytes = 4 * batch.bytes;
+const historyBytes = ringBytes + 8;
+
+export interface KnownBatch {
+  readonly lastOffset: number;
+  readonly timestampMs: number;
+}
+
+/** A table in the form in which it is transferred between threads. */
+export interface ProducerTableData {
+  readonly size: number;
+  readonly rows: ChunkedBytes;
+  readonly histories: ChunkedBytes;
+}
+
+/**
+ * The producers of a partition, in two flat tables. Five batches of each are remembered to detect duplicates. A producer
+ * gets a history only with its second batch, because short-lived ones often write only one.
+ */
+export class ProducerTable extends ProducerRows {
+  private histories = noBytes;
+  private historiesEnd = 0;
+
+  static import({ size, rows, histories }: ProducerTableData): ProducerTable {
+    const table = new ProducerTable();
+    table.adopt(rows, size);
+    table.histories = histories;
+    table.historiesEnd = lengthOf(histories);
+    return table;
+  }
+
+  /** Returns a copy. */
+  export(): ProducerTableData {
+    const { size, rows, histories, historiesEnd } = this;
+    return {
+      size,
+      rows: cloned(rows),
+      histories: resized(cloned(histories), historiesEnd, historiesEnd),
+    };
+  }
+
+  get heldBytes(): number {
+    return lengthOf(this.rows) + lengthOf(this.histories);
+  }
+
+  get(producerId: ProducerKey): ProducerEntry | undefined {
+    const row = this.findKey(producerId);
+    return row < 0 ? undefined : this.entryAt(row);
+  }
+
+  *entries(skip = 0): Generator<[ProducerKey, ProducerEntry]> {
+    for (let at = skip; at < this.size; at++) yield [this.keyAt(at * rowBytes), this.entryAt(at * rowBytes)];
+  }
+
+  [Symbol.iterator](): Generator<[ProducerKey, ProducerEntry]> {
+    return this.entries();
+  }
+
+  *keys(): Generator<ProducerKey> {
+    for (let at = 0; at < this.size; at++) yield this.keyAt(at * rowBytes);
+  }
+
+  entryAt(row: number): ProducerEntry {
+    return {
+      epoch: this.int(row, intField.epoch),
+      coordinatorEpoch: this.int(row, intField.coordinatorEpoch),
+      lastTimestampMs: this.float(row, floatField.lastTimestampMs),
+      currentTxnFirstOffset: this.float(row, floatField.currentTxnFirstOffset),
+      endedAtMs: this.float(row, floatField.endedAtMs),
+      lastSequence: this.int(row, intField.lastSequence),
+      lastOffset: this.float(row, floatField.lastOffset),
+      lastOffsetDelta: this.int(row, newestBatch + batch.offsetDelta),
+    };
+  }
+
+  isInTransaction(row: number): boolean {
+    return this.float(row, floatField.currentTxnFirstOffset) >= 0;
+  }
+
+  /** The row of the producer whose id is at `at`. It is added if there is none. */
+  rowFor(bytes: Uint8Array, at: number): number {
+    const known = this.find(bytes, at);
+    if (known >= 0) return known;
+    const row = this.addRow(bytes, at);
+    this.setInt(row, intField.epoch, noEpoch);
+    this.setInt(row, intField.coordinatorEpoch, -1);
+    this.setInt(row, intField.history, -1);
+    this.setFloat(row, floatField.lastTimestampMs, -1);
+    this.setFloat(row, floatField.currentTxnFirstOffset, noOffset);
+    this.forgetBatches(row);
+    return row;
+  }
+
+  /** Sets a new epoch, and forgets the batches of the old one. */
+  setEpoch(row: number, epoch: number): void {
+    if (this.int(row, intField.epoch) === epoch) return;
+    this.setInt(row, intField.epoch, epoch);
+    this.forgetBatches(row);
+  }
+
+  /** Adds the batch whose header is at `at`. */
+  applyBatch(row: number, bytes: Uint8Array, at: number): void {
+    const offsetDelta = batchLastOffsetDelta(bytes, at);
+    const lastSequence = sequenceAfter(batchBaseSequence(bytes, at), offsetDelta);
+    const timestampMs = batchMaxTimestamp(bytes, at);
+    this.setEpoch(row, batchProducerEpoch(bytes, at));
+    this.addBatch(row, lastSequence, offsetDelta, batchLastOffset(bytes, at), timestampMs);
+    this.setFloat(row, floatField.lastTimestampMs, timestampMs);
+  }
+
+  addBatch(row: number, lastSequence: number, offsetDelta: number, lastOffset: number, timestampMs: number): void {
+    const at = row + newestBatch;
+    const previousOffset = this.float(at, batch.lastOffset);
+    if (previousOffset >= 0) this.moveToHistory(row, previousOffset);
+    this.setInt(at, batch.lastSequence, lastSequence);
+    this.setInt(at, batch.offsetDelta, offsetDelta);
+    this.setFloat(at, batch.lastOffset, lastOffset);
+    this.setFloat(at, batch.timestampMs, timestampMs);
+  }
+
+  /** The remembered batch with these sequence numbers. */
+  findBatch(row: number, lastSequence: number, offsetDelta: number): KnownBatch | null {
+    const history = this.int(row, intField.history);
+    for (let at = 0; history >= 0 && at < ringBytes; at += batch.bytes) {
+      if (intAt(this.histories, history + at + batch.lastSequence) !== lastSequence) continue;
+      const found = batchIfDeltaIs(this.histories, history + at, offsetDelta);
+      if (found !== null) return found;
+    }
+    if (this.int(row, intField.lastSequence) !== lastSequence) return null;
+    return batchIfDeltaIs(this.rows, row + newestBatch, offsetDelta);
+  }
+
+  /** Replaces all histories by those of `other`, for the producers that end with the same batch there. */
+  recall(other: ProducerTable): void {
+    this.histories = other.histories;
+    this.historiesEnd = other.historiesEnd;
+    for (let row = 0; row < this.size * rowBytes; row += rowBytes) this.setInt(row, intField.history, -1);
+    for (let from = 0; from < other.size * rowBytes; from += rowBytes) {
+      const source = other.int(from, intField.history);
+      const row = source < 0 ? -1 : this.findKey(other.keyAt(from));
+      if (row < 0 || this.int(row, intField.epoch) !== other.int(from, intField.epoch)) continue;
+      if (this.float(row, floatField.lastOffset) !== other.float(from, floatField.lastOffset)) continue;
+      this.setInt(row, intField.history, source);
+      copyBytes(other.rows, from + newestBatch, this.rows, row + newestBatch, batch.bytes);
+    }
+  }
+
+  /** Removes the matching producers, except those with an open transaction. Returns how many. */
+  remove(matches: (row: number) => boolean): number {
+    if (this.size === 0) return 0;
+    let freedBytes = 0;
+    const removed = this.removeRows((row) => {
+      if (this.isInTransaction(row) || !matches(row)) return false;
+      if (this.int(row, intField.history) >= 0) freedBytes += historyBytes;
+      return true;
+    });
+    if (freedBytes > 0) this.compactHistories(this.historiesEnd - freedBytes);
+    return removed;
+  }
+
+  private moveToHistory(row: number, lastOffset: number): void {
+    const history = this.historyFor(row);
+    const { rows, histories } = this;
+    const from = row + newestBatch;
+    const oldest = intAt(histories, history + ringBytes);
+    const to = history + oldest;
+    setIntAt(histories, to + batch.lastSequence, intAt(rows, from + batch.lastSequence));
+    setIntAt(histories, to + batch.offsetDelta, intAt(rows, from + batch.offsetDelta));
+    setFloatAt(histories, to + batch.lastOffset, lastOffset);
+    setFloatAt(histories, to + batch.timestampMs, floatAt(rows, from + batch.timestampMs));
+    setIntAt(histories, history + ringBytes, (oldest + batch.bytes) % ringBytes);
+  }
+
+  private compactHistories(sizeBytes: number): void {
+    const old = this.histories;
+    this.histories = resized(noBytes, 0, sizeBytes);
+    this.historiesEnd = 0;
+    for (let row = 0; row < this.size * rowBytes; row += rowBytes) {
+      const history = this.int(row, intField.history);
+      if (history < 0) continue;
+      copyBytes(old, history, this.histories, this.historiesEnd, historyBytes);
+      this.setInt(row, intField.history, this.historiesEnd);
+      this.historiesEnd += historyBytes;
+    }
+  }
+
+  private historyFor(row: number): number {
+    const known = this.int(row, intField.history);
+    if (known >= 0) return known;
+    const history = this.historiesEnd;
+    if (history === lengthOf(this.histories)) {
+      this.histories = resized(this.histories, history, grown(history / historyBytes) * historyBytes);
+    }
+    this.historiesEnd += historyBytes;
+    this.setInt(row, intField.history, history);
+    this.clearHistory(history);
+    return history;
+  }
+
+  private forgetBatches(row: number): void {
+    this.setInt(row, intField.lastSequence, noSequence);
+    this.setInt(row, newestBatch + batch.offsetDelta, 0);
+    this.setFloat(row, floatField.lastOffset, noOffset);
+    const history = this.int(row, intField.history);
+    if (history >= 0) this.clearHistory(history);
+  }
+
+  private clearHistory(history: number): void {
+    for (let at = 0; at < ringBytes; at += batch.bytes) {
+      setFloatAt(this.histories, history + at + batch.lastOffset, noOffset);
+    }
+  }
+}
+
+function batchIfDeltaIs(view: ChunkedBytes, at: number, offsetDelta: number): KnownBatch | null {
+  const lastOffset = floatAt(view, at + batch.lastOffset);
+  if (lastOffset < 0 || intAt(view, at + batch.offsetDelta) !== offsetDelta) return null;
+  return { lastOffset, timestampMs: floatAt(view, at + batch.timestampMs) };
+}

@@ -1,0 +1,127 @@
+import { producerLimits } from '../../base/partition-limits.ts';
+import type { Slices } from '../../base/slices.ts';
+import { LoadedIndexes } from '../../log/loaded-indexes.ts';
+import { ProducerBudget } from '../../log/producer-budget.ts';
+import type { ProducerState } from '../../log/producer-state.ts';
+import type { Metrics } from '../../metrics/metrics.ts';
+import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import { NodeTotal } from '../../threads/node-total.ts';
+import type { ShardConfig } from '../shard-config.ts';
+import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
+
+/** Without new producers, their memory is measured only this often. */
+const measureSeconds = 20;
+/** The time at which a producer was seen is rounded down, and up to a tick old. */
+const clockErrorSeconds = 2;
+const warnSeconds = 60;
+/** This many partitions are measured in one step of a slice. */
+const partitionsPerStep = 256;
+
+type Environment = Pick<ShardEnvironment, 'clock' | 'logger'>;
+
+/** Holds a shard's indexes and producer state to the node's budgets (docs/decisions/0057 and 0058). */
+export class LogMemory {
+  readonly indexes: LoadedIndexes;
+  readonly producers = new ProducerBudget();
+  readonly gauges = { indexBytes: 0, producerEntries: 0, producerBytes: 0 };
+  private readonly environment: Environment;
+  private readonly config: ShardConfig;
+  private readonly metrics: Metrics;
+  private readonly producerKib: NodeTotal;
+  private readonly startedMs: number;
+  private isChecking = false;
+  private nextCheckSeconds = 0;
+  private nextWarningSeconds = 0;
+
+  constructor(start: ShardStart, environment: Environment, config: ShardConfig, metrics: Metrics) {
+    this.environment = environment;
+    this.config = config;
+    this.metrics = metrics;
+    this.producerKib = new NodeTotal(start.nodeTotals, 'producerKib', start.memory.mesh.self);
+    this.indexes = new LoadedIndexes(config.number('millrace.index.cache.bytes') / start.shards);
+    this.startedMs = environment.clock.monotonicMs();
+    this.updateTime();
+  }
+
+  tick(replicas: ShardReplicas, slices: Slices): void {
+    const { producers, indexes } = this;
+    indexes.resize(this.config.number('millrace.index.cache.bytes') / replicas.metadata.placement.shardsInUse);
+    this.gauges.indexBytes = indexes.bytes;
+    this.updateTime();
+    this.report();
+    const isRoutine = this.gauges.producerEntries > 0 && producers.nowSeconds >= this.nextCheckSeconds;
+    const isDue = this.isOverBudget() || producers.hasGrown || isRoutine;
+    if (!isDue || this.isChecking) return;
+    this.isChecking = true;
+    producers.hasGrown = false;
+    this.nextCheckSeconds = producers.nowSeconds + measureSeconds;
+    const work = this.check(replicas);
+    const checked = (): void => {
+      this.isChecking = false;
+    };
+    // Most checks end within their first step.
+    if (work.next().done === true) checked();
+    else slices.run(work, checked);
+  }
+
+  private updateTime(): void {
+    const { producers } = this;
+    const retrySeconds = Math.ceil(this.config.number('millrace.producer.state.retry.ms') / 1000);
+    producers.nowSeconds = Math.floor((this.environment.clock.monotonicMs() - this.startedMs) / 1000);
+    producers.idleSeconds = producers.nowSeconds - retrySeconds - clockErrorSeconds;
+  }
+
+  private report(): void {
+    const { producers, metrics } = this;
+    if (producers.refusedCount > 0 && producers.nowSeconds >= this.nextWarningSeconds) {
+      this.nextWarningSeconds = producers.nowSeconds + warnSeconds;
+      this.environment.logger.warn(
+        { entries: this.gauges.producerEntries, bytes: this.gauges.producerBytes },
+        'new producers are refused because too many were active recently; reuse producers, or raise millrace.producer.state.bytes',
+      );
+    }
+    metrics.add('evictedProducers', producers.evictedCount);
+    metrics.add('refusedProducers', producers.refusedCount);
+    producers.evictedCount = 0;
+    producers.refusedCount = 0;
+  }
+
+  /** Publishes this shard's memory, and compares the node's with the budget. */
+  private isOverBudget(): boolean {
+    const nodeBytes = 1024 * this.producerKib.publish(Math.ceil(this.gauges.producerBytes / 1024));
+    const maxBytes = this.config.number('millrace.producer.state.bytes');
+    this.producers.isExhausted = nodeBytes > 2 * maxBytes;
+    return nodeBytes > maxBytes;
+  }
+
+  private *check(replicas: ShardReplicas): Generator<void> {
+    const crowded: ProducerState[] = [];
+    let [visited, producerEntries, producerBytes] = [0, 0, 0];
+    for (const partition of replicas.live()) {
+      if (++visited % partitionsPerStep === 0) yield;
+      if (!partition.isOnline || !partition.isOpen) continue;
+      const { producers } = partition.log;
+      producerEntries += producers.size;
+      producerBytes += producers.entries().heldBytes;
+      if (producers.size >= producerLimits.alwaysKept) crowded.push(producers);
+    }
+    Object.assign(this.gauges, { producerEntries, producerBytes });
+    yield* this.evict(this.isOverBudget() ? crowded : crowded.filter(({ size }) => size >= producerLimits.admitted));
+  }
+
+  /**
+   * Evicts the producers in the oldest eighth of the time that the tables span, once all of that is past the retry
+   * time. A pass over the tables is therefore paid for by many evictions.
+   */
+  private *evict(states: readonly ProducerState[]): Generator<void> {
+    const { nowSeconds, idleSeconds } = this.producers;
+    const oldestSeconds = states.reduce((oldest, state) => Math.min(oldest, state.oldestSeconds), nowSeconds);
+    const untilSeconds = oldestSeconds + ((nowSeconds - oldestSeconds) >> 3);
+    if (untilSeconds > idleSeconds) return;
+    this.nextCheckSeconds = nowSeconds;
+    for (const state of states) {
+      yield;
+      state.evictSeenUntil(untilSeconds);
+    }
+  }
+}

@@ -35,7 +35,7 @@ export const moveLimits = {
   preferredDirectories: 10_000,
 } as const;
 
-/** Numbers of producers in one partition (docs/decisions/0058). */
+/** Numbers of producers in one partition (docs/decisions/0060). */
 export const producerLimits = {
   /** The node's budget evicts nothing from a partition with fewer. */
   alwaysKept: 100,

@@ -29,7 +29,7 @@ class Sizes<Item> {
   }
 }
 
-/** The memory budget for the indexes of all logs of a thread (docs/decisions/0057). */
+/** The memory budget for the indexes of all logs of a thread (docs/decisions/0059). */
 export class LoadedIndexes {
   private maxBytes: number;
   private readonly sealed = new Sizes<Segment>();

@@ -1,5 +1,5 @@
 /**
- * What the logs of a thread know of the node's budget for producer state (docs/decisions/0058). The shard updates it
+ * What the logs of a thread know of the node's budget for producer state (docs/decisions/0060). The shard updates it
  * once a second. Without a shard no producer counts as retrying, as in a backup.
  */
 export class ProducerBudget {

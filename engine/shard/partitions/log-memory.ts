@@ -19,7 +19,7 @@ const partitionsPerStep = 256;
 
 type Environment = Pick<ShardEnvironment, 'clock' | 'logger'>;
 
-/** Holds a shard's indexes and producer state to the node's budgets (docs/decisions/0057 and 0058). */
+/** Holds a shard's indexes and producer state to the node's budgets (docs/decisions/0059 and 0060). */
 export class LogMemory {
   readonly indexes: LoadedIndexes;
   readonly producers = new ProducerBudget();

@@ -264,6 +264,10 @@ class SegmentScan {
     const claimedEnd = corruptBytes + this.sizeAt(corruptBytes);
     for (let candidate = corruptBytes + 1; candidate < segment.sizeBytes; candidate++) {
       if (!window.has(candidate, batchHeaderBytes)) await window.moveTo(candidate);
+      if (candidate > claimedEnd && !this.hasOldBatches) {
+        candidate = this.nextMagic(candidate);
+        if (!window.has(candidate, batchHeaderBytes)) await window.moveTo(candidate);
+      }
       if (this.sizeAt(candidate) === 0 || !this.hasOffsetsOfSegment(candidate)) continue;
       if (candidate === claimedEnd) return candidate;
       // Zeros followed by a small number look like the header of an old batch.
@@ -273,6 +277,13 @@ class SegmentScan {
       candidate = brokenAt;
     }
     return segment.sizeBytes;
+  }
+
+  /** Skips the positions in the window that lack the magic byte, such as the zeros of a missing file. */
+  private nextMagic(position: number): number {
+    const { bytes, startBytes } = this.window;
+    const at = bytes.indexOf(view.magicV2, position - startBytes + batchLayout.magic);
+    return Math.max(position, startBytes + (at < 0 ? bytes.length : at) - batchLayout.magic);
   }
 
   /** Returns -1 if the batches from `start` on reach a known boundary, and otherwise the position of the last one. */

@@ -57,6 +57,8 @@ export interface OpenLogOptions {
    * metadata log, which is never compacted.
    */
   readonly hasNoGaps?: boolean;
+  /** This process has had the log open, so a `partition.metadata` that does not name its topic is corrupt. */
+  readonly wasOpen?: boolean;
   /** Name of its directory; default `topic-N`. */
   readonly directory?: string;
 }
@@ -181,6 +183,10 @@ class Opening {
     state.disk.readFile(path, partitionMetadataMaxBytes, (error, bytes) => {
       if (error !== null && error.code !== 'ENOENT' && error.code !== 'EFBIG') return done(error);
       const metadata = error === null ? parsePartitionMetadata(bytes) : null;
+      if (error === null && metadata?.topicId !== state.topicId && this.#options.wasOpen === true) {
+        state.environment.logger.warn({ path }, 'a corrupt partition.metadata is written again');
+        return writePartitionMetadata(state, done);
+      }
       if (metadata !== null && metadata.topicId !== state.topicId) {
         return done(new LogError('other-topic', `${state.directory} belongs to topic id ${metadata.topicId}`));
       }

@@ -52,6 +52,7 @@ export class PartitionLogOpener {
           topicId,
           config: host.settingsOf(topicRow).log,
           cleanShutdown: isClosedWell,
+          wasOpen: !isNew && isClosedWell && runtime.sizeBytes(row) > 0,
           recoveryPoint: isNew ? 0 : runtime.recoveryPoint(row),
           logStartOffset: isNew ? 0 : runtime.logStartOffset(row),
           highWatermark: isNew ? 0 : runtime.highWatermark(row),

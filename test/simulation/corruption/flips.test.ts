@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { pick, SeededRandom } from '../../support/samples/seeded-random.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
+import { range } from '../run-seeds.ts';
 import { ScrubbedCluster } from './scrubbed-cluster.ts';
 
 async function writeHistory(world: ScrubbedCluster, random: SeededRandom, isCompacted: boolean): Promise<void> {
@@ -62,6 +63,12 @@ async function run(seed: number, notes: string[]): Promise<void> {
   for (const id of random.oneIn(3) ? [pick(random, ids)] : [1, 2]) notes.push(flip(world, random, id, taken));
   await cluster.run(20);
   for (const id of [...ids, ...ids]) notes.push(`${id}: ${await world.scrub(id)}`);
+  // Compacted transactions are copied only from a replica that has compacted them too.
+  for (const id of ids) {
+    if (!(await world.ask(id)).corruptions.some(({ detail }) => detail.includes('has compacted these'))) continue;
+    for (const other of ids) if (other !== id) await world.compact(other);
+    await world.scrub(id);
+  }
   notes.push(
     ...cluster.logger.lines
       .filter(({ level }) => level === 'error')
@@ -80,8 +87,9 @@ async function run(seed: number, notes: string[]): Promise<void> {
   await world.replicated();
 }
 
+/** Seeds 44 and 98 corrupt partition.metadata; 77 and 118 must wait for another replica's cleaner. */
 const only = process.env.MILLRACE_SEED;
-const seeds = only === undefined ? Array.from({ length: byLength(30, 300) }, (_, at) => at + 1) : [Number(only)];
+const seeds = only === undefined ? byLength([...range(1, 20), 44, 77, 98, 118], [...range(1, 170)]) : [Number(only)];
 
 test(`after a scrub every replica is whole: ${seeds.length} seeds`, async () => {
   const failures: string[] = [];

@@ -17,6 +17,7 @@ export const usage = `usage: npm run bench -- shards [options]   the broker's co
                         kcat        kcat reads 48 partitions
                         one-record  one record in each request, 2,000 requests a second
                         latency     end to end at 1,000 records a second
+                        saturated   32 connections write 1 GB at full speed, to all 48 partitions in each request
                         rest-after  as rest, after the loads
   --warm S            seconds of warm-up for each column, divided among the chosen loads (${usualWarmSeconds})
   --rounds N          rounds of each column, in turn (3; a verdict needs 5)

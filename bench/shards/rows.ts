@@ -11,9 +11,9 @@ import { checkRecordCount, fillTopic } from '../load/topics.ts';
 import { pause } from '../load/waiting.ts';
 import type { Figures } from '../report.ts';
 import { type Side, withTopic } from './side.ts';
-import { type CpuUsage, monitorCpu } from './thread-cpu.ts';
+import { type CpuUsage, monitorCpu, monitorWakeUps } from './thread-cpu.ts';
 
-export const rowNames = ['rest', 'produce', 'kcat', 'one-record', 'latency', 'rest-after'] as const;
+export const rowNames = ['rest', 'produce', 'kcat', 'one-record', 'latency', 'saturated', 'rest-after'] as const;
 export type RowName = (typeof rowNames)[number];
 
 export const isLoad = (row: RowName): boolean => !row.startsWith('rest');
@@ -25,7 +25,9 @@ export interface RoundOptions {
 }
 
 const partitions = 48;
-const connections = 4;
+const pacedConnections = 4;
+const saturatingConnections = 32;
+const maxSaturatingBytes = 1e9;
 const acks = -1;
 const fullBatch: BatchShape = { recordBytes: 1000, batchBytes: 16_384 };
 const batchesPerRequest = 16;
@@ -41,6 +43,7 @@ export const rounds: Readonly<Record<RowName, (side: Side, options: RoundOptions
   kcat: kcatRound,
   'one-record': oneRecordRound,
   latency: endToEndRound,
+  saturated: saturatedRound,
   'rest-after': restRound,
 };
 
@@ -62,34 +65,46 @@ async function produceRound(side: Side, { seconds, rateFactor }: RoundOptions): 
   return cpuFigures(side, usage, 's/GB', 1e9 / (requests * requestBytes));
 }
 
+/** Shards are only added under load, so this row shows what they cost in practice. */
+async function saturatedRound(side: Side, { seconds }: RoundOptions): Promise<Figures> {
+  const requestBytes = partitions * (await batchOf(fullBatch, 0)).bytes.length;
+  const { usage, wakeUps, requests } = await produce(side, fullBatch, partitions, 0, seconds);
+  return {
+    ...cpuFigures(side, usage, 's/GB', 1e9 / (requests * requestBytes)),
+    'wake-ups per request': wakeUps / requests,
+  };
+}
+
 async function oneRecordRound(side: Side, { seconds, rateFactor }: RoundOptions): Promise<Figures> {
   const shape = { recordBytes: 100, records: 1 };
   const { usage, requests } = await produce(side, shape, 1, rateFactor * singleRecordsPerSecond, seconds);
   return cpuFigures(side, usage, 'us', 1e6 / requests);
 }
 
-/** `rate` is in requests per second over all connections. */
+/** `rate` is in requests per second over all connections. With 0, they send as fast as they can. */
 function produce(side: Side, shape: BatchShape, batches: number, rate: number, seconds: number) {
+  const connections = rate === 0 ? saturatingConnections : pacedConnections;
   return withTopic(side, partitions, async (topic) => {
     const batch = await batchOf(shape, 0);
     const frames = await multiPartitionFrames({ topic, connections, shape, acks }, batches);
     // The first write to a partition may create its files, which is not the cost of a steady load.
     await fillTopic(side.port, topic, batch, 1);
     const used = monitorCpu(side.pid);
+    const woken = monitorWakeUps(side.pid);
     const { allRequests } = await runClient(side, frames, {
       connections,
       threads: 1,
       inFlight: 5,
       warmUpMs: 0,
       durationMs: seconds * 1000,
-      maxBytes: Number.MAX_SAFE_INTEGER,
+      maxBytes: rate === 0 ? maxSaturatingBytes : Number.MAX_SAFE_INTEGER,
       acks,
       gather: 1,
       rate: rate / connections,
     });
-    const usage = used();
+    const [usage, wakeUps] = [used(), woken()];
     await checkRecordCount(side.port, topic, (partitions + allRequests * batches) * batch.records);
-    return { usage, requests: allRequests };
+    return { usage, wakeUps, requests: allRequests };
   });
 }
 
@@ -118,7 +133,7 @@ function kcatRound(side: Side, { seconds }: RoundOptions): Promise<Figures> {
 /** Each partition has one producer and one consumer connection. */
 async function endToEndRound(side: Side, { seconds, rateFactor }: RoundOptions): Promise<Figures> {
   const rate = rateFactor * latencyRecordsPerSecond;
-  const load = { partitions: connections, rate, acks, warmUpSeconds: Math.min(0.5, seconds), seconds };
+  const load = { partitions: pacedConnections, rate, acks, warmUpSeconds: Math.min(0.5, seconds), seconds };
   const figures = await latencyRound([side.port], load);
   return { 'p50 ms': figures['p50 us'] / 1000, 'p99 ms': figures['p99 us'] / 1000 };
 }

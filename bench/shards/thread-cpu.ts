@@ -24,19 +24,30 @@ export function monitorCpu(pid: number): () => CpuUsage {
   return () => usageBetween(before, sampleCpu(pid), pid, roundingSeconds);
 }
 
+/** Call it before a load. The returned function gives how often the threads have been put on a CPU since then. */
+export function monitorWakeUps(pid: number): () => number {
+  const before = readSchedstat(pid, 2);
+  return () => [...readSchedstat(pid, 2)].reduce((sum, [id, count]) => sum + count - (before.get(id) ?? 0), 0);
+}
+
 function sampleCpu(pid: number): CpuSample {
-  const threadSeconds = new Map<number, number>();
+  const threadSeconds = new Map([...readSchedstat(pid, 0)].map(([id, runNs]) => [id, runNs / 1e9]));
+  return { processSeconds: cpuSeconds(pid), threadSeconds };
+}
+
+/** One field of the scheduler's statistics, by thread id. */
+function readSchedstat(pid: number, field: number): Map<number, number> {
+  const values = new Map<number, number>();
   for (const id of readdirSync(`/proc/${pid}/task`)) {
     try {
-      const [runNs] = readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8').split(' ');
-      threadSeconds.set(Number(id), Number(runNs) / 1e9);
+      values.set(Number(id), Number(readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8').split(' ')[field]));
     } catch (error) {
       // The thread has exited since the directory was listed.
       if (!['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
     }
   }
-  if (!threadSeconds.has(pid)) throw new Error(`/proc/${pid}/task/${pid}/schedstat cannot be read`);
-  return { processSeconds: cpuSeconds(pid), threadSeconds };
+  if (!values.has(pid)) throw new Error(`/proc/${pid}/task/${pid}/schedstat cannot be read`);
+  return values;
 }
 
 /** The total is the sum over the threads, unless the process's own counter shows that exited threads are missing. */

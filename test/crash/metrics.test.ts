@@ -59,6 +59,8 @@ test('a private API is counted under its own name, and not under its carrier', a
   await client.call(apiKey.ShareAcknowledge, { groupId: 'g', memberId: '', describeProgress: true }, to);
   await client.call(apiKey.WriteTxnMarkers, { alterMirroredLogs: { mirror: 'missing' } }, to);
   await client.call(apiKey.DescribeLogDirs, { topics: [], describeMirrors: true }, to);
+  await client.call(apiKey.DescribeLogDirs, { topics: [], describeScrub: true }, to);
+  await client.call(apiKey.DescribeLogDirs, { topics: [], alterScrub: {} }, to);
   const preparePromotion = { mirror: 'missing', fencesProducers: false, quietMs: 0 };
   await client.call(apiKey.DescribeLogDirs, { topics: [], preparePromotion }, to);
   await client.call(apiKey.ApiVersions, { clientSoftwareName: 'last', clientSoftwareVersion: '1' }, to);

@@ -163,6 +163,18 @@ export const extensionSamples: readonly (readonly [title: string, name: string, 
   ['describe-load', 'DescribeLogDirsRequest', 5, { topics: [], describeLoad: { includeGroups: false } }],
   ['describe-load-groups', 'DescribeLogDirsRequest', 2, { topics: [], describeLoad: { includeGroups: true } }],
   ['load', 'DescribeLogDirsResponse', 5, { load: { shards: [shardLoad, null] } }],
+  [
+    'impaired-log-dirs',
+    'BrokerHeartbeatRequest',
+    2,
+    { impairedLogDirs: [{ id: 'moKf96qFXlheT5A2kpuclQ', condition: 4 }] },
+  ],
+  [
+    'log-dir-health',
+    'DescribeLogDirsResponse',
+    5,
+    { results: [{ logDir: '/d', health: { condition: 3, reserveBytes: 4096 } }] },
+  ],
   ['describe-scrub', 'DescribeLogDirsRequest', 5, { topics: [], describeScrub: true }],
   [
     'alter-scrub',

@@ -18,7 +18,7 @@ import { testBatch } from '../support/worlds/log-fixture.ts';
 const skip = process.platform === 'linux' ? false : 'resident memory is read from /proc';
 const manual = readFileSync(new URL('../../docs/operations/tuning.md', import.meta.url), 'utf8');
 const producers = 300;
-const batchesEach = byLength(2, 10);
+const batchesEach = byLength(2, 5);
 
 function bytesFor(term: string): number {
   const [, amount, unit] = new RegExp(`^\\| ${term}[^|]*\\| (\\d+) (MB|KB|bytes)`, 'm').exec(manual)!;

@@ -11,7 +11,7 @@ export function isUnwritable(condition: number): boolean {
 }
 
 /** `taken` only grows, and wraps around. The directory reaches its reserve when `taken` reaches `limit`. */
-const word = { condition: 0, isFull: 1, takenPages: 2, limitPages: 3, reservePages: 4 } as const;
+const word = { condition: 0, isFull: 1, takenPages: 2, limitPages: 3, reservePages: 4, areWritesHung: 5 } as const;
 /** The header and the cells of each thread have a cache line each. */
 const strideWords = 16;
 const pageBytes = 4096;
@@ -49,6 +49,11 @@ export class DirectoryHealth {
     return this.condition === directoryCondition.hung;
   }
 
+  /** A directory that is hung because of an fsync or a read may still complete writes. */
+  get areWritesHung(): boolean {
+    return this.words[word.areWritesHung] === 1;
+  }
+
   /** The free space has fallen to the reserve. */
   get isFull(): boolean {
     return this.words[word.reservePages] > 0 && (this.words[word.isFull] === 1 || this.roomPages <= 0);
@@ -59,10 +64,10 @@ export class DirectoryHealth {
     return this.words[word.reservePages] * pageBytes;
   }
 
-  /** Whether half of the reserve would be left after these bytes. That half is for the broker's own records. */
-  fits(bytes: number): boolean {
+  /** Whether these bytes fit if they may use that share of the reserve. The rest is for the broker's own records. */
+  fits(bytes: number, reserveShare = 1 / 2): boolean {
     const { reserveBytes } = this;
-    return reserveBytes === 0 || bytes <= this.roomPages * pageBytes + reserveBytes / 2;
+    return reserveBytes === 0 || bytes <= this.roomPages * pageBytes + reserveBytes * reserveShare;
   }
 
   /** A file of `sizeBytes` is about to grow by `bytes`. */
@@ -71,8 +76,12 @@ export class DirectoryHealth {
     if (pages > 0) Atomics.add(this.words, word.takenPages, pages);
   }
 
+  /**
+   * For work that is retried, such as compaction. It stops short of the reserve unless the directory is full already:
+   * otherwise every attempt that does not fit would reject producers and move leaderships.
+   */
   tryTake(sizeBytes: number, bytes: number): boolean {
-    if (!this.fits(bytes)) return false;
+    if (!this.fits(bytes, this.isFull ? 1 / 2 : -1 / 16)) return false;
     this.take(sizeBytes, bytes);
     return true;
   }
@@ -90,6 +99,11 @@ export class DirectoryHealth {
   /** Only the monitor calls this. */
   setCondition(condition: number): void {
     Atomics.store(this.words, word.condition, condition);
+  }
+
+  /** Only the monitor calls this. */
+  setWritesHung(areHung: boolean): void {
+    Atomics.store(this.words, word.areWritesHung, Number(areHung));
   }
 
   private get roomPages(): number {

@@ -2,7 +2,7 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
 import { directoryCondition, isUnwritable } from '../base/directory-health.ts';
 import type { PartitionState } from '../metadata/image/partition-state.ts';
-import { internalTopics } from '../metadata/image/states.ts';
+import { isBrokersTopic } from '../metadata/image/states.ts';
 import { isReservedDirectoryId } from '../protocol/uuid.ts';
 import type { SessionView } from './broker-sessions.ts';
 import type { DecisionContext } from './decision.ts';
@@ -23,7 +23,7 @@ export function replicaCondition(
   const directory = directoryOf(partition, id);
   const isOnlyDirectory = isReservedDirectoryId(directory) && (image.broker(id)?.logDirs.length ?? 0) <= 1;
   const condition = impaired.find((each) => isOnlyDirectory || each.id === directory)?.condition ?? healthy;
-  return condition === full && internalTopics.has(image.topicById(topicId)?.name ?? '') ? healthy : condition;
+  return condition === full && isBrokersTopic(image.topicById(topicId)?.name ?? '') ? healthy : condition;
 }
 
 /** The members of `isr` whose disks keep up. */

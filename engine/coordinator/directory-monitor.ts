@@ -37,7 +37,7 @@ export function defaultReserveBytes(totalBytes: number): number {
 
 interface WatchedCell {
   readonly cell: Int32Array;
-  readonly timeouts: number;
+  readonly isWrite: boolean;
   operation: number;
   waitedMs: number;
 }
@@ -68,8 +68,8 @@ export class DirectoryMonitor {
     this.intervalMs = Math.min(maxCheckIntervalMs, this.timeoutMs * slowFraction);
     for (let thread = 0; timeoutMs > 0 && thread < health.threadCount; thread++) {
       for (const index of Object.values(watchCell)) {
-        const timeouts = index === watchCell.other ? otherOperationTimeouts : 1;
-        this.watched.push({ cell: health.cellsOf(thread).subarray(index), timeouts, operation: 0, waitedMs: 0 });
+        const isWrite = index !== watchCell.other;
+        this.watched.push({ cell: health.cellsOf(thread).subarray(index), isWrite, operation: 0, waitedMs: 0 });
       }
     }
   }
@@ -92,8 +92,12 @@ export class DirectoryMonitor {
       const operation = Atomics.load(watched.cell, 0);
       watched.waitedMs = operation !== 0 && operation === watched.operation ? watched.waitedMs + this.intervalMs : 0;
       watched.operation = operation;
-      this.overdue = Math.max(this.overdue, watched.waitedMs / (watched.timeouts * this.timeoutMs));
+      const timeouts = watched.isWrite ? 1 : otherOperationTimeouts;
+      this.overdue = Math.max(this.overdue, watched.waitedMs / (timeouts * this.timeoutMs));
     }
+    this.options.health.setWritesHung(
+      this.watched.some(({ isWrite, waitedMs }) => isWrite && waitedMs >= this.timeoutMs),
+    );
     this.sinceSlowMs = this.overdue >= slowFraction ? 0 : this.sinceSlowMs + this.intervalMs;
     this.sinceUnwritableMs += this.intervalMs;
     if (wasHung === this.overdue >= 1) return;
@@ -113,6 +117,8 @@ export class DirectoryMonitor {
       if (space === undefined || space.totalBytes === 0) {
         if (!this.hasWarnedOfSpace) logger.warn({ directory }, 'the free space of a log directory is unknown');
         this.hasWarnedOfSpace = true;
+        // Appends would otherwise use up the last measurement, however much is deleted meanwhile.
+        if (!this.isFull) measured(0, 0, false);
         return;
       }
       const { totalBytes, usableBytes } = space;

@@ -188,7 +188,8 @@ function countDeletable(state: LogState, nowMs: number): number {
     if (endOffset > Math.max(state.keptOffset, state.logStartOffset)) break;
     const isExpired = retentionMs >= 0 && nowMs - largestTimestampMs(segment) > retentionMs;
     const isSurplus = surplusBytes - segment.sizeBytes >= 0;
-    const isBefore = next !== undefined && endOffset <= state.logStartOffset;
+    // On a full disk, no append will ever roll the active segment.
+    const isBefore = (next !== undefined || state.disk.health?.isFull === true) && endOffset <= state.logStartOffset;
     if (!isExpired && !isSurplus && !isBefore) break;
     // Once the segment is flushed, the epochs and the producer snapshot that the next segment starts from are durable
     // too.

@@ -1,30 +1,36 @@
 /** Which records a full or hung log directory still takes (docs/decisions/0057). */
 import type { ProduceDetail } from '../base/produce-entry.ts';
-import { internalTopics } from '../metadata/image/states.ts';
+import { isBrokersTopic } from '../metadata/image/states.ts';
 import { batchIsControl } from '../protocol/records/batch-view.ts';
+import { hasDelayBits } from '../protocol/records/delay-marks.ts';
 import { isOldBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
 import type { Append } from './append.ts';
 import type { Partition } from './partition.ts';
 
-/**
- * Coordinators may use the reserve. A hung directory rejects a batch only if another replica could take over, so that
- * the producer looks for the new leader.
- */
-export function diskRejects(
-  { disk, leadership }: Partition,
-  { origin, length }: Pick<Append, 'origin' | 'length'>,
-): boolean {
+/** The share of the reserve for internal topics. It exceeds the half that other followers may have used up. */
+const internalShare = 3 / 4;
+
+/** Coordinators may use the whole reserve. Deliveries of delayed records may not, because they copy producers' data. */
+export function diskRejects(partition: Partition, { origin, bytes, from, length }: Append): boolean {
+  return (origin !== 'coordinator' || hasDelayBits(bytes, from)) && diskRejectsBytes(partition, length);
+}
+
+/** While writes hang, a batch is rejected only if another replica could take over, so that the producer looks for it. */
+export function diskRejectsBytes({ disk, leadership, identity }: Partition, bytes: number): boolean {
   const health = disk?.health;
-  if (health === undefined || origin === 'coordinator') return false;
-  return health.isFull || !health.fits(length) || (health.isHung && leadership !== null && leadership.isr.length > 1);
+  if (health === undefined) return false;
+  if (health.areWritesHung && leadership !== null && leadership.isr.length > 1) return true;
+  if (!health.isFull && health.fits(bytes)) return false;
+  // Brokers write some topics as clients. A tiered segment is deleted from disk only after its upload is recorded there.
+  return !(isBrokersTopic(identity.topic) && health.fits(bytes, internalShare));
 }
 
 /** Explains a KAFKA_STORAGE_ERROR that `diskRejects` has caused. */
 export function diskRejection(partition: Partition): ProduceDetail | undefined {
   const { disk, host } = partition;
   if (disk?.health === undefined || !partition.isOnline || partition.log.failure !== null) return undefined;
-  const problem = disk.health.isHung ? 'does not respond.' : 'is full. Writes resume when space is freed.';
+  const problem = disk.health.areWritesHung ? 'does not respond.' : 'is full. Writes resume when space is freed.';
   return {
     message: `The log directory ${disk.root} of broker ${host.replication.nodeId} ${problem}`,
     recordErrors: [],
@@ -39,8 +45,8 @@ export function followerLacksRoom({ disk, identity }: Partition, isInIsr: boolea
   const health = disk?.health;
   if (health === undefined) return false;
   if (health.fits(bytes) && (isInIsr || !health.isFull)) return false;
-  // Internal topics always continue in the ISR, and may use half of the reserve to rejoin it.
-  return !internalTopics.has(identity.topic) || !(isInIsr || health.fits(bytes));
+  // Internal topics always continue in the ISR, and may use most of the reserve to rejoin it.
+  return !isBrokersTopic(identity.topic) || !(isInIsr || health.fits(bytes, internalShare));
 }
 
 /** The transaction markers at the start of fetched records, which a follower without room still appends. */

@@ -13,7 +13,7 @@ import { controlRecordType, endTxnMarkerValue } from '../protocol/records/contro
 import { emptyBytes } from '../protocol/types.ts';
 import { Append } from './append.ts';
 import { faultOf, isReplicated, stageCopies, truncateLeader } from './copied-batches.ts';
-import { diskRejection, diskRejects } from './disk-admission.ts';
+import { diskRejection, diskRejectsBytes } from './disk-admission.ts';
 import type { Partition } from './partition.ts';
 import { beginsBefore } from './replicated-batches.ts';
 import { restartLog } from './restart-log.ts';
@@ -65,7 +65,7 @@ function describe(partition: Partition, done: Done): void {
 
 function append(partition: Partition, { batches, offset }: MirroredLogChange, done: Done): void {
   const { log, host } = partition;
-  if (batches.length > 0 && diskRejects(partition, { origin: 'replication', length: batches.length })) {
+  if (batches.length > 0 && diskRejectsBytes(partition, batches.length)) {
     done(mirroredLogError(errorCode.KAFKA_STORAGE_ERROR, diskRejection(partition)?.message));
     return;
   }

@@ -11,11 +11,13 @@ import { connect } from '../../client/client.ts';
 import { setGroupOffsets } from '../../client/groups.ts';
 import { createTopic, NodeClient, readAll } from '../support/clients/calls.ts';
 import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
+import { eagerTier } from '../support/clients/tier-calls.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { mountSmall, unmount } from '../support/nodes/small-file-system.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
+import { TieredTopic, tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 
 const mib = 1 << 20;
@@ -107,4 +109,29 @@ test('a hung disk loses its leaderships, and regains them', { skip: process.plat
   await becomes(cluster, 1, 3);
   const values = (await readAll(cluster.portOf(1), 't', 0)).map(String);
   assert.deepEqual([...new Set(values)].slice(0, producer.acknowledged.length), producer.acknowledged);
+});
+
+test('tiering a topic, or deleting all records of an active segment, frees a full disk', async (t) => {
+  const home = tempDirFor(t);
+  const volume = join(home, 'volume');
+  if (!(await mountSmall(volume, 32 * mib))) return void skipForWant(t, 'a system that lets us mount a file system');
+  try {
+    const properties = { ...tieringProperties(home), ...eagerTier, 'log.dirs': join(volume, 'data') };
+    const cluster = await TestCluster.start([{ id: 1, properties }], t);
+    await using client = await connect({ bootstrap: cluster.bootstrap() });
+    const leader = await NodeClient.connect(cluster.portOf(1), t);
+    const remedies = {
+      tiered: () => new TieredTopic(client, 'tiered', home).set(tieredAtOnce),
+      deleted: () => leader.deleteRecords('deleted', 0, -1),
+    };
+    for (const [topic, remedy] of Object.entries(remedies)) {
+      await createTopic(cluster.portOf(1), topic, 1, { configs: { 'file.delete.delay.ms': '0' } });
+      const produce = async () => (await leader.produce(topic, 0, { valueBytes: 500_000 })).errorCode;
+      await until(async () => (await produce()) === errorCode.KAFKA_STORAGE_ERROR, `${topic} fills the disk`);
+      await remedy();
+      await until(async () => (await produce()) === 0, `${topic} accepts records again`);
+    }
+  } finally {
+    await unmount(volume);
+  }
 });

@@ -12,7 +12,7 @@ class Cluster extends FakeBrokers {
     this.register(11, 0, false, directories);
     this.heartbeat(11);
     this.start(12, 13);
-    for (const name of ['t', '__consumer_offsets'])
+    for (const name of ['t', '__consumer_offsets', '__millrace_mirror_state'])
       this.createTopic(name, [[11, 12, 13]], { 'min.insync.replicas': '2' });
   }
 
@@ -69,6 +69,7 @@ test('full replicas leave the ISR down to min.insync.replicas, except in interna
   for (const id of [11, 12, 13]) cluster.report(id, 'full');
   assert.equal(cluster.line('t'), '12 isr 12,13 elr  last ');
   assert.equal(cluster.line('__consumer_offsets'), untouched);
+  assert.equal(cluster.line('__millrace_mirror_state'), untouched);
 });
 
 test('the other log directories of the broker keep their leaderships', () => {

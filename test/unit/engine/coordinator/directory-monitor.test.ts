@@ -85,7 +85,35 @@ test('an fsync may take longer, and time in which the process was suspended does
   clock.advance(2000);
   assert.ok(!health.isHung);
   clock.advance(10_000);
-  assert.ok(health.isHung);
+  assert.deepEqual([health.isHung, health.areWritesHung], [true, false]);
+  const ended = watch.begin('write');
+  clock.advance(7000);
+  assert.ok(health.areWritesHung);
+  ended();
+  clock.advance(1000);
+  assert.ok(!health.areWritesHung);
+});
+
+test('compaction does not make a directory full, but may use the reserve of one that is', () => {
+  const { clock, health, volume, changes } = monitored();
+  volume.usableBytes = 2 * gib;
+  clock.advance(2000);
+  while (health.tryTake(0, mib)) volume.usableBytes -= mib;
+  clock.advance(2000);
+  assert.deepEqual([changes, volume.usableBytes], [[], gib + 64 * mib]);
+  volume.usableBytes = gib;
+  clock.advance(2000);
+  assert.ok(health.tryTake(0, 500 * mib));
+});
+
+test('appends do not use up an old measurement when the free space has become unknown', () => {
+  const { clock, health, volume } = monitored();
+  volume.usableBytes = 2 * gib;
+  clock.advance(2000);
+  volume.totalBytes = 0;
+  clock.advance(2000);
+  health.take(0, 3 * gib);
+  assert.ok(!health.isFull);
 });
 
 test('both checks can be disabled', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CompressionCodec, CompressionError, compressionCodec } from '../../../../engine/base/codec.ts';
+import { DirectoryHealth } from '../../../../engine/base/directory-health.ts';
 import { completed, promised } from '../../../../engine/base/promised.ts';
 import { defaultLogConfig } from '../../../../engine/log/config.ts';
 import type { OffsetAndTimestamp } from '../../../../engine/log/offset-lookup.ts';
@@ -39,6 +40,19 @@ test('retention by time deletes whole segments below the high watermark, files l
   fixture.clock.advance(60_000);
   assert.deepEqual(names(disk, '.deleted'), []);
   assert.equal(names(disk, '.log').length, log.segmentCount);
+});
+
+test('on a full disk, the active segment is deleted once all its records are below the log start offset', async () => {
+  const health = new DirectoryHealth(new Int32Array(DirectoryHealth.wordsFor(0)));
+  const log = await openTestLog(new SimulatedDisk({ health }), logFixture(), { config: { retentionMs: -1 } });
+  for (let i = 0; i < 3; i++) await appendTo(log, {});
+  log.setHighWatermark(3);
+  health.beginMeasurement()(1 << 20, 1 << 20, true);
+  log.deleteRecordsBefore(2);
+  assert.equal(await retain(log, 0), 0);
+  log.deleteRecordsBefore(3);
+  assert.deepEqual([await retain(log, 0), await retain(log, 0)], [1, 0]);
+  assert.deepEqual([log.logStartOffset, log.logEndOffset], [3, 3]);
 });
 
 test('a file that can not be renamed keeps no other segment from being deleted', async () => {

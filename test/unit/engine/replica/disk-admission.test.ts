@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DirectoryHealth, directoryCondition } from '#engine/base/directory-health.ts';
+import { mirrorStateTopic } from '#engine/base/mirror.ts';
+import { remoteMetadataTopic } from '#engine/metadata/image/states.ts';
+import { batchAttributes } from '#engine/protocol/batch-layout.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { Append } from '#engine/replica/append.ts';
+import { diskRejects, diskRejectsBytes, followerLacksRoom } from '#engine/replica/disk-admission.ts';
+import type { Partition } from '#engine/replica/partition.ts';
+import { checksum } from '../../../../native-bindings/checksum.ts';
+
+const mib = 1 << 20;
+
+/** A replica in a directory whose reserve is 256 MiB. */
+function replicaOf(topic: string, freeMib: number): Partition {
+  const health = new DirectoryHealth(new Int32Array(DirectoryHealth.wordsFor(0)));
+  health.beginMeasurement()(freeMib * mib, 256 * mib, freeMib <= 256);
+  return { disk: { health }, identity: { topic }, leadership: { isr: [1, 2] } } as unknown as Partition;
+}
+
+test('the metadata of tiered storage and mirrors is written after followers have used their half of the reserve', () => {
+  for (const topic of ['t', remoteMetadataTopic, mirrorStateTopic]) {
+    const replica = replicaOf(topic, 127);
+    assert.equal(diskRejectsBytes(replica, 100), topic === 't');
+    for (const isInIsr of [true, false]) assert.equal(followerLacksRoom(replica, isInIsr, 100), topic === 't');
+    assert.ok(diskRejectsBytes(replicaOf(topic, 63), 100));
+  }
+});
+
+test('coordinators use the reserve, but deliveries of delayed records do not', () => {
+  const isRejected = (marks: number, freeMib: number): boolean => {
+    const batch = new BatchBuilder({ marks }).append(0, null, new Uint8Array(1), []).build(checksum);
+    const append = new Append(batch, 0, batch.length, 1, { written: () => {}, completed: () => {} }, 0);
+    append.origin = 'coordinator';
+    return diskRejects(replicaOf('t', freeMib), append);
+  };
+  const { settles } = batchAttributes;
+  assert.deepEqual([isRejected(0, 1), isRejected(settles, 255), isRejected(settles, 400)], [false, true, false]);
+});
+
+test('a leader whose fsync is overdue accepts producers for as long as its writes complete', () => {
+  const replica = replicaOf('t', 1000);
+  const health = replica.disk!.health!;
+  health.setCondition(directoryCondition.hung);
+  assert.ok(!diskRejectsBytes(replica, 100));
+  health.setWritesHung(true);
+  assert.ok(diskRejectsBytes(replica, 100));
+});

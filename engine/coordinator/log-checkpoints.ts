@@ -119,6 +119,7 @@ export class LogCheckpoints {
       if (at > 0) await nextTurn();
       checkpoint.add(this.entriesOf(index, name, lines.slice(at, at + linesAtOnce)));
     }
+    checkpoint.addChecksum();
     const bytes = checkpoint.toBytes();
     const key = `${directory.path}/${name}`;
     const before = this.written.get(key);

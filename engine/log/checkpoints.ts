@@ -18,15 +18,35 @@ export interface CheckpointedOffset {
   readonly offset: number;
 }
 
+/**
+ * The last line may hold a checksum of the others, in place of an offset. No topic can have this name, so Apache Kafka
+ * and older releases ignore the line, and drop it when they rewrite the file.
+ */
+const checksumTopic = '#checksum';
+const emptyChecksum = 0x811c9dc5;
+
+/** FNV-1a, which detects any change of one character. */
+function checksumWith(checksum: number, line: string): number {
+  let hash = checksum;
+  for (let at = 0; at < line.length; at++) hash = Math.imul(hash ^ line.charCodeAt(at), 0x01000193);
+  return hash >>> 0;
+}
+
 /** An offset checkpoint: version 0, the number of lines, then one line `topic partition offset` for each partition. */
 export class OffsetCheckpoint {
   readonly #parts: Uint8Array[] = [];
   #count = 0;
+  #checksum = emptyChecksum;
 
   add(entries: readonly CheckpointedOffset[]): void {
     const lines = entries.map(({ topic, partition, offset }) => `${topic} ${partition} ${offset}\n`);
     this.#parts.push(encodeText(lines.join('')));
     this.#count += lines.length;
+    for (const line of lines) this.#checksum = checksumWith(this.#checksum, line);
+  }
+
+  addChecksum(): void {
+    if (this.#count > 0) this.add([{ topic: checksumTopic, partition: 0, offset: this.#checksum }]);
   }
 
   toBytes(): Uint8Array {
@@ -54,13 +74,16 @@ export function* readOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): Ge
   const expected = parseInteger(reader.next() ?? '', 0, 0x7fffffff);
   if (expected === null) return false;
   let count = 0;
+  let checksum = emptyChecksum;
   for (let line = reader.next(); line !== null; line = reader.next()) {
     const parts = line.split(' ');
     if (parts.length !== 3 || parts[0] === '') return false;
     const partition = parseInteger(parts[1], 0, 0x7fffffff);
     const offset = parseInteger(parts[2], 0, Number.MAX_SAFE_INTEGER);
     if (partition === null || offset === null || ++count > expected) return false;
-    visit(parts[0], partition, offset);
+    if (parts[0] !== checksumTopic) visit(parts[0], partition, offset);
+    else if (offset !== checksum) return false;
+    checksum = checksumWith(checksum, `${line}\n`);
     yield;
   }
   return count === expected;

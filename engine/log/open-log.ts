@@ -29,7 +29,12 @@ import { type Finished, type LogDone, LogError, type LogFailure } from './log-er
 import { type LogEnvironment, LogState } from './log-state.ts';
 import { importLog, type LogData } from './log-transfer.ts';
 import { PartitionLog } from './partition-log.ts';
-import { parsePartitionMetadata, partitionMetadataMaxBytes, writePartitionMetadata } from './partition-metadata.ts';
+import {
+  hasFlippedBit,
+  parsePartitionMetadata,
+  partitionMetadataMaxBytes,
+  writePartitionMetadata,
+} from './partition-metadata.ts';
 import { PreloadedDisk } from './preloaded-disk.ts';
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
 import { findEnd, type LogWriter, rebuildEpochs, recoverSegments, removeDurably } from './recovery.ts';
@@ -59,6 +64,8 @@ export interface OpenLogOptions {
   readonly hasNoGaps?: boolean;
   /** This process has had the log open, so a `partition.metadata` that does not name its topic is corrupt. */
   readonly wasOpen?: boolean;
+  /** False: opening fails with `damaged` at a corrupt batch, instead of truncating the log there. */
+  readonly mayTruncate?: boolean;
   /** Name of its directory; default `topic-N`. */
   readonly directory?: string;
 }
@@ -183,7 +190,8 @@ class Opening {
     state.disk.readFile(path, partitionMetadataMaxBytes, (error, bytes) => {
       if (error !== null && error.code !== 'ENOENT' && error.code !== 'EFBIG') return done(error);
       const metadata = error === null ? parsePartitionMetadata(bytes) : null;
-      if (error === null && metadata?.topicId !== state.topicId && this.#options.wasOpen === true) {
+      const isUnexpected = error === null && metadata?.topicId !== state.topicId;
+      if (isUnexpected && (this.#options.wasOpen === true || hasFlippedBit(bytes, state.topicId))) {
         state.environment.logger.warn({ path }, 'a corrupt partition.metadata is written again');
         return writePartitionMetadata(state, done);
       }
@@ -282,7 +290,7 @@ class Opening {
 
   #recoverFrom(first: number, done: Finished): void {
     this.#recoveredFrom = this.#state.segments[first].baseOffset;
-    recoverSegments(this.#state, first, this.#writer, done);
+    recoverSegments(this.#state, first, this.#writer, this.#options.mayTruncate ?? true, done);
   }
 
   #settleOffsets(done: Finished) {

@@ -33,6 +33,16 @@ export function parsePartitionMetadata(bytes: Uint8Array): PartitionMetadata | n
   return { version: 0, topicId, hasNoGaps };
 }
 
+/** Whether the file is that of this topic with one flipped bit. Topic IDs are random, so no two are that similar. */
+export function hasFlippedBit(bytes: Uint8Array, topicId: Uuid): boolean {
+  return [false, true].some((hasNoGaps) => {
+    const intact = formatPartitionMetadata({ version: 0, topicId, hasNoGaps });
+    if (intact.length !== bytes.length) return false;
+    const changes = intact.map((byte, at) => byte ^ bytes[at]).filter((bits) => bits !== 0);
+    return changes.length === 1 && (changes[0] & (changes[0] - 1)) === 0;
+  });
+}
+
 export const partitionMetadataMaxBytes = 256;
 const lineFeed = 0x0a;
 const carriageReturn = 0x0d;

@@ -12,7 +12,7 @@ import { removeSegmentFiles } from './directory-files.ts';
 import { fileSuffix } from './file-names.ts';
 import { persistIndexes } from './index-files.ts';
 import { loadFirstTimestamp, loadIndexes } from './index-loader.ts';
-import type { Finished, LogDone } from './log-error.ts';
+import { type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { emptyIndexes, type Segment } from './segment.ts';
 
@@ -26,14 +26,21 @@ export type LogWriter = 'gapless' | 'node' | 'unknown';
 
 /**
  * Verifies every batch from segment `first` on, and rebuilds indexes and epochs. The log ends at the first batch that
- * is not intact: the file is truncated there, and later segments are removed, as in Apache Kafka.
+ * is not intact: the file is truncated there, and later segments are removed, as in Apache Kafka. Without
+ * `mayTruncate`, such a batch is an error.
  */
-export function recoverSegments(state: LogState, first: number, writer: LogWriter, done: Finished): void {
+export function recoverSegments(
+  state: LogState,
+  first: number,
+  writer: LogWriter,
+  mayTruncate: boolean,
+  done: Finished,
+): void {
   let at = first;
   state.epochs.truncateFromEnd(state.segments[first].baseOffset);
   repeat((again) => {
     const segment = state.segments[at++];
-    return recoverSegment(state, segment, (error, isWhole) => {
+    return recoverSegment(state, segment, mayTruncate, (error, isWhole) => {
       if (error !== null) return done(error);
       if (!isWhole || !continuesWith(state, at, writer)) return removeFrom(state, at, done);
       return persistSealedIndexes(state, segment, (putError) => (putError === null ? again() : done(putError)));
@@ -98,7 +105,7 @@ export function removeDurably(state: LogState, segments: readonly Segment[], don
 }
 
 /** Reports whether the segment was whole. */
-function recoverSegment(state: LogState, segment: Segment, done: LogDone<boolean>): void {
+function recoverSegment(state: LogState, segment: Segment, mayTruncate: boolean, done: LogDone<boolean>): void {
   const indexes = emptyIndexes(segment.baseOffset);
   segment.indexes = indexes;
   segment.isFlushed = false;
@@ -136,6 +143,11 @@ function recoverSegment(state: LogState, segment: Segment, done: LogDone<boolean
       );
     };
     if (error !== null) return done(error, false);
+    if (outcome !== 'end' && !mayTruncate)
+      return done(
+        new LogError('damaged', `${segment.file.path} is corrupt at byte ${endBytes}, offset ${endOffset}`),
+        false,
+      );
     if (outcome !== 'corrupt' || lastGap === 0) return finish();
     // No checksum covers a base offset. If the next batch fits without the gap, the damage is in the one before it.
     return baseOffsetAt(state, segment, endBytes, (readError, nextOffset) => {
@@ -161,7 +173,7 @@ function recoverUpTo(state: LogState, segment: Segment, endBytes: number, done: 
   inOrder(
     [
       (next) => truncateSegment(state, segment, endBytes, 'corrupt', next),
-      (next) => recoverSegment(state, segment, next),
+      (next) => recoverSegment(state, segment, true, next),
     ],
     (error) => done(error, false),
   );

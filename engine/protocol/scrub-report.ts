@@ -98,3 +98,6 @@ export const scrubStatusShape = shape.fields<ScrubStatus>({
   unresolvedCount: shape.number,
   corruptions: shape.listOf(corruptionShape),
 });
+
+/** The detail of lost offsets whose loss cannot be accepted. */
+export const lostMarkerDetail = 'a transaction marker is among them, so they cannot be skipped';

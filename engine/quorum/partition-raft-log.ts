@@ -32,6 +32,7 @@ export async function openPartitionRaftLog(
   environment: LogEnvironment,
   config: LogConfig,
   logStartOffset: Offset,
+  mayTruncate = true,
 ): Promise<RaftLog> {
   const log = await promised<PartitionLog>((done) =>
     openLog(
@@ -47,6 +48,7 @@ export async function openPartitionRaftLog(
         logStartOffset,
         highWatermark: 0,
         hasNoGaps: true,
+        mayTruncate,
       },
       done,
     ),

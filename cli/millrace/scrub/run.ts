@@ -100,8 +100,13 @@ function report(results: readonly [number, Result][], { format }: ScrubOptions, 
     return { broker, topic, partition, offsets: offsetsText(each), state, detail };
   });
   if (rows.length > 0) context.print(rows, format);
-  else if (context.status !== 1) context.say('No corruption was found.');
+  else if (context.status !== 1 && results.every(([, result]) => hasScrubbed(result)))
+    context.say('No corruption was found.');
   for (const advice of new Set(found.filter(isUnresolved).map(adviceFor))) context.say(advice);
+}
+
+function hasScrubbed(result: Result): boolean {
+  return typeof result !== 'string' && Math.max(result.completedMs, result.pass?.endedMs ?? -1) >= 0;
 }
 
 function summaryOf(broker: number, result: Result): string {

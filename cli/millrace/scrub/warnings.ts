@@ -1,6 +1,11 @@
 import type { Client } from '../../../client/client.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { type Corruption, isUnresolved, type ScrubStatus } from '../../../engine/protocol/scrub-report.ts';
+import {
+  type Corruption,
+  isUnresolved,
+  lostMarkerDetail,
+  type ScrubStatus,
+} from '../../../engine/protocol/scrub-report.ts';
 import { countText } from '../../../operations/count-text.ts';
 import type { Obstacle } from '../doctor/advice.ts';
 import { askScrubber, failureText, offsetsText } from './ask-scrubber.ts';
@@ -47,5 +52,7 @@ export function adviceFor(corruption: Corruption): string {
   const { state, topic, partition } = corruption;
   if (state !== 'lost')
     return 'The broker retries the repair. Remove the cause, and run `millrace scrub` to retry at once.';
+  if (corruption.detail === lostMarkerDetail)
+    return `Restore the topic from a backup, or delete all records of ${topic}-${partition} before offset ${corruption.lastOffset + 1} with kafka-delete-records.sh.`;
   return `Restore the topic from a backup, or give up these records with \`millrace scrub accept-loss ${topic} --partition ${partition} --offsets ${offsetsText(corruption)}\`.`;
 }

@@ -15,6 +15,10 @@ export class CorruptRanges {
     else this.bySegment.set(segment, ranges);
   }
 
+  of(segment: Segment): readonly CorruptRange[] {
+    return this.bySegment.get(segment) ?? [];
+  }
+
   containing(offset: number): CorruptRange | undefined {
     for (const [segment, ranges] of this.bySegment) {
       const range = ranges.find(({ firstOffset, nextOffset }) => firstOffset <= offset && offset < nextOffset);

@@ -8,7 +8,7 @@ import { rollSegment } from '../roll.ts';
 import { type Segment, segmentIndexFor } from '../segment.ts';
 import type { AbortedTransaction } from '../transaction-index.ts';
 import { CorruptRanges } from './corrupt-ranges.ts';
-import { type Replacement, readSegment, rewriteSegment } from './rewrite-segment.ts';
+import { type Replacement, readSegment, rewriteSegment, splice } from './rewrite-segment.ts';
 import { parseTransactionIndex } from './transaction-check.ts';
 import type { CorruptRange, ScrubbedSegment } from './verification.ts';
 import { readIndexFile } from './verify-segment.ts';
@@ -123,6 +123,15 @@ export class LogRepair {
   async abortedIn(segment: Segment): Promise<readonly AbortedTransaction[]> {
     const file = await readIndexFile(this.state.disk, this.describe(segment), fileSuffix.transactionIndex);
     return parseTransactionIndex(file, segment.baseOffset).entries;
+  }
+
+  /** The batches that the log would have after `rewrite`, without the corrupt ranges of its other segments. */
+  async *batchesAfterRewrite(rewritten: Segment, replacements: readonly Replacement[]): AsyncGenerator<Uint8Array> {
+    const { state } = this;
+    for (const segment of this.segmentsFrom(0, Number.POSITIVE_INFINITY)) {
+      const skipped = state.corruption?.of(segment).map((range) => ({ range, batches: [] })) ?? [];
+      yield* splice(state, segment, segment === rewritten ? replacements : skipped);
+    }
   }
 
   rewrite(

@@ -14,7 +14,7 @@ import type { CorruptRange } from './verification.ts';
 
 export interface Replacement {
   readonly range: CorruptRange;
-  readonly batches: AsyncIterable<Uint8Array>;
+  readonly batches: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 }
 
 /**
@@ -70,7 +70,7 @@ export async function rewriteSegment(
   }
 }
 
-async function* splice(state: LogState, segment: Segment, replacements: readonly Replacement[]) {
+export async function* splice(state: LogState, segment: Segment, replacements: readonly Replacement[]) {
   let fromBytes = 0;
   for (const { range, batches } of replacements) {
     yield* storedBatches(state, segment, fromBytes, range.fromBytes);

@@ -2,7 +2,13 @@
 import type { Checksum } from '../../base/codec.ts';
 import type { OffsetSpan } from '../../log/scrub/verification.ts';
 import { batchHeaderBytes, batchLayout, logOverheadBytes } from '../../protocol/batch-layout.ts';
-import { batchLastOffsetDelta, magicV2, sealBatch } from '../../protocol/records/batch-view.ts';
+import {
+  batchLastOffsetDelta,
+  batchMaxTimestamp,
+  batchRecordCount,
+  magicV2,
+  sealBatch,
+} from '../../protocol/records/batch-view.ts';
 import { writeInt32, writeInt64 } from '../../protocol/records/big-endian.ts';
 import { isIntactStoredBatch } from '../../protocol/records/old-batches.ts';
 
@@ -39,4 +45,9 @@ export function emptyBatchFor(
   batch.fill(0xff, batchLayout.baseTimestamp, batchLayout.recordCount);
   sealBatch(batch, 0, checksum);
   return batch;
+}
+
+/** Whether `emptyBatchFor` made this batch. Compaction keeps the maximum timestamp of a batch that it empties. */
+export function marksLoss(batch: Uint8Array): boolean {
+  return batch.length === batchHeaderBytes && batchRecordCount(batch, 0) === 0 && batchMaxTimestamp(batch, 0) === -1;
 }

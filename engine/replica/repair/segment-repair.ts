@@ -13,11 +13,12 @@ import type { Segment } from '../../log/segment.ts';
 import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { writeInt32, writeInt64 } from '../../protocol/records/big-endian.ts';
-import type { Corruption } from '../../protocol/scrub-report.ts';
+import { type Corruption, lostMarkerDetail } from '../../protocol/scrub-report.ts';
 import { checkSpace, resignDamaged } from '../damaged-logs.ts';
 import type { Partition } from '../partition.ts';
-import { emptyBatchFor, withRestoredHeader } from './made-batches.ts';
+import { emptyBatchFor, marksLoss, withRestoredHeader } from './made-batches.ts';
 import { type FetchCopy, ReplicaCopies, type ReplicaSet } from './replica-copies.ts';
+import { keepsOutcomes } from './transaction-outcomes.ts';
 
 /** A larger range is not held in memory, so its segment is rewritten. */
 const maxOverwriteBytes = 16 * 1024 * 1024;
@@ -43,6 +44,8 @@ interface Copy {
   /** The first batches, up to the same size. */
   readonly batches: Uint8Array[];
   readonly missing: OffsetSpan[];
+  /** The offsets whose loss another replica has already accepted. */
+  readonly discarded: OffsetSpan[];
   sizeBytes: number;
   hasTransactions: boolean;
 }
@@ -155,11 +158,16 @@ export class SegmentRepair {
   }
 
   private async copyOf(range: CorruptRange, local: Uint8Array, nodes: readonly number[]): Promise<Copy> {
-    const copy: Copy = { range, local, batches: [], missing: [], sizeBytes: 0, hasTransactions: false };
+    const copy: Copy = { range, local, batches: [], missing: [], discarded: [], sizeBytes: 0, hasTransactions: false };
     this.copies.sources.clear();
     for await (const part of this.copies.read(range, nodes)) {
       if (part instanceof Uint8Array) {
         copy.sizeBytes += part.length;
+        if (marksLoss(part))
+          copy.discarded.push({
+            firstOffset: view.batchBaseOffset(part, 0),
+            nextOffset: view.batchNextOffset(part, 0),
+          });
         copy.hasTransactions ||= view.batchIsTransactional(part, 0);
         if (copy.sizeBytes <= maxOverwriteBytes) copy.batches.push(part);
       } else copy.missing.push(part);
@@ -181,24 +189,35 @@ export class SegmentRepair {
     if (missing.length > 0 && this.copies.unavailable.size > 0) return reportAll('pending', this.unavailable);
     if (!missing.every((range) => this.isGivenUp(range)))
       return this.reportLost(copies, 'no replica has an intact copy');
-    if (missing.length === 0 && !copies.every((copy) => this.isConsistent(copy))) {
-      const fits = await hasSpace(partition, partition.log.sizeBytes);
+    const yieldLeadership = async () => partition.role === 'leader' && missing.length === 0 && this.resign(1);
+    const doubtful = copies.filter((copy) => !this.isConsistent(copy));
+    if (doubtful.length > 0) {
+      const fits = missing.length === 0 && (await hasSpace(partition, partition.log.sizeBytes));
       if (fits && (await this.resign(partition.minInsyncReplicas))) return rebuilding();
+      if (await yieldLeadership()) return rebuilding();
       if (this.copies.unavailable.size > 0) return reportAll('pending', this.unavailable);
-      if (copies.some((copy) => this.mayExposeAborted(copy)))
+      if (doubtful.some((copy) => this.mayExposeAborted(copy)))
         return reportAll('pending', 'no other replica has compacted these transactions yet');
+      if (!doubtful.every(({ range }) => this.isGivenUp(range))) {
+        return reportAll(
+          'pending',
+          'the other replicas are compacted differently, so their copy could bring back deleted keys; `millrace scrub accept-loss` accepts that risk',
+        );
+      }
     }
     const obstacle = await this.prepareRewrite(copies.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0));
-    if (obstacle !== null) {
-      const hasResigned = partition.role === 'leader' && missing.length === 0 && (await this.resign(1));
-      return hasResigned ? rebuilding() : reportAll('pending', obstacle);
-    }
+    if (obstacle !== null) return (await yieldLeadership()) ? rebuilding() : reportAll('pending', obstacle);
     if (this.hasChanged) return;
-    if (await this.losesMarker(copies))
-      return this.reportLost(copies, 'a transaction marker is among them, so they cannot be skipped');
+    if ((await this.losesMarker(copies)) || (await this.changesOutcome(copies))) {
+      if (missing.length === 0) return reportAll('pending', 'the other replicas lack a marker that is needed here');
+      return this.reportLost(copies, lostMarkerDetail);
+    }
     await this.rewrite(copies);
-    for (const range of missing) this.report(range, 'discarded', 'an operator has accepted the loss');
-    for (const copy of copies) if (copy.missing.length === 0) this.report(copy.range, 'repaired', this.copied);
+    for (const copy of copies) {
+      const discarded = [...copy.missing, ...copy.discarded];
+      for (const range of discarded) this.report(range, 'discarded', 'an operator has accepted the loss');
+      if (discarded.length === 0) this.report(copy.range, 'repaired', this.copied);
+    }
   }
 
   private reportLost(copies: readonly Copy[], detail: string): void {
@@ -217,9 +236,10 @@ export class SegmentRepair {
    * Whether a copy certainly agrees with the rest of this log. One that was compacted less may have a record whose
    * tombstone is gone here, and one that was compacted further may lack a tombstone or marker that is still needed here.
    */
-  private isConsistent({ range, sizeBytes, hasTransactions }: Copy): boolean {
+  private isConsistent({ range, missing, sizeBytes, hasTransactions }: Copy): boolean {
     const { log, logConfig } = this.context.partition;
     const ownBytes = range.toBytes - range.fromBytes;
+    if (sizeBytes === 0 && missing.length > 0) return true;
     if (sizeBytes === ownBytes || (!logConfig.cleanupCompact && log.cleanedOffset === 0)) return true;
     return (
       sizeBytes < ownBytes && range.nextOffset <= log.cleanedOffset && !hasTransactions && !this.found.hasTransactions
@@ -247,6 +267,27 @@ export class SegmentRepair {
     });
   }
 
+  /** Finds markers that cannot be recognized any more. This reads the log, unless each range is one batch of records. */
+  private async changesOutcome(copies: readonly Copy[]): Promise<boolean> {
+    const { log, partition } = this.context;
+    const holdsOnlyRecords = ({ range, local, hasTransactions }: Copy): boolean => {
+      const sizeBytes = range.toBytes - range.fromBytes;
+      if (hasTransactions || local.length < batchHeaderBytes || view.batchIsTransactional(local, 0)) return false;
+      return !view.batchIsControl(local, 0) && sizeBytes !== markerBytes && view.batchSizeBytes(local, 0) === sizeBytes;
+    };
+    if (copies.every(holdsOnlyRecords)) return false;
+    const batches = log.batchesAfterRewrite(this.segment, this.replacementsFor(copies));
+    return !(await keepsOutcomes(
+      partition.log,
+      batches,
+      copies.map(({ range }) => range),
+    ));
+  }
+
+  private replacementsFor(copies: readonly Copy[]) {
+    return copies.map((copy) => ({ range: copy.range, batches: this.batchesFor(copy) }));
+  }
+
   /** Seals the segment if necessary. Returns what prevents a rewrite, if anything. */
   private async prepareRewrite(addedBytes: number): Promise<string | null> {
     const { partition, log } = this.context;
@@ -261,7 +302,7 @@ export class SegmentRepair {
 
   private async rewrite(copies: readonly Copy[]): Promise<void> {
     const { log, partition } = this.context;
-    const replacements = copies.map((copy) => ({ range: copy.range, batches: this.batchesFor(copy) }));
+    const replacements = this.replacementsFor(copies);
     await log.rewrite(this.segment, replacements, this.found.aborted ?? (await log.abortedIn(this.segment)));
     partition.logChanged('end');
     this.hasChanged = true;

@@ -46,6 +46,14 @@ function latest(records: ReadonlyMap<number, string>): Map<string, number> {
   return new Map([...records].sort(([a], [b]) => a - b).map(([offset, key]) => [key, offset]));
 }
 
+/** This model of a controller cannot rebuild a replica, so a differently compacted copy needs the operator's consent. */
+async function acceptOtherCompactions(world: ScrubbedCluster, ids: readonly number[]): Promise<void> {
+  for (const id of ids) {
+    for (const each of (await world.ask(id)).corruptions)
+      if (each.detail.includes('deleted keys')) await world.ask(id, { acceptLoss: each });
+  }
+}
+
 async function run(seed: number, notes: string[]): Promise<void> {
   const random = new SeededRandom(seed);
   const [isCompacted, sleeps, nodes] = [random.oneIn(2), random.oneIn(3), 2 + random.below(2)];
@@ -63,12 +71,14 @@ async function run(seed: number, notes: string[]): Promise<void> {
   for (const id of random.oneIn(3) ? [pick(random, ids)] : [1, 2]) notes.push(flip(world, random, id, taken));
   await cluster.run(20);
   for (const id of [...ids, ...ids]) notes.push(`${id}: ${await world.scrub(id)}`);
+  await acceptOtherCompactions(world, ids);
   // Compacted transactions are copied only from a replica that has compacted them too.
   for (const id of ids) {
     if (!(await world.ask(id)).corruptions.some(({ detail }) => detail.includes('has compacted these'))) continue;
     for (const other of ids) if (other !== id) await world.compact(other);
     await world.scrub(id);
   }
+  await acceptOtherCompactions(world, ids);
   notes.push(
     ...cluster.logger.lines
       .filter(({ level }) => level === 'error')
@@ -87,17 +97,83 @@ async function run(seed: number, notes: string[]): Promise<void> {
   await world.replicated();
 }
 
+const fileKinds = [
+  'log-start-offset',
+  'replication-offset',
+  'recovery-point',
+  'cleaner-offset',
+  'scrub-checkpoint',
+  'leader-epoch',
+  'partition.metadata',
+  '.index',
+  '.timeindex',
+  '.txnindex',
+  '.snapshot',
+  '.log',
+];
+
+/** The node reads the flipped file when it starts, and then leads, so that the other replica adopts what it believes. */
+async function runWithRestart(seed: number, notes: string[]): Promise<void> {
+  const random = new SeededRandom(seed);
+  const kind = fileKinds[seed % fileKinds.length]!;
+  const isCompacted = kind === 'cleaner-offset';
+  const world = await ScrubbedCluster.start({ seed, nodes: 2, isCompacted });
+  const { cluster } = world;
+  await writeHistory(world, random, isCompacted);
+  const startOffset = isCompacted ? 0 : world.batches(1)[7]!.offset;
+  for (const id of [1, 2]) {
+    const replica = await world.replica(id);
+    replica.log.deleteRecordsBefore(startOffset);
+    replica.logChanged('start');
+  }
+  const expected = new Map([...world.committed].filter(([offset]) => offset >= startOffset));
+  await world.scrub(1);
+  await cluster.run(300);
+  await cluster.finish(cluster.nodes.get(1)!.writeCheckpoints());
+  cluster.kill(1);
+  cluster.fence(1);
+  const files = Object.entries(cluster.disks.get(1)!.contents()).filter(([, { length }]) => length > 0);
+  for (const [path] of files)
+    assert.ok(
+      fileKinds.some((each) => path.includes(each)),
+      `${path} is never flipped`,
+    );
+  const ofKind = files.filter(([path]) => path.includes(kind));
+  const [path, { length }] = pick(random, ofKind.length > 0 ? ofKind : files);
+  // Low bits turn one digit into another, which no parser notices.
+  const [at, bit] = [random.below(length), random.below(random.oneIn(2) ? 2 : 8)];
+  notes.push(`bit ${bit} at ${at} of ${path}`);
+  cluster.turnBit(1, path, at, bit);
+  await cluster.run(20);
+  await cluster.restart(1);
+  await cluster.until(() => cluster.state(0).isr.length === 2, 'the replica is in sync');
+  cluster.controller.moveLeader(cluster.controller.topics[0]!, 0);
+  cluster.publish();
+  await cluster.run(40);
+  await world.scrub(1);
+  await world.replicated();
+  for (const id of [1, 2]) {
+    assert.deepEqual(await world.scrub(id), []);
+    const seen = new Map([...(await world.consume(id))].filter(([offset]) => offset >= startOffset));
+    assert.deepEqual(latest(seen), latest(expected));
+    if (!isCompacted) assert.deepEqual(seen, expected);
+  }
+}
+
 /** Seeds 44 and 98 corrupt partition.metadata; 77 and 118 must wait for another replica's cleaner. */
 const only = process.env.MILLRACE_SEED;
 const seeds = only === undefined ? byLength([...range(1, 20), 44, 77, 98, 118], [...range(1, 170)]) : [Number(only)];
 
-test(`after a scrub every replica is whole: ${seeds.length} seeds`, async () => {
+test(`after a scrub every replica is whole: ${seeds.length} seeds`, () => assertSeeds(run));
+test(`a restart with a flipped bit loses no record: ${seeds.length} seeds`, () => assertSeeds(runWithRestart));
+
+async function assertSeeds(scenario: typeof run): Promise<void> {
   const failures: string[] = [];
   for (const seed of seeds) {
     const notes: string[] = [];
-    await run(seed, notes).catch((error: Error) =>
+    await scenario(seed, notes).catch((error: Error) =>
       failures.push(`MILLRACE_SEED=${seed}: ${error.message.slice(0, 200)}\n${notes.join('; ')}`),
     );
   }
   assert.equal(failures.length, 0, failures.join('\n'));
-});
+}

@@ -64,7 +64,7 @@ test('only the offsets that no replica has are lost, and only they are given up'
   assert.deepEqual(await accept(world, 1, 6, 7), ['4-7 pending']);
   cluster.usableBytes = 10_000;
   assert.deepEqual(await accept(world, 1, 0, 59), ['6-7 discarded']);
-  await accept(world, 2, 6, 7);
+  assert.deepEqual(await accept(world, 2, 6, 7), ['6-7 discarded']);
   for (const offset of [6, 7]) world.committed.delete(offset);
   for (const id of [1, 2]) {
     assert.deepEqual(await world.scrub(id), []);
@@ -170,4 +170,44 @@ test('the background scrub continues from its checkpoint', async () => {
   await cluster.run(1500);
   const { verifiedLogs, verifiedBytes, isRequested } = (await world.ask(1)).pass!;
   assert.deepEqual([verifiedLogs, verifiedBytes, isRequested], [1, 0, false]);
+});
+
+for (const [name, cleaned, offset] of [
+  ['lacks the tombstone', 2, 2],
+  ['still has the record', 1, 0],
+] as const) {
+  test(`a copy that ${name} does not bring back a deleted key`, async () => {
+    const world = await ScrubbedCluster.start({ nodes: 2, isCompacted: true, deleteRetentionMs: 0 });
+    await world.write(['deleted', 'a']);
+    await world.write(['-deleted', 'b']);
+    for (let cleaning = 0; cleaning < 2; cleaning++) {
+      for (let batch = 0; batch < 30; batch++) await world.write([`k${batch}`]);
+      await world.replicated();
+      await world.compact(cleaned);
+    }
+    assert.ok(![...(await world.consume(cleaned)).values()].includes('deleted'));
+    await world.flip(1, offset);
+    const before = world.files(1);
+    assert.deepEqual(await world.scrub(1), [`${offset}-${offset + 1} pending`]);
+    assert.deepEqual(world.files(1), before);
+    assert.deepEqual(await accept(world, 1, offset, offset + 1), [`${offset}-${offset + 1} repaired`]);
+  });
+}
+
+test('a loss is accepted only if every transaction keeps its outcome', async () => {
+  for (const lost of ['commit', 'abort', null] as const) {
+    for (const next of ['commit', 'abort', null] as const) {
+      const world = await ScrubbedCluster.start({ nodes: 1 });
+      await world.write(['first'], 1);
+      for (let batch = 1; batch < 16; batch++) await world.write(['a']);
+      await (lost === null ? world.write(['a']) : world.end(1, lost));
+      await world.write(['second'], 1);
+      if (next !== null) await world.end(1, next);
+      await world.replicated();
+      for (const offset of [15, 16]) await world.flip(1, offset);
+      await world.scrub(1);
+      const isSafe = lost === null || (lost === 'commit' && next === 'commit');
+      assert.deepEqual(await accept(world, 1, 15, 16), [`15-16 ${isSafe ? 'discarded' : 'lost'}`], `${lost}, ${next}`);
+    }
+  }
 });

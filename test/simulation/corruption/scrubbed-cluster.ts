@@ -16,6 +16,7 @@ interface Choices {
   readonly nodes?: number;
   readonly diskMs?: number;
   readonly isCompacted?: boolean;
+  readonly deleteRetentionMs?: number;
   readonly properties?: Readonly<Record<string, string>>;
 }
 
@@ -30,10 +31,16 @@ export class ScrubbedCluster {
     this.cluster = cluster;
   }
 
-  static async start({ isCompacted = false, properties, ...rest }: Choices = {}): Promise<ScrubbedCluster> {
+  static async start({
+    isCompacted = false,
+    deleteRetentionMs = 86_400_000,
+    properties,
+    ...rest
+  }: Choices = {}): Promise<ScrubbedCluster> {
     const topicConfigs = new Map([
       ['internal.segment.bytes', '900'],
       ['index.interval.bytes', isCompacted ? '0' : '200'],
+      ['delete.retention.ms', String(deleteRetentionMs)],
       ['retention.ms', '-1'],
       ['cleanup.policy', isCompacted ? 'compact' : 'delete'],
     ]);
@@ -47,7 +54,7 @@ export class ScrubbedCluster {
     return partition;
   }
 
-  /** Appends one batch; with a producer, to its transaction. */
+  /** Appends one batch; with a producer, to its transaction. `-key` is a tombstone, which the model does not track. */
   async write(keys: readonly string[], producer?: number): Promise<void> {
     await this.append((baseOffset, partitionLeaderEpoch) => {
       const ofProducer = producer && {
@@ -59,7 +66,11 @@ export class ScrubbedCluster {
       const builder = new BatchBuilder({ baseOffset, partitionLeaderEpoch, ...(ofProducer || {}) });
       const records = keys.map((key, at): [number, string] => [baseOffset + at, key]);
       for (const [offset, key] of records)
-        builder.append(Math.floor(this.cluster.clock.wallMs()), Buffer.from(key), Buffer.from(String(offset)));
+        builder.append(
+          Math.floor(this.cluster.clock.wallMs()),
+          Buffer.from(key.replace(/^-/, '')),
+          key.startsWith('-') ? null : Buffer.from(String(offset)),
+        );
       if (producer === undefined) for (const record of records) this.committed.set(...record);
       else this.open.set(producer, [...(this.open.get(producer) ?? []), ...records]);
       return builder.build(checksum);
@@ -143,7 +154,7 @@ export class ScrubbedCluster {
   async consume(id: number): Promise<Map<number, string>> {
     const { log } = await this.replica(id);
     const seen = new Map<number, string>();
-    for (let offset = 0; offset < log.logEndOffset; ) {
+    for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
       const read = await this.cluster.finish(readFrom(log, offset, 300));
       assert.ok(read !== 'out-of-range' && read.nextOffset > offset, `node ${id} has nothing at ${offset}`);
       const aborted = await this.cluster.finish(

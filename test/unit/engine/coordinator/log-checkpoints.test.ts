@@ -78,6 +78,26 @@ test('a checkpoint file without a byte, as Apache Kafka leaves the one of its cl
   assert.equal(await find('0'), 1);
 });
 
+test('no flipped bit in a checkpoint file changes an offset or moves it to another partition', async () => {
+  const { disk } = holdingDisk([], {});
+  const { checkpoints, metadata } = openCheckpoints(disk, 't');
+  const offsets = { logStartOffset: 120, logEndOffset: 900, highWatermark: 900, recoveryPoint: 800 };
+  metadata.runtime.open(0, { ...offsets, logDirectory: 0, sizeBytes: 1 });
+  await checkpoints.write();
+  const file = checkpointFileNames.logStartOffset;
+  const intact = disk.contents()[file]!;
+  for (let bit = 0; bit < 8 * intact.length; bit++) {
+    const files = { [file]: intact.with(bit >> 3, intact[bit >> 3]! ^ (1 << (bit & 7))) };
+    const next = openCheckpoints(holdingDisk([], { directories: ['t-0', 't-1'], files }).disk, 't');
+    await next.finder.find();
+    const isReported = next.logger.lines.some(({ message }) => message.includes('checkpoint file is not readable'));
+    assert.deepEqual(
+      [0, 1].map((row) => next.metadata.runtime.logStartOffset(row)),
+      [isReported ? 0 : 120, 0],
+    );
+  }
+});
+
 test('a file of very many lines leaves the thread to others in between', async () => {
   const { disk } = holdingDisk([], {});
   const writer = new SharedMetadataWriter();

@@ -33,6 +33,8 @@ const codecOf: Readonly<Record<TopicConfig['compressionType'], number | null>> =
  */
 export class ShardConfig {
   readonly fixed: BrokerConfig;
+  /** Only a budget that the operator has set may refuse producers. */
+  readonly isProducerBudgetSet: boolean;
   effective: EffectiveBrokerConfig;
   readonly listeners = new ListenerSettingsCache(() => this.effective);
   /** `max.connections.per.ip.overrides` by address; for hosts also by name. */
@@ -53,6 +55,7 @@ export class ShardConfig {
     schemaIds?: SharedArrayBuffer,
   ) {
     this.fixed = parseBrokerConfig(properties);
+    this.isProducerBudgetSet = properties.has('millrace.producer.state.bytes');
     this.effective = resolveBroker(this.fixed, noDynamicConfigs);
     this.topics = topics;
     this.decode = decode;

@@ -90,7 +90,7 @@ export class LogMemory {
   private isOverBudget(): boolean {
     const nodeBytes = 1024 * this.producerKib.publish(Math.ceil(this.gauges.producerBytes / 1024));
     const maxBytes = this.config.number('millrace.producer.state.bytes');
-    this.producers.isExhausted = nodeBytes > 2 * maxBytes;
+    this.producers.isExhausted = this.config.isProducerBudgetSet && nodeBytes > 2 * maxBytes;
     return nodeBytes > maxBytes;
   }
 

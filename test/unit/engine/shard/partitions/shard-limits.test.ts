@@ -6,6 +6,7 @@ import { handoffLimits } from '#engine/base/shard-limits.ts';
 import { Handoffs } from '#engine/coordinator/handoff.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { Append } from '#engine/replica/append.ts';
+import { NodeTotal } from '#engine/threads/node-total.ts';
 import { appendSink } from '../../../../support/worlds/append-sink.ts';
 import { type TestBatch, testBatch, testTopicId } from '../../../../support/worlds/log-fixture.ts';
 import { ShardGroup } from '../../../../support/worlds/shard-group.ts';
@@ -88,6 +89,17 @@ test('far above the budget, a crowded partition refuses new producers until othe
   assert.equal(await codeFor(0, from(count, 1)), errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
   assert.equal(await codeFor(0, from(count)), 0);
   assert.ok(group.logger.lines.some(({ message }) => message.startsWith('new producers are refused')));
+});
+
+test('the default budget refuses no producer, however far the node exceeds it', async (t) => {
+  t.mock.method(NodeTotal.prototype, 'publish', () => 2 ** 21);
+  const { append, pass, codes } = nodeWith(1, 1);
+  const count = producerLimits.alwaysAdmitted;
+  for (let id = 0; id <= count; id++) {
+    append(0, from(id));
+    await pass(id === count - 1 ? 3 : 0, 1000);
+  }
+  assert.deepEqual(codes, new Array(count + 1).fill(0));
 });
 
 test('one check closes all idle logs', async () => {

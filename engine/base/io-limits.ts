@@ -77,8 +77,7 @@ export const handshakeLimits = {
   /** A client has this long for its first bytes, and as long again once its handshake has begun. */
   ms: 10_000,
   /**
-   * How many connections may be in a handshake. Beyond that the oldest is closed: a good client is done in a few
-   * milliseconds, so only those that never finish grow old.
+   * How many connections may be in a handshake. Beyond that, the oldest whose handshake has not begun is closed.
    */
   atOnce: 4096,
   /** How many handshakes may have begun, each of which takes some 50 KB. Newcomers wait beyond that. */

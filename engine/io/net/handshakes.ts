@@ -39,7 +39,8 @@ export class Handshakes {
   }
 
   add(handshake: Handshake): void {
-    if (this.#open.size >= limits.atOnce) this.#giveUpOldest(this.#open.keys());
+    if (this.#open.size >= limits.atOnce)
+      this.#giveUpOldest(this.#open.keys().filter((each) => !this.#begun.has(each)));
     this.#startTimer(handshake);
   }
 

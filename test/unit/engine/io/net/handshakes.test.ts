@@ -72,3 +72,12 @@ test('only a few steps run at a time, and handshakes that have begun go before n
   while (handshakes.size > 0) clock.advance(1);
   assert.equal(served, 2000);
 });
+
+test('a flood of silent connections closes no handshake that has begun', () => {
+  const handshakes = new Handshakes(new SteppedClock(), (run) => run());
+  const begun: Handshake = { begin() {}, giveUp: assert.fail };
+  handshakes.add(begun);
+  handshakes.ready(begun);
+  for (let count = 0; count < 2 * handshakeLimits.atOnce; count++) handshakes.add({ begin: assert.fail, giveUp() {} });
+  assert.equal(handshakes.size, handshakeLimits.atOnce);
+});

@@ -41,13 +41,11 @@ export const producerLimits = {
   alwaysKept: 100,
   /** A partition with fewer admits new producers even if the node's budget is exhausted. */
   alwaysAdmitted: 1000,
-  /** A leader admits no more, whatever the budget. */
-  admitted: 500_000,
   /**
-   * Recovery and catching up see hours of producers at once. Beyond this number the oldest are evicted anyway, because
-   * the leader must have done so to admit the others. A snapshot of that many fits `logLimits.snapshotFileBytes`.
+   * Beyond this number the oldest are evicted even if they may still retry, as when recovery sees hours of producers at
+   * once. A snapshot of that many fits `logLimits.snapshotFileBytes`.
    */
-  replayed: 1_000_000,
+  max: 1_000_000,
 } as const;
 
 /** New producers whose first batch was refused (engine/replica/refused-producers). */

@@ -246,7 +246,7 @@ export class ProducerState {
   }
 
   #admit(): ProducerVerdict {
-    if (this.size < (this.#budget.isExhausted ? producerLimits.alwaysAdmitted : producerLimits.admitted)) return 'ok';
+    if (!this.#budget.isExhausted || this.size < producerLimits.alwaysAdmitted) return 'ok';
     this.#budget.refusedCount++;
     return 'too-many-producers';
   }
@@ -305,7 +305,7 @@ export class ProducerState {
   /** At the partition's limit, evicts about the oldest sixteenth of the producers, as if they had expired. */
   #evictSurplus(): void {
     const { nowSeconds, idleSeconds } = this.#budget;
-    const isOverfull = this.size >= producerLimits.replayed;
+    const isOverfull = this.size >= producerLimits.max;
     this.#evict(isOverfull ? nowSeconds : idleSeconds, oldestSixteenthOf(this.#table));
   }
 

@@ -1,3 +1,4 @@
+import { logLimits } from '../../base/limits.ts';
 import { producerLimits } from '../../base/partition-limits.ts';
 import type { Slices } from '../../base/slices.ts';
 import { LoadedIndexes } from '../../log/loaded-indexes.ts';
@@ -106,7 +107,9 @@ export class LogMemory {
       if (producers.size >= producerLimits.alwaysKept) crowded.push(producers);
     }
     Object.assign(this.gauges, { producerEntries, producerBytes });
-    yield* this.evict(this.isOverBudget() ? crowded : crowded.filter(({ size }) => size >= producerLimits.admitted));
+    yield* this.evict(
+      this.isOverBudget() ? crowded : crowded.filter(({ size }) => size > logLimits.producersPerPartition),
+    );
   }
 
   /**

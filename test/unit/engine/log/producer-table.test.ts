@@ -87,3 +87,13 @@ test('the table agrees with a map through new epochs, evictions and handoffs', (
   }
   assert.ok(budget.evictedCount > 1000);
 });
+
+test('only an exhausted budget refuses a new producer, however many the partition has', (t) => {
+  const budget = new ProducerBudget();
+  const state = new ProducerState(100_000, budget);
+  t.mock.getter(state, 'size', () => 999_999);
+  const batch = testBatch({ producerId: 1n, producerEpoch: 0, baseSequence: 0 });
+  assert.equal(state.check(batch, 0, 'client'), 'ok');
+  budget.isExhausted = true;
+  assert.equal(state.check(batch, 0, 'client'), 'too-many-producers');
+});

@@ -248,6 +248,7 @@ describe('failures', { skip: !isLinux }, () => {
     const calls = new DiskCalls(realDisk(root, { policy }));
     const file = calls.disk.file('full');
     await assert.rejects(calls.write(file, 0, new Uint8Array(10)), code('ENOSPC'));
+    assert.ok(policy.isDirect(performance.now()));
     await assert.rejects(calls.write(file, 0, new Uint8Array(10)), /ENOSPC.*no space left on device/);
     assert.ok(calls.disk.isOnline());
   });
@@ -266,7 +267,16 @@ describe('failures', { skip: !isLinux }, () => {
       const root = tempDirFor(t);
       const calls = new DiskCalls(realDisk(root, options));
       const file = calls.disk.file('large');
-      await calls.write(file, 0, Uint8Array.of(1, 2, 3));
+      // The first write opens the file.
+      await calls.write(file, 0, Uint8Array.of(1));
+      let isWritten = false;
+      const written = Promise.withResolvers();
+      calls.disk.write(file, 0, [Uint8Array.of(1, 2, 3)], (error) => {
+        isWritten = true;
+        written.resolve(error);
+      });
+      assert.equal(isWritten, 'policy' in options, 'only a direct write completes at once');
+      assert.equal(await written.promise, null);
       const sizes = [diskLimits.writeBytes + 5, 7, diskLimits.writeBytes - 7, 1, 300_000, 900_000, 0, 2];
       const pieces = sizes.map((size, index) => new Uint8Array(size).fill(index + 10));
       await calls.write(file, 3, ...pieces);

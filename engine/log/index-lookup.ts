@@ -74,7 +74,7 @@ export function readWholeIndex(state: LogState, segment: Segment, index: PagedIn
   whole.set(tail, whole.length - tail.length);
   if (pages === null) return done(null, whole);
   const path = pathOf(segment, index);
-  return state.disk.readFile(path, logLimits.indexFileBytes, (error, bytes) => {
+  return state.disk.readFile(path, Math.max(logLimits.indexFileBytes, whole.length), (error, bytes) => {
     if (error !== null && error.code !== 'ENOENT') return done(error, whole);
     for (let number = 0; number < pages.count; number++) {
       const at = number * pages.pageBytes;

@@ -1,4 +1,5 @@
 import { EntryTable } from './entry-table.ts';
+import { pageEntries } from './index-pages.ts';
 
 const entryBytes = 8;
 
@@ -36,6 +37,12 @@ export class OffsetIndex {
   positionFor(offset: number): number {
     const index = this.indexFor(offset);
     return index < 0 ? 0 : this.positionAt(index);
+  }
+
+  /** Like `positionFor`, but rounds up within an evicted page, so that a range that ends there does not seem empty. */
+  endPositionFor(offset: number): number {
+    const index = this.indexFor(offset);
+    return index < 0 ? 0 : this.positionAt(this.table.isEvicted(index) ? index + pageEntries : index);
   }
 
   /** Index of the last entry whose offset is at or before `offset`, or -1. */

@@ -83,7 +83,7 @@ export class LogReader {
     if (offset >= bound) return 0;
     const first = Math.max(0, segmentIndexFor(state.segments, offset));
     const last = Math.max(0, segmentIndexFor(state.segments, bound - 1));
-    let bytes = this.#positionEstimate(bound, last) - this.#positionEstimate(offset, first);
+    let bytes = this.#positionEstimate(bound, last, true) - this.#positionEstimate(offset, first);
     for (let i = first; i < last; i++) bytes += state.segments[i].sizeBytes;
     return Math.max(bytes, 1);
   }
@@ -272,12 +272,13 @@ export class LogReader {
     });
   }
 
-  #positionEstimate(offset: number, segmentAt: number): number {
+  #positionEstimate(offset: number, segmentAt: number, isEnd = false): number {
     const state = this.#state;
     const segment = state.segments[segmentAt];
     if (state.positions.find(offset) && state.positions.segment === segment) return state.positions.positionBytes;
     if (offset >= state.logEndOffset) return segment.sizeBytes;
-    return segment.indexes === null ? 0 : segment.indexes.offsets.positionFor(offset);
+    const offsets = segment.indexes?.offsets;
+    return (isEnd ? offsets?.endPositionFor(offset) : offsets?.positionFor(offset)) ?? 0;
   }
 }
 

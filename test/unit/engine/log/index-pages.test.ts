@@ -141,3 +141,12 @@ test('paged indexes stay exact through truncations, handoffs, restarts and power
     assert.deepEqual(fixture.logger.lines, []);
   }
 });
+
+test('evicted pages do not hide readable bytes from the limits of a fetch', async () => {
+  const log = await openTestLog(new SimulatedDisk(), fixtureWith(1), { config });
+  await append(log, 5000);
+  for (let from = 51; from < 4000; from += 500) {
+    const batches = log.bytesBetween(from, from + 900) / batchBytes;
+    assert.ok(batches >= 900 && batches <= 900 + 2 * pageEntries, `${batches} batches from ${from}`);
+  }
+});

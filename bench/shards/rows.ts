@@ -28,6 +28,7 @@ const partitions = 48;
 const pacedConnections = 4;
 const saturatingConnections = 32;
 const maxSaturatingBytes = 1e9;
+const inFlight = 5;
 const acks = -1;
 const fullBatch: BatchShape = { recordBytes: 1000, batchBytes: 16_384 };
 const batchesPerRequest = 16;
@@ -94,7 +95,7 @@ function produce(side: Side, shape: BatchShape, batches: number, rate: number, s
     const { allRequests } = await runClient(side, frames, {
       connections,
       threads: 1,
-      inFlight: 5,
+      inFlight,
       warmUpMs: 0,
       durationMs: seconds * 1000,
       maxBytes: rate === 0 ? maxSaturatingBytes : Number.MAX_SAFE_INTEGER,
@@ -103,7 +104,9 @@ function produce(side: Side, shape: BatchShape, batches: number, rate: number, s
       rate: rate / connections,
     });
     const [usage, wakeUps] = [used(), woken()];
-    await checkRecordCount(side.port, topic, (partitions + allRequests * batches) * batch.records);
+    // Without a rate, the client stops while requests are in flight.
+    const maxUnacknowledged = rate === 0 ? connections * inFlight * batches * batch.records : 0;
+    await checkRecordCount(side.port, topic, (partitions + allRequests * batches) * batch.records, maxUnacknowledged);
     return { usage, wakeUps, requests: allRequests };
   });
 }

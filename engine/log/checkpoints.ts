@@ -1,4 +1,5 @@
 import { joinedBytes } from '../base/joined-bytes.ts';
+import { textHash } from '../base/text-hash.ts';
 import { encodeText, parseInteger, splitAsciiLines } from './text-lines.ts';
 
 /** Names of the files that each log directory has for its partitions. */
@@ -23,14 +24,7 @@ export interface CheckpointedOffset {
  * and older releases ignore the line, and drop it when they rewrite the file.
  */
 const checksumTopic = '#checksum';
-const emptyChecksum = 0x811c9dc5;
-
-/** FNV-1a, which detects any change of one character. */
-function checksumWith(checksum: number, line: string): number {
-  let hash = checksum;
-  for (let at = 0; at < line.length; at++) hash = Math.imul(hash ^ line.charCodeAt(at), 0x01000193);
-  return hash >>> 0;
-}
+const emptyChecksum = textHash('');
 
 /** An offset checkpoint: version 0, the number of lines, then one line `topic partition offset` for each partition. */
 export class OffsetCheckpoint {
@@ -42,7 +36,7 @@ export class OffsetCheckpoint {
     const lines = entries.map(({ topic, partition, offset }) => `${topic} ${partition} ${offset}\n`);
     this.#parts.push(encodeText(lines.join('')));
     this.#count += lines.length;
-    for (const line of lines) this.#checksum = checksumWith(this.#checksum, line);
+    for (const line of lines) this.#checksum = textHash(line, this.#checksum);
   }
 
   addChecksum(): void {
@@ -83,7 +77,7 @@ export function* readOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): Ge
     if (partition === null || offset === null || ++count > expected) return false;
     if (parts[0] !== checksumTopic) visit(parts[0], partition, offset);
     else if (offset !== checksum) return false;
-    checksum = checksumWith(checksum, `${line}\n`);
+    checksum = textHash(`${line}\n`, checksum);
     yield;
   }
   return count === expected;

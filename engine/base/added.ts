@@ -1,14 +1,14 @@
 /** The shared empty list; nothing is ever pushed to it. */
 const none: never[] = [];
 
-/** An empty list for `added`, which costs nothing. */
+/** Returns an empty list for `added` without allocating. */
 export function nothingAdded<T>(): T[] {
   return none;
 }
 
 /**
- * Returns `list` with one more member. Most lists of a request have one member, and `push` would allocate room for
- * sixteen others.
+ * Appends `member` to `list`. Most lists in a request have one element, and `push` would allocate room for sixteen
+ * more.
  */
 export function added<T>(list: T[], member: T): T[] {
   if (list.length === 0) return [member];

@@ -1,5 +1,5 @@
 /**
- * A broken invariant: a bug of Millrace. It ends the part of the program in which it happened, and is never sent to a
+ * A violated invariant, which is a bug in Millrace. It terminates the component that threw it, and is never sent to a
  * client.
  */
 export class InvariantError extends Error {

@@ -1,7 +1,6 @@
 /**
- * Numbers and strings whose type tells what they mean. Offsets and timestamps are numbers inside the engine (exact up
- * to 2^53). On the wire they are int64: the generic codecs decode them as bigint, the fast views as numbers with a
- * range check.
+ * Branded number and string types. Offsets and timestamps are numbers inside the engine (exact up to 2^53). On the wire
+ * they are int64: the generic codecs decode them as bigint, and the fast views as range-checked numbers.
  */
 declare const kind: unique symbol;
 type Brand<T, K extends string> = T & { readonly [kind]?: K };

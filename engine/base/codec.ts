@@ -24,11 +24,11 @@ export interface Compression {
   /** Inflates to at most `maxBytes`, checked before and while inflating. Throws CompressionError. */
   decompress(codec: CompressionCodec, bytes: Uint8Array, maxBytes: number): Uint8Array;
   /**
-   * The same for LZ4 in batches of magic 0, where Kafka's clients computed the checksum of the frame's header wrongly.
+   * Like `decompress`, for LZ4 batches with magic 0, for which Kafka's clients computed a wrong frame header checksum.
    */
   decompressOldLz4(bytes: Uint8Array, maxBytes: number): Uint8Array;
   /**
-   * The same for a thread that must not be held up: a batch larger than `batchLimits` allows is `too-large`. The result
+   * Like `decompress`, for a thread that must not block: a batch that exceeds `batchLimits` is `too-large`. The result
    * is valid until the next call.
    */
   decompressBriefly(codec: CompressionCodec, bytes: Uint8Array): Uint8Array;

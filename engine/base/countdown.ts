@@ -1,7 +1,7 @@
 export interface Countdown {
   /** Reports that one of the awaited operations is done. */
   (): void;
-  /** Awaits more operations. The countdown must not have completed, so start it with one for the code that adds. */
+  /** Adds operations to wait for. The countdown must still be running, so reserve one count for the calling code. */
   add(count?: number): void;
 }
 

@@ -1,8 +1,8 @@
-/** Something that happens at a set time, unless it is postponed or cancelled before. */
+/** An action that fires at a set time unless it is postponed or cancelled. */
 export class Deadline {
   /** Monotonic; Infinity if it is not set. */
   atMs = Number.POSITIVE_INFINITY;
-  /** Position in the heap of `Deadlines`, -1 outside. */
+  /** The index in the `Deadlines` heap, or -1 if not scheduled. */
   index = -1;
   readonly fire: () => void;
 
@@ -11,11 +11,11 @@ export class Deadline {
   }
 }
 
-/** The deadlines of a machine: a heap with the earliest on top, in which every deadline knows its position. */
+/** A state machine's deadlines, in an indexed min-heap. */
 export class Deadlines {
   readonly #heap: Deadline[] = [];
 
-  /** When the next one is due; Infinity for never. */
+  /** The earliest deadline, or Infinity if there is none. */
   get nextMs(): number {
     return this.#heap[0]?.atMs ?? Number.POSITIVE_INFINITY;
   }
@@ -57,7 +57,7 @@ export class Deadlines {
     return first;
   }
 
-  /** Fires all that are due, the earliest first; also those that become due by that. */
+  /** Fires all expired deadlines in order, including any that become due as a result. */
   fireDue(nowMs: number): void {
     for (let due = this.takeDue(nowMs); due !== undefined; due = this.takeDue(nowMs)) due.fire();
   }

@@ -1,4 +1,4 @@
-/** What a topic with delayed records requires of them. Plain data, for background threads too. */
+/** A topic's rules for delayed records. This is plain data, so it can be sent to background threads. */
 export interface DelayRules {
   /** millrace.delayed.max.ms */
   readonly maxDelayMs: number;

@@ -5,7 +5,7 @@
  */
 export const directoryCondition = { healthy: 0, recovering: 1, slow: 2, full: 3, hung: 4 } as const;
 
-/** Whether other replicas should take over from those in such a directory. */
+/** Whether replicas in a directory with this condition should yield to other replicas. */
 export function isUnwritable(condition: number): boolean {
   return condition === directoryCondition.full || condition === directoryCondition.hung;
 }
@@ -64,7 +64,7 @@ export class DirectoryHealth {
     return this.words[word.reservePages] * pageBytes;
   }
 
-  /** Whether these bytes fit if they may use that share of the reserve. The rest is for the broker's own records. */
+  /** Whether `bytes` fit when they may use `reserveShare` of the reserve. The rest is for the broker's own records. */
   fits(bytes: number, reserveShare = 1 / 2): boolean {
     const { reserveBytes } = this;
     return reserveBytes === 0 || bytes <= this.roomPages * pageBytes + reserveBytes * reserveShare;
@@ -86,7 +86,7 @@ export class DirectoryHealth {
     return true;
   }
 
-  /** Only the monitor calls this. It returns the function that takes the result, and that deducts later appends. */
+  /** Only the monitor calls this. The returned function stores the measurement, less any appends since it began. */
   beginMeasurement(): (usableBytes: number, reserveBytes: number, isFull: boolean) => void {
     const takenPages = Atomics.load(this.words, word.takenPages);
     return (usableBytes, reserveBytes, isFull) => {

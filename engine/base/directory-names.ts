@@ -1,4 +1,4 @@
-/** File systems allow no longer name. Kafka shortens the topic in the names of deleted and stray directories to fit. */
+/** The file system limit. Kafka truncates the topic name in deleted and stray directories to fit. */
 export const maxDirectoryNameLength = 255;
 
 /**

@@ -2,34 +2,32 @@ import type { DirectoryHealth } from './directory-health.ts';
 import type { FileRange } from './transport.ts';
 
 /**
- * One log directory as the engine uses it. Paths are relative to the directory's root.
+ * The engine's interface to one log directory. Paths are relative to the directory's root.
  *
- * Every operation ends in exactly one call of `done`, on this thread: before the call returns if the directory responds
- * at memory speed, otherwise from a later event. Callers must handle both. Nothing is retried. For a failure of the
- * disk nothing is thrown: `done` gets a DiskError.
+ * Every operation calls `done` exactly once, on this thread: synchronously if the directory responds at memory speed,
+ * otherwise asynchronously. Callers must handle both. Nothing is retried. Disk failures are passed to `done` as a
+ * DiskError and never thrown.
  */
 export interface Disk {
-  /** Names the directory in messages: its absolute path. */
+  /** The absolute path, which identifies the directory in messages. */
   readonly root: string;
   /** Absent if the directory is not monitored. */
   readonly health?: DirectoryHealth | undefined;
-  /**
-   * False after an operation failed in a way that makes the directory's content doubtful. It never becomes true again.
-   */
+  /** Becomes permanently false after a failure that leaves the directory's contents in doubt. */
   isOnline(): boolean;
   /** Takes the directory offline: every later operation fails with EOFFLINE. */
   fail(reason: string): void;
 
-  /** Names a file. No descriptor is opened before the first use, and the first write creates a missing file. */
+  /** Returns a file handle. The descriptor is opened on first use, and the first write creates a missing file. */
   file(path: string): DiskFile;
   /**
-   * One gathered write; each file has at most one in flight. A short write is a failure (ESHORT), and the contents
-   * written by it are undefined.
+   * A vectored write, of which each file has at most one in flight. A short write fails with ESHORT and leaves the
+   * range's contents undefined.
    */
   write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void;
   /**
-   * Reads into `into` and passes on the number of bytes, fewer only at the end of the file. `recent`: they are near the
-   * end of a log that this process writes, so they are probably in memory.
+   * Reads into `into` and reports the byte count, which is short only at the end of the file. `recent` means that the
+   * range is near the end of a log that this process writes, and so probably cached.
    */
   read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void;
   /**
@@ -46,13 +44,13 @@ export interface Disk {
 
   /** Size in bytes, or -1 if there is no such file. */
   size(path: string, done: Done<number>): void;
-  /** Wall clock of the last change to a file's content, or -1 if there is no such file. */
+  /** The file's modification time, or -1 if it does not exist. */
   modifiedMs(path: string, done: Done<number>): void;
   /** Entries of a directory, sorted by name; a missing directory is ENOENT. */
   list(path: string, done: Done<readonly DirectoryEntry[]>): void;
   /**
-   * Entries of a directory in no order, with the contents of its small files, at the price of one operation. A missing
-   * directory is ENOENT. Absent if there is no such operation.
+   * Lists a directory, unordered, and reads its small files in a single operation. A missing directory is ENOENT.
+   * Absent if unsupported.
    */
   readonly readDirectory?: ((path: string, done: Done<readonly ReadEntry[]>) => void) | undefined;
   /** Reads a whole small file; EFBIG if it is larger than `maxBytes`. */
@@ -63,20 +61,17 @@ export interface Disk {
    * crash may leave the old file.
    */
   replaceFile(path: string, bytes: Uint8Array, done: Done<void>, syncsDirectory?: boolean): void;
-  /**
-   * Writes small files of a directory and makes its names durable, at the price of one operation. Absent if there is no
-   * such operation.
-   */
+  /** Writes several small files and syncs their directory in a single operation. Absent if unsupported. */
   readonly writeFiles?: ((path: string, writes: readonly SmallWrite[], done: Done<void>) => void) | undefined;
   /** Renames a file or directory, and makes the new name durable. DiskFiles follow the rename. */
   rename(from: string, to: string, done: Done<void>): void;
-  /** Removes a file; a missing one is no error. */
+  /** Removes a file if it exists. */
   remove(path: string, done: Done<void>): void;
-  /** Creates a directory (and its parents) and makes its name durable; an existing one is no error. */
+  /** Durably creates a directory and its parents, unless they exist. */
   makeDirectory(path: string, done: Done<void>): void;
-  /** Removes a directory and its contents; a missing one is no error. */
+  /** Removes a directory recursively if it exists. */
   removeDirectory(path: string, done: Done<void>): void;
-  /** Makes the names in a directory durable. */
+  /** Makes a directory's entries durable. */
   syncDirectory(path: string, done: Done<void>): void;
 }
 
@@ -100,7 +95,10 @@ export interface FileRegion extends FileRange {
    * written there later, and must not be sent.
    */
   whenTruncated(run: () => void): void;
-  /** Makes `fd` a descriptor that stays open if this thread dies, so that other threads may use it. False: there is none. */
+  /**
+   * Replaces `fd` with a descriptor that outlives this thread, for use by other threads. Returns false if none is
+   * available.
+   */
   share?(): boolean;
   /** To be called once. */
   release(): void;
@@ -108,7 +106,7 @@ export interface FileRegion extends FileRange {
 
 export interface VolumeSpace {
   readonly totalBytes: number;
-  /** What unprivileged processes may still write. */
+  /** The space available to unprivileged processes. */
   readonly usableBytes: number;
 }
 
@@ -119,7 +117,7 @@ export interface DirectoryEntry {
 
 export interface ReadEntry extends DirectoryEntry {
   readonly sizeBytes: number;
-  /** Null: the file was not read, because it is long or because the files before it were enough. */
+  /** Null if the file was not read, because it is too large or earlier files used up the budget. */
   readonly bytes: Uint8Array | null;
 }
 

@@ -1,28 +1,28 @@
 /**
- * One partition of a Fetch, in Int32 words: in a list chunk between threads, or in the memory of the thread that asks.
- * Offsets take two words. The owner of the partition writes its result into the same entry.
+ * The layout of one Fetch partition in Int32 words, either in a list chunk sent between threads or in the requesting
+ * thread's memory. Offsets take two words. The partition's owner writes its result into the same entry.
  */
 export const fetchEntry = {
   row: 0,
   topicGeneration: 1,
-  /** -1 if the client does not give it. */
+  /** -1 if the client omits it. */
   currentLeaderEpoch: 2,
   lastFetchedEpoch: 3,
   fetchOffset: 4,
   /** The client's limit for this partition. */
   maxBytes: 6,
   /**
-   * The part of the response for this partition. With the bit `atLeastOneBatch` its first batch is read however large
-   * it is.
+   * This partition's share of the response. With the `atLeastOneBatch` bit, the first batch is read regardless of its
+   * size.
    */
   budget: 7,
   errorCode: 8,
   highWatermark: 9,
   lastStableOffset: 11,
   logStartOffset: 13,
-  /** How many bytes there are to read, as an estimate, up to `maxBytes`. */
+  /** An estimate of the available bytes, capped at `maxBytes`. */
   readable: 15,
-  /** Chunk of the owner's arena with the records, with one count held for the thread that asks; -1 if there is none. */
+  /** The chunk in the owner's arena that holds the records, retained once for the requesting thread; -1 if none. */
   chunk: 16,
   length: 17,
   /** Where the logs of client and leader diverge (KIP-320, KIP-595); -1 if they do not. */
@@ -30,7 +30,7 @@ export const fetchEntry = {
   divergingEndOffset: 19,
   /** 1 if the result holds until the partition's watch fires. */
   isIdle: 21,
-  /** For a follower: where its log begins. */
+  /** The follower's log start offset. */
   followerLogStartOffset: 22,
   /** Result: the node from which a consumer should read (KIP-392), -1 for this one. */
   preferredReplica: 24,
@@ -43,7 +43,7 @@ export const fetchEntry = {
   regionId: 28,
   regionDescriptor: 29,
   regionPosition: 30,
-  /** Names the partition within its fetch session. */
+  /** Identifies the partition within its fetch session. */
   watchId: 32,
 } as const;
 

@@ -3,9 +3,9 @@ export interface FetchReader {
   readonly readCommitted: boolean;
   /** A follower's node id, or one of `readerId`. A tool that compares replicas may read any of them. */
   readonly replicaId: number;
-  /** For a follower: the epoch of its registration; -1 if it does not tell. */
+  /** The follower's broker epoch, or -1 if it sends none. */
   readonly brokerEpoch: number;
-  /** A client that does not know about reading from followers reads only from leaders (KIP-392). */
+  /** Set for clients that do not support fetching from followers (KIP-392). */
   readonly onlyOfLeaders: boolean;
   /** The client hands control records to its application, as kafka-go and kafka-python before 2.1 do. */
   readonly exposesControlRecords: boolean;
@@ -15,10 +15,10 @@ export interface FetchReader {
   readonly rack: number;
 }
 
-/** Used in place of a node's id. Apache Kafka takes a `mirror` for a consumer, and release 0.4.0 for a `comparer`. */
+/** Special replica IDs. Apache Kafka treats `mirror` as a consumer, and release 0.4.0 treats it as `comparer`. */
 export const readerId = { consumer: -1, comparer: -2, mirror: -4 } as const;
 
-/** Consumers read only what is committed, all others up to the log's end. */
+/** Consumers read only committed records. All other readers may read up to the log end offset. */
 export function readsToLogEnd({ replicaId }: FetchReader): boolean {
   return replicaId !== readerId.consumer;
 }

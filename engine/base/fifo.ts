@@ -33,7 +33,7 @@ export class Fifo<T> {
     const item = this.#items[this.#head];
     this.#items[this.#head++] = undefined;
     if (this.#head === this.#end) {
-      // Small arrays are reused: a new one each time would cost much, because everything passes through here.
+      // Small arrays are reused to avoid allocation on this hot path.
       if (this.#end > maxKept) this.#items = [];
       this.#head = 0;
       this.#end = 0;

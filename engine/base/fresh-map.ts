@@ -2,8 +2,8 @@
 const minGone = 64;
 
 /**
- * A map for entries that come and go with requests. A Map keeps memory of deleted entries alive, as `Roster` explains,
- * so this one is rebuilt whenever as many entries were deleted as it has.
+ * A map for short-lived, per-request entries. A Map retains the memory of deleted entries (see `Roster`), so it is
+ * rebuilt whenever the number of deletions reaches its size.
  */
 export class FreshMap<K, V> {
   #map = new Map<K, V>();
@@ -30,7 +30,7 @@ export class FreshMap<K, V> {
     return true;
   }
 
-  /** A copy of the current entries, so that the caller may delete any while it goes through them. */
+  /** Returns a copy, so that the caller may delete entries while iterating. */
   entries(): readonly (readonly [K, V])[] {
     return [...this.#map];
   }

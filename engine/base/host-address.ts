@@ -1,14 +1,14 @@
-/** Calls back later with a host's address; never if the host is unknown. */
+/** Resolves a host name asynchronously. `found` is never called for an unknown host. */
 export type HostLookup = (host: string, found: (address: string) => void) => void;
 
 /** The bytes of an IP address, four or sixteen, as in an Envelope; null if the text is not an address. */
 export function addressBytes(host: string): Uint8Array | null {
-  // A zone names an interface of this machine, which means nothing to others.
+  // Drop the zone ID, which is meaningful only on this machine.
   const [address] = withoutBrackets(host).split('%');
   return address!.includes(':') ? ipv6Bytes(address!) : ipv4Bytes(host);
 }
 
-/** The text of an address of four or sixteen bytes; null for any other length. */
+/** Formats an address of 4 or 16 bytes. Returns null for any other length. */
 export function addressText(bytes: Uint8Array): string | null {
   if (bytes.length === 4) return bytes.join('.');
   if (bytes.length !== 16) return null;
@@ -18,8 +18,8 @@ export function addressText(bytes: Uint8Array): string | null {
 }
 
 /**
- * An IP address as Apache Kafka writes it: IPv6 in full. IPv4 is written as such, even if a listener for both families
- * names it `::ffff:10.0.0.1`. Other text stays as it is.
+ * Formats an IP address like Apache Kafka: IPv6 is expanded, and an IPv4-mapped address from a dual-stack listener
+ * (`::ffff:10.0.0.1`) becomes IPv4. Other text is returned unchanged.
  */
 export function plainAddress(address: string): string {
   const bytes = address.includes(':') ? addressBytes(address) : null;

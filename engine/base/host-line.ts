@@ -1,23 +1,23 @@
-/** The kernel probes a line after this time without an acknowledgement. Linux allows no shorter time. */
+/** The kernel sends a keep-alive probe after this long without an acknowledgement. This is the minimum on Linux. */
 export const probeIntervalMs = 1000;
 
 /**
- * A TCP connection that carries no bytes, only keep-alive probes. The kernel of the other host acknowledges them,
- * whatever its process does and however full its accept queue is. So only a host or a network that is gone is silent.
+ * A TCP connection that carries only keep-alive probes. The peer's kernel acknowledges them regardless of the state of
+ * its process or accept queue, so silence means that the host or the network has failed.
  */
 export interface HostLine {
   /** How long ago the host last acknowledged something, in whole milliseconds. */
   quietMs(): number;
   /** Sends one more probe now, if the line has been quiet for `probeIntervalMs`. */
   probe(): void;
-  /** No event follows. */
+  /** No events are emitted after this call. */
   close(): void;
 }
 
 /** Never called from within `OpenLine`. */
 export interface HostLineEvents {
   opened(): void;
-  /** The line was closed, refused or given up. */
+  /** The connection was closed, was refused or timed out. */
   closed(): void;
 }
 

@@ -1,14 +1,14 @@
-/** Limits of the use of files and connections. The others are in limits.ts. */
+/** Limits for files and connections. The others are in limits.ts. */
 
 const mib = 1 << 20;
 
 /** Limits of a log directory (engine/io/disk). */
 export const diskLimits = {
   /**
-   * How many operations one Disk may have in libuv's pool. The whole process shares the pool: UV_THREADPOOL_SIZE counts
-   * this many for each directory of each thread, so that a stalled directory leaves the others their threads. Syncs and
-   * removals leave one slot free. A slot is free again only in the thread's next turn, which is milliseconds away under
-   * full load: with fewer slots, producers fill segments faster than these are flushed and deleted.
+   * How many operations one Disk may have in libuv's process-wide pool. UV_THREADPOOL_SIZE provides this many per
+   * directory and thread, so that a stalled directory cannot starve the others. Syncs and removals leave one slot free.
+   * A slot is released only in the thread's next turn, which is milliseconds away under full load, so with fewer slots,
+   * producers would fill segments faster than they can be flushed and deleted.
    */
   operationsInFlight: 10,
   /** This fraction of the slots is only for writes, so that appends never queue behind cold reads or syncs. */
@@ -22,8 +22,8 @@ export const diskLimits = {
   preloadedFileBytes: 32 * 1024,
   preloadedBytes: 128 * 1024,
   /**
-   * How much of a gathered write goes to the kernel at a time. File systems use pages as large as the write, and pages
-   * of 2 MB are the most expensive: they are rarely free, and virtual machines give them back to their hosts.
+   * The maximum size of one vectored write. File systems allocate pages as large as the write, and 2 MB pages are the
+   * most expensive: they are rarely free, and virtual machines return them to their hosts.
    */
   writeBytes: mib,
   /**
@@ -31,7 +31,7 @@ export const diskLimits = {
    * sendfile.
    */
   pinnedDescriptors: 1 / 4,
-  /** How many old bytes that are still in memory a thread reads without a pause: some milliseconds. */
+  /** How much old but cached data a thread reads before it yields. This takes a few milliseconds. */
   readInOneGoBytes: 8 * mib,
   /** When reads ask the kernel whether their bytes are cached: see RealFile. */
   cache: { freshMs: 1000, coldMs: 30_000, readAheadBytes: 32 * mib },
@@ -60,15 +60,15 @@ export const transportLimits = {
   gatherBytes: 4096,
   /** The size of that buffer, which is written to the kernel at once. */
   gatherBufferBytes: 64 * 1024,
-  /** What each waiting piece takes besides its bytes, which are elsewhere: a view and its places in the queue. */
+  /** The overhead of each queued buffer: a view and its queue slots. */
   queuedPieceBytes: 128,
-  /** How often one connection is read before the others have their turn. */
+  /** Reads from one connection before yielding to the others. */
   readsAtOnce: 16,
-  /** The same in bytes. They are written to the log while they are still in the CPU cache. */
+  /** Bytes from one connection before yielding, so that they are appended while still in the CPU cache. */
   readBytesAtOnce: mib,
-  /** How many connections the kernel may keep before they are accepted. */
+  /** The length of the kernel's accept queue. */
   backlog: 1024,
-  /** The time between two tries to listen again after a pause. */
+  /** The retry interval for listening again after a pause. */
   listenRetryMs: 250,
 } as const;
 
@@ -80,9 +80,9 @@ export const handshakeLimits = {
    * How many connections may be in a handshake. Beyond that, the oldest whose handshake has not begun is closed.
    */
   atOnce: 4096,
-  /** How many handshakes may have begun, each of which takes some 50 KB. Newcomers wait beyond that. */
+  /** How many handshakes may be in progress, at about 50 KB each. Further connections wait. */
   begunAtOnce: 1024,
-  /** After this time, a handshake gives way to a newcomer. That limits the wait behind clients that never finish. */
+  /** After this time, a handshake may be evicted for a new connection. That bounds the wait behind stalled clients. */
   staleMs: 2000,
   /**
    * How many steps of handshakes run in libuv's pool at a time, or, with Node's streams, begin in one turn. Each takes
@@ -93,6 +93,6 @@ export const handshakeLimits = {
 
 /** Logs of JSON lines (engine/io/json-log.ts). */
 export const jsonLogLimits = {
-  /** Bytes that may wait for the disk; further lines are left out. */
+  /** Bytes that may be queued for the disk. Further lines are dropped. */
   backlogBytes: 8 * mib,
 } as const;

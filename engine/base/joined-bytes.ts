@@ -1,4 +1,4 @@
-/** Copies the parts, one after the other, into one array. */
+/** Concatenates the parts into a new array. */
 export function joinedBytes(parts: readonly Uint8Array[]): Uint8Array {
   const joined = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;

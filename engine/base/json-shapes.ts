@@ -1,6 +1,6 @@
-/** Checks of parsed JSON against a type. Fields that a shape does not name are dropped. */
+/** Validates parsed JSON against a type. Fields that a shape does not declare are dropped. */
 
-/** The value at `path` is not what the format allows. */
+/** The value at `path` does not match the format. */
 export class ShapeError extends Error {
   override readonly name = 'ShapeError';
   path = '';
@@ -71,7 +71,7 @@ export function fields<T>(shapes: { readonly [Key in keyof T]-?: Shape<T[Key]> }
   };
 }
 
-/** Adds a rule between fields. `faultIn` returns what is wrong, or null. */
+/** Adds a cross-field constraint. `faultIn` returns an error message, or null. */
 export function ruled<T>(shape: Shape<T>, faultIn: (value: T) => string | null): Shape<T> {
   return (value) => {
     const checked = shape(value);

@@ -14,16 +14,16 @@ export interface RingLimits {
   readonly slots: number;
   /** How many requests may be outstanding at one peer. */
   readonly credits: number;
-  /** Descriptors of control and chunk returns that may lie in a ring at once. */
+  /** Slots reserved for control and chunk-return descriptors. */
   readonly controlSlots: number;
-  /** How many descriptors a consumer may have read without giving their slots back. */
+  /** How many descriptors a consumer may read before it releases their slots. */
   readonly unreleasedSlots: number;
 }
 
 /**
  * A ring holds at most our requests (credits), the completions of the peer's requests (its credits), control
- * descriptors, and those that were read but not given back. With room for all of them, a completion or control message
- * never finds the ring full, so two threads cannot wait for each other.
+ * descriptors, and descriptors that were read but not released. With room for all of them, a completion or control
+ * message never finds the ring full, so two threads cannot deadlock.
  */
 export function assertRingLimits(ring: RingLimits): void {
   assert(ring.slots > 0 && (ring.slots & (ring.slots - 1)) === 0, 'limits: ring slots must be a power of two');
@@ -34,7 +34,10 @@ export function assertRingLimits(ring: RingLimits): void {
   );
 }
 
-/** Rings for `shards` shards and the coordinator. Their number grows with the square, so their size shrinks. */
+/**
+ * The ring limits for `shards` shards and the coordinator. The ring count grows quadratically, so the rings get
+ * smaller.
+ */
 export function ringLimitsFor(shards: number): RingLimits {
   const slots = shards <= 4 ? 4096 : shards <= 16 ? 1024 : 256;
   return { slots, credits: slots / 4, controlSlots: slots / 4, unreleasedSlots: slots / 8 };
@@ -54,9 +57,9 @@ export interface ArenaLimits {
 const arenaSizes = {
   smallestBytes: kib,
   largestBytes: 4 * mib,
-  /** For a shard, if there is enough memory. */
+  /** The size of a shard's arena if there is enough memory. */
   maxBytes: 256 * mib,
-  /** The part of the machine's memory that all shards' arenas take together. */
+  /** The fraction of the machine's memory for all shards' arenas combined. */
   memoryFraction: 1 / 8,
   /** A shard's arena is never smaller: with fewer slabs the reserves would leave nothing to share. */
   fewestSlabs: 8,
@@ -95,31 +98,31 @@ export function assertArenaLimits(arena: ArenaLimits): void {
   assert(arena.slabs * ratio <= arenaSizes.maxSmallestChunks, 'limits: arena larger than a chunk ref can name');
 }
 
-/** Decisions of the authorizer that a thread keeps until the ACLs change. */
+/** Limits of each thread's authorization cache, which is cleared when ACLs change. */
 export const accessLimits = {
-  /** Users at an address that share their decisions. */
+  /** Cached combinations of principal and address. */
   clients: 10_000,
   decisions: 200_000,
-  /** Decisions about longer names are not kept, because names of groups and transactional ids may have 32 kB. */
+  /** Decisions for longer names are not cached, because group IDs and transactional IDs can be 32 kB long. */
   nameLength: 249,
 } as const;
 
-/** Quotas of clients. */
+/** Client quotas. */
 export const quotaLimits = {
-  /** Groups of clients whose use is counted separately at a time. Further groups share cells with others. */
+  /** How many quota entities are tracked separately. Further entities share cells. */
   cells: 16_384,
-  /** How many cells are searched for the cell of a group of clients. */
+  /** How many cells are probed to find an entity's cell. */
   placesOfCell: 16,
-  /** Limits that a thread remembers for clients. Clients with longer names are looked up each time. */
+  /** The size of each thread's quota cache. Clients with longer names are looked up every time. */
   knownLimits: 10_000,
   knownNameLength: 500,
-  /** The longest time that a client is held back because its requests took long. */
+  /** The maximum throttle time for the request quota. */
   longestRequestWaitMs: 1000,
-  /** The longest wait that one request adds, in microseconds. */
+  /** The maximum throttle time that one request adds, in microseconds. */
   longestWaitUs: 3600 * 1e6,
 } as const;
 
-/** When a client counts as one that cannot reach the address that it is told (engine/broker/lost-clients.ts). */
+/** Thresholds for detecting clients that cannot reach the advertised address (engine/broker/lost-clients.ts). */
 export const lostClientLimits = {
   /** This many metadata requests for topics over one connection, within this time. Clients ask about once a second. */
   requests: 10,
@@ -134,14 +137,14 @@ export const lostClientLimits = {
 export const limits = {
   /** How long a client has to read the "authentication failed" response before its connection is closed. */
   failedAuthenticationDelayMs: 1000,
-  /** The landing buffer that a thread's idle connections share; a connection that fills it gets a chunk of its own. */
+  /** The receive buffer that a thread's idle connections share. A connection that fills it gets its own chunk. */
   sharedLandingBytes: 64 * kib,
-  /** The first chunk that a connection reads into, and the largest that it can get later. */
+  /** The initial and maximum sizes of a connection's receive chunk. */
   firstChunkBytes: 256 * kib,
   earnedChunkBytes: 4 * mib,
   /** A connection gets a larger chunk if its own has room for fewer frames than this, so that few bytes are copied. */
   framesPerChunk: 12,
-  /** From this size on frames have chunks of their own: the arena must have room for a hundred such connections. */
+  /** Frames of at least this size get their own chunks. The arena must have room for a hundred such connections. */
   largeFrameBytes: 256 * kib,
   /** If less room than this is left in its chunk, a connection uses the next one. */
   smallestLandingBytes: 4 * kib,
@@ -156,25 +159,31 @@ export const limits = {
   unsentBytesPerConnection: 16 * mib,
   /** The heap that all unread responses of a thread may use; beyond this, most requests wait (backpressure). */
   unreadResponseBytes: 256 * mib,
-  /** After a connection fetched so many bytes, this part of them from another shard, it moves there for a while. */
+  /**
+   * A connection temporarily moves to another shard once it has fetched this many bytes, with this fraction from that
+   * shard.
+   */
   homeAfterBytes: 16 * mib,
   homeShare: 3 / 4,
   homeForMs: 5000,
-  /** The part of a shard's free memory for fetches that one response may take. */
+  /** The fraction of a shard's free fetch memory that one response may use. */
   responseShareOfMemory: 1 / 8,
-  /** The wait before a fetch that found no memory at all is tried again. */
+  /** The retry delay for a fetch that could not allocate any memory. */
   starvedFetchMs: 100,
-  /** How long memory counts as short after a request found none. */
+  /** How long a memory shortage is assumed to last after a failed allocation. */
   shortageSeconds: 3,
-  /** How long one client may then hold memory, unread or half sent. Others wait for 30 seconds unless they say more. */
+  /**
+   * How long a client may hold memory with unread or partly sent data during a shortage. Other clients time out after
+   * 30 seconds by default.
+   */
   heldWhileShortMs: 15_000,
-  /** The part of all possible connections that is reserved for brokers, if they have a listener of their own. */
+  /** The fraction of the connection limit that is reserved for a dedicated inter-broker listener. */
   connectionShareOfBrokers: 1 / 8,
-  /** How long a connection may wait for its turn (max.connection.creation.rate): clients give up after some time. */
+  /** How long max.connection.creation.rate may delay a connection. Clients eventually time out. */
   connectionWaitMs: 10_000,
-  /** Request bytes outside the arenas, over all shards, unless `queued.max.request.bytes` says otherwise. */
+  /** Request bytes outside the arenas, across all shards, unless `queued.max.request.bytes` is set. */
   requestHeapBytes: 64 * mib,
-  /** How often a connection that quotas hold back is marked as active, so that it does not count as idle. */
+  /** How often a throttled connection is marked as active, so that it does not count as idle. */
   throttledAtOnceMs: 5000,
   /** Connections beyond max.connections that may wait for room, over all threads; further ones are closed. */
   waitingConnections: 1024,
@@ -182,16 +191,22 @@ export const limits = {
   descriptorsPerTurn: 1024,
   /** Batches that one descriptor lists, 36 bytes each: the list, and the error messages, must fit a chunk. */
   batchesPerDescriptor: 16 * kib,
-  /** The part of a peer's credits for produces, and for fetches: one can continue while a disk holds up the other. */
+  /**
+   * The fraction of a peer's credits that either produces or fetches may use, so that a disk that stalls one kind does
+   * not block the other.
+   */
   creditsOfOneKind: 3 / 4,
-  /** The limit for a batch that is sent between threads, or read for a client, although it is larger than any chunk. */
+  /** The size limit for a batch that fits in no chunk but must be sent between threads or read for a client. */
   oversizeBytes: 128 * mib,
-  /** How often a shard beats its pulse and the coordinator checks it, and after how much silence a shard is late. */
+  /**
+   * The interval at which shards heartbeat and the coordinator checks them, and the timeout after which a shard is
+   * late.
+   */
   pulseIntervalMs: 250,
   lateShardMs: 1000,
   /**
-   * Produces of one peer that may wait for replicas with their credit and their chunks, which may be of the largest
-   * size. Further ones get their response before the wait.
+   * How many of a peer's produces may hold their credit and chunks, possibly of the largest size, while awaiting
+   * replication. Further produces get a reply before they wait.
    */
   pendingWaitsPerPeer: 2,
   /** Partitions in one request to another shard: each takes some 50 bytes, and a message must fit a chunk. */
@@ -200,18 +215,22 @@ export const limits = {
   partitionsPerFetchList: 7 * kib,
   /** Most first batches are smaller: a fetch whose limits leave less room looks up their sizes before it reads. */
   usualBatchBytes: mib,
-  /** Memory for partitions in a shard's fetch sessions, half a kilobyte each; beyond it fetches have no session. */
+  /** Memory for a shard's fetch sessions, at half a kilobyte per partition. Beyond it, fetches are sessionless. */
   fetchSessionBytes: 256 * mib,
   /** A fetch session gives up its watches after this long without a fetch, because they keep logs open. */
   unusedWatchMs: 10_000,
-  /** Producers of a partition in one response; the client's request asks again for the others. */
+  /** Producers per partition in one reply. The handler of the client's request pages through the rest. */
   producersPerResponse: 8192,
-  /** Producers that one DescribeProducers gets a second time, because it names partitions again. */
+  /** How many producers a DescribeProducers response may repeat because the request has duplicate partitions. */
   producersRepeated: 64 * 1024,
-  /** A control message between threads, and the pieces in which it is sent: a few control chunks are always free. */
+  /**
+   * The maximum size of a control message between threads, and its fragment size. A few control chunks are always free.
+   */
   controlMessageBytes: 64 * mib,
   controlPieceBytes: 256 * kib,
-  /** InitProducerId requests of a shard that may wait for a block of ids; others are told to try again. */
+  /**
+   * InitProducerId requests per shard that may wait for a producer ID block. Further requests get a retriable error.
+   */
   waitingForProducerIds: 4096,
   /** Topics and partitions in one part of a response: under a millisecond. Longer responses take several turns. */
   describedAtOnce: 1024,
@@ -226,12 +245,11 @@ export const tableLimits = {
   maxSegments: 8192,
   /** A string in shared bytes takes at most a segment, less its header. */
   bytesSegmentBytes: 4 * mib,
-  /** Heads of the chains by topic name and by topic id; a power of two. Longer chains only cost cache misses. */
+  /** Hash buckets for lookups by topic name and by topic ID; a power of two. Longer chains only cost cache misses. */
   topicBuckets: 1 << 17,
   /**
-   * How many distinct states of partitions (replicas, ISR, directories) the image remembers, so that partitions with
-   * equal states share one object. Every change of an ISR may make a new one; if more are in use, few partitions have
-   * one in common.
+   * How many distinct partition states (replicas, ISR, directories) the image interns, so that partitions with equal
+   * states share one object. Every ISR change may add a state. If more are in use, there is little to share anyway.
    */
   partitionShapes: 1 << 16,
   /** Kafka's own limit on the length of a topic name. */
@@ -251,48 +269,53 @@ export const messageLimits = {
   /** Tagged fields of one section, known and unknown, as in Apache Kafka. */
   taggedFields: 10_000,
   /**
-   * Settings that are checked for one response to DescribeConfigs, as many as 7,000 topics have. To ask for a resource
-   * takes a few bytes; the response, with synonyms and documentation, takes 50 KB. Further resources get
-   * INVALID_REQUEST.
+   * Configs examined per DescribeConfigs response, enough for 7,000 topics. A resource takes a few bytes in the
+   * request, but 50 KB in a response with synonyms and documentation. Further resources get INVALID_REQUEST.
    */
   describedConfigs: 1 << 18,
   /**
-   * The part of a response for members and offsets of groups that the request names again, which takes only a few bytes
-   * each time. Beyond this a group gets INVALID_REQUEST.
+   * Response bytes for the members and offsets of duplicate groups, which cost only a few bytes each to request.
+   * Further duplicates get INVALID_REQUEST.
    */
   repeatedBytes: 16 * mib,
 } as const;
 
-/** Compressed record batches: the sizes that they claim cannot be trusted. */
+/** Limits for compressed record batches, whose declared sizes cannot be trusted. */
 export const batchLimits = {
-  /** Batches inflated and checked on the shard, in TypeScript and in C: a millisecond. Others use the pool. */
+  /**
+   * The largest batches that a shard decompresses and validates inline, in TypeScript and in C (about 1 ms). Larger
+   * batches go to the pool.
+   */
   inlineInflateBytes: 64 * kib,
   nativeInlineInflateBytes: mib,
-  /** All that one turn inflates on the shard; further batches go to the background pool. */
+  /** The total that a shard decompresses per turn. Further batches go to the background pool. */
   inflatedBytesPerTurn: 4 * mib,
   /** A batch that inflates to at most this size does not queue behind larger ones in the background pool. */
   smallJobBytes: 64 * kib,
   /** The largest batch that a share partition inflates on the shard. */
   shareInflatedBytes: 16 * mib,
-  /** The limit for any inflated batch, a hundred times the default `max.message.bytes`; then MESSAGE_TOO_LARGE. */
+  /**
+   * The limit for any decompressed batch, 100 times the default `max.message.bytes`. Larger batches get
+   * MESSAGE_TOO_LARGE.
+   */
   inflatedBytes: 128 * mib,
   /**
-   * Record errors in one response, each with a message: as many as a megabyte has with 16 bytes each. A compressed
-   * batch of that size can have twenty million, and a request many batches. Producers fail the other records of a
-   * rejected batch as well.
+   * Record errors per response, each with a message: enough for a megabyte of 16-byte records. A compressed batch of
+   * that size can hold twenty million records, and a request many batches. Producers also fail the other records of a
+   * rejected batch.
    */
   recordErrors: 1 << 16,
 } as const;
 
-/** The attempts of one `SharedTable.read`. */
+/** How often `SharedTable.read` tries to read a row. */
 export const rowReadTries = 3;
 
 /** Checks at start that the limits chosen for this node fit together. */
 export function assertLimits(ring: RingLimits, arena: ArenaLimits): void {
   assertRingLimits(ring);
   assertArenaLimits(arena);
-  // A request names at most one chunk, and further requests are listed in a chunk; replies to all credits must have
-  // names.
+  // A request refers to at most one chunk, which lists any further requests. Every credit needs a distinct token for
+  // its reply.
   assert(ring.credits < 1 << 16, 'limits: a credit token has 16 bits for its slot');
   assert(limits.earnedChunkBytes <= arena.largestBytes, 'limits: a connection may earn more than the largest chunk');
   assert(limits.controlPieceBytes <= arena.largestBytes, 'limits: a piece of a control message is larger than a chunk');
@@ -301,7 +324,7 @@ export function assertLimits(ring: RingLimits, arena: ArenaLimits): void {
   assert((buckets & (buckets - 1)) === 0, 'limits: topic buckets must be a power of two');
 }
 
-/** Logs. Whatever a file claims, no more than this is read or kept for it. */
+/** Limits for logs. They bound reads and memory regardless of the sizes that a file declares. */
 export const logLimits = {
   /** An index file. segment.index.bytes may be any int32, but ten times its default is enough. */
   indexFileBytes: 100 * mib,
@@ -309,13 +332,16 @@ export const logLimits = {
   recoveryChunkBytes: 256 * kib,
   /** The size of the chunks in which headers are read: a little more than an index interval. */
   scanChunkBytes: 32 * kib,
-  /** Where the search for producers' earlier batches begins: so many index entries before a snapshot's end. */
+  /** The search for producers' earlier batches starts this many index entries before a snapshot's end. */
   recalledIndexEntries: 32,
   /** The first read of a lookup in a segment; the batch that it needs is usually in it. */
   lookupChunkBytes: 4 * kib,
-  /** The largest batch, stored and inflated, whose records a lookup by timestamp reads; others count as a whole. */
+  /**
+   * The largest batch, stored or decompressed, whose records a timestamp lookup scans. A larger batch is treated as a
+   * unit.
+   */
   lookupBatchBytes: 64 * mib,
-  /** Memory for the indexes of a log that is not on a shard; those share `millrace.index.cache.bytes`. */
+  /** Index memory for a log outside the shards. Logs on shards share `millrace.index.cache.bytes`. */
   loadedIndexBytes: 32 * mib,
   /** Beyond this many producers, a partition evicts the oldest of those that no longer retry. */
   producersPerPartition: 100_000,
@@ -327,15 +353,15 @@ export const logLimits = {
   epochFileBytes: 16 * mib,
   /** How many segments of one log are flushed, or renamed for their removal, in parallel. */
   segmentsAtOnce: 8,
-  /** How many segments one flush covers; then retention and others that wait for the log have their turn. */
+  /** How many segments one flush covers before it yields to retention and other operations on the log. */
   segmentsPerFlush: 64,
-  /** The same in bytes, for a flush that nothing waits for. It covers one segment at least. */
+  /** The byte limit for a background flush, which always covers at least one segment. */
   bytesPerBackgroundFlush: 32 * mib,
-  /** How many segments a log may begin while retention runs; beyond this, producers wait until it has ended. */
+  /** How many segments a log may roll while retention runs. Beyond this, producers wait for it to finish. */
   segmentsPerRetention: 64,
   /** How many bytes before the log end are probably still in memory. */
   recentBytes: 64 * mib,
-  /** From this size on records are sent from the file; for fewer bytes sendfile costs more than it saves. */
+  /** The minimum size for sendfile. Below it, sendfile costs more than it saves. */
   sentFromFileBytes: 32 * kib,
   /** A checkpoint file of a directory: some 100 bytes for each partition. */
   checkpointFileBytes: 512 * mib,
@@ -343,7 +369,7 @@ export const logLimits = {
 
 /** The controller's listener, which only nodes and administrators use. */
 export const controllerListenerLimits = {
-  /** Bytes of requests that have come and are not handled, unless `queued.max.request.bytes` is set. */
+  /** Bytes of received but unhandled requests, unless `queued.max.request.bytes` is set. */
   requestBytes: 64 * mib,
   /** Their descriptors come from the reserve for everything except clients and logs (engine/io/open-files). */
   connections: 256,
@@ -358,14 +384,14 @@ export const controllerChannelLimits = {
   inFlight: 64,
   /** The size of one response. */
   responseBytes: 64 * mib,
-  /** The time between two tries to reach the controller: the first, and the longest. */
+  /** The initial and maximum backoff between attempts to reach the controller. */
   retryBackoffMs: 20,
   retryBackoffMaxMs: 500,
   /** How long a request waits for any response before it is sent again. */
   attemptMs: 30_000,
-  /** How long to wait for a controller's versions. */
+  /** The timeout for a controller's ApiVersions response. */
   apiVersionsMs: 5000,
-  /** How long a client's request is tried, as in Apache Kafka. */
+  /** How long a forwarded request is retried, as in Apache Kafka. */
   forwardingMs: 60_000,
   /** How long a response is held back until this broker has applied the change. */
   imageWaitMs: 5000,
@@ -383,14 +409,14 @@ export const directoryAssignmentLimits = {
 export const rpcLimits = {
   /** In-flight requests of one connection; further ones fail at once. */
   pendingRequests: 1000,
-  /** The memory for incoming bytes, for each connection. */
+  /** The size of each connection's receive buffer. */
   landingBytes: 64 * kib,
-  /** Responses up to this size may share one buffer for each connection, one after the other. */
+  /** Responses up to this size may reuse one buffer per connection. */
   keptResponseBytes: 4 * 1024 * kib,
-  /** The backoff after a failure, doubled with each further one without a response in between. Kafka's own defaults. */
+  /** The reconnect backoff, which doubles with each consecutive failure. These are Kafka's defaults. */
   reconnectBackoffMs: 50,
   reconnectBackoffMaxMs: 1000,
-  /** How long making a connection may take; Kafka's socket.connection.setup.timeout.ms. */
+  /** The connection timeout, like Kafka's socket.connection.setup.timeout.ms. */
   connectMs: 10_000,
 } as const;
 
@@ -398,10 +424,10 @@ export const rpcLimits = {
 export const httpLimits = {
   /** The size of a request's line and headers. */
   headerBytes: 8 * kib,
-  /** How long the headers may take to arrive; and the whole request until its response is sent. */
+  /** The timeouts for receiving the headers, and for the whole request including its response. */
   headersMs: 4_000,
   requestMs: 10_000,
-  /** The time between two requests of a connection. */
+  /** The idle timeout between requests on a connection. */
   idleMs: 60_000,
   connections: 32,
   requestsPerConnection: 10_000,

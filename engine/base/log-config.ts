@@ -23,9 +23,9 @@ export interface LogConfig {
   readonly flushMessages: number;
   /** flush.ms */
   readonly flushMs: number;
-  /** cleanup.policy holds `delete`. */
+  /** cleanup.policy includes `delete`. */
   readonly cleanupDelete: boolean;
-  /** cleanup.policy holds `compact`. */
+  /** cleanup.policy includes `compact`. */
   readonly cleanupCompact: boolean;
   /** remote.storage.enable: the log may begin before its first segment, in the tier. */
   readonly isTiered: boolean;

@@ -29,7 +29,7 @@ export const levelNames = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL', '
 
 export type LevelName = (typeof levelNames)[number];
 
-/** For each logger, the one whose name is the longest prefix of its own, or else root. */
+/** Each logger's parent: the logger whose name is its longest prefix, or else root. */
 const parents = loggerNames.map((name) =>
   Math.max(
     0,
@@ -43,7 +43,7 @@ export function isLoggerName(name: string): name is LoggerName {
   return (loggerNames as readonly string[]).includes(name);
 }
 
-/** The level of each logger, in memory that all threads of a node share. A logger without one has its parent's. */
+/** The logger levels, in memory shared by all of a node's threads. A logger without a level inherits its parent's. */
 export class LogLevels {
   readonly buffer: SharedArrayBuffer;
   private readonly levels: Int8Array;

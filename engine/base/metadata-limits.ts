@@ -11,17 +11,17 @@ export const metadataLogLimits = {
   /** One read of the log or a snapshot; larger batches are read alone. */
   readBytes: mib,
   /**
-   * The same for the log's listeners, and how many commits are reported to them at a time, because they do much work
-   * for each record. Larger batches are passed alone.
+   * The read size for the log's listeners, and how many committed records they get at a time, because replay is
+   * expensive. Larger batches are delivered individually.
    */
   replayBytes: 256 * kib,
   recordsPerCommit: 2000,
   /** A batch of a snapshot that this node writes. */
   snapshotBatchBytes: 256 * kib,
-  /** How long writing a snapshot may hold up the coordinator at a time. */
+  /** How long writing a snapshot may block the coordinator at a time. */
   snapshotSliceMs: 5,
   /** quorum-state, meta.properties, bootstrap.checkpoint. */
   smallFileBytes: mib,
-  /** A voter that has not fetched for so long counts as lost. Running ones fetch twice a second. */
+  /** A voter that has not fetched for this long is considered down. Healthy voters fetch twice a second. */
   silentVoterMs: 10_000,
 } as const;

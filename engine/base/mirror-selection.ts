@@ -55,7 +55,10 @@ export function copiesConfig(definition: ConfigExclusions, key: string): boolean
   return configExclusion(definition, key) === null;
 }
 
-/** The same for shards and the controller. A mirror with an invalid pattern cannot start, so it controls no config. */
+/**
+ * Like `copiesConfig`, for shards and the controller. A mirror with an invalid pattern cannot start, so it controls no
+ * config.
+ */
 export function controlsConfig(definition: ConfigExclusions | undefined, key: string): boolean {
   return definition !== undefined && unlessInvalid(() => copiesConfig(definition, key));
 }

@@ -1,4 +1,4 @@
-/** What a mirror remembers across restarts, leader changes and changes of its definition (docs/decisions/0054). */
+/** The mirror state that persists across restarts, leader changes and definition changes (docs/decisions/0054). */
 import type { Shape } from './json-shapes.ts';
 
 export type MirrorTableName = 'partitions' | 'offsets' | 'acls' | 'fences' | 'tasks';

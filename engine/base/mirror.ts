@@ -1,4 +1,6 @@
-/** What commands, the controller, the shards and the mirror thread agree on for mirrors (docs/decisions/0054). */
+/**
+ * The mirroring definitions shared by commands, the controller, the shards and the mirror thread (docs/decisions/0054).
+ */
 import * as shape from './json-shapes.ts';
 import { restoreEpochStep } from './restore.ts';
 
@@ -17,7 +19,9 @@ export const mirrorStateTopic = '__millrace_mirror_state';
 /** The metadata of a committed offset that was lowered because its records were truncated. */
 export const truncatedOffsetMetadata = 'millrace.mirror.truncated';
 
-/** What this release supports. Level 1 knows none of the optional fields of definitions, requests and reports. */
+/**
+ * The level that this release supports. Level 1 has none of the optional fields of definitions, requests and reports.
+ */
 export const mirrorLevel = 2;
 
 /** Cluster-wide broker configs, each followed by the name of a mirror: its definition and its client properties. */
@@ -39,7 +43,7 @@ export type MirrorState = 'MIRRORING' | 'PAUSED' | 'STOPPED';
 
 /** Patterns are lists of Java regular expressions, each for a whole name. An empty list matches nothing. */
 export interface MirrorDefinition {
-  /** 1 for a new mirror, and one more with each change. */
+  /** Starts at 1 and increases with each change. */
   readonly version: number;
   readonly state: MirrorState;
   readonly bootstrapServers: string;
@@ -56,11 +60,11 @@ export interface MirrorDefinition {
   readonly schemaRegistryUrl: string | null;
   /** Bytes per second that each broker fetches. */
   readonly throttledRate: number | null;
-  /** Of new topics. Null: the source's, or the number of brokers if that is lower. */
+  /** The replication factor for new topics. Null uses the source's, capped at the number of brokers. */
   readonly replicationFactor: number | null;
   /** How often topics, configs, groups, ACLs and schemas are copied, and failed partitions are checked again. */
   readonly refreshIntervalMs: number;
-  /** A failback: the mirror adopts existing topics of which the source's are promoted copies. */
+  /** Set for a failback, in which the mirror adopts existing topics whose promoted copies are on the source. */
   readonly isReverse: boolean;
   /** The `mirrorLevel` of all nodes when the mirror was created. */
   readonly level?: number | undefined;
@@ -119,7 +123,7 @@ export type ClientProperties = Readonly<Record<string, string>>;
 
 export const clientPropertiesShape: shape.Shape<ClientProperties> = shape.mapOf(shape.text);
 
-/** The value of a JSON text, or what is wrong with it. The problem never quotes the text, which may be a secret. */
+/** Returns the parsed JSON or an error message. The message never quotes the text, which may be a secret. */
 export function parseStored<T extends object>(text: string, valueShape: shape.Shape<T>): T | string {
   try {
     return valueShape(JSON.parse(text));

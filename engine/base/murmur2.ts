@@ -2,7 +2,7 @@ const seed = 0x9747_b28c;
 const factor = 0x5bd1_e995;
 const shift = 24;
 
-/** MurmurHash2 of 32 bits, as a signed number. */
+/** The 32-bit MurmurHash2, as a signed number. */
 export function murmur2(bytes: Uint8Array): number {
   const { length } = bytes;
   const words = length >> 2;

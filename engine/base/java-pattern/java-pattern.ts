@@ -7,8 +7,8 @@ import { maxEffort, run } from './run.ts';
 export type Groups = readonly (string | null)[];
 
 /**
- * A regular expression of Java. Settings of Apache Kafka hold such expressions, and JavaScript reads many of them
- * otherwise. The steps for a text are limited, so no expression can hang a thread.
+ * A Java regular expression, as used in Apache Kafka's configs. JavaScript interprets many of them differently.
+ * Matching has a step limit, so no expression can hang a thread.
  */
 export class JavaPattern {
   readonly groupCount: number;
@@ -58,7 +58,7 @@ export class JavaPattern {
   }
 }
 
-/** Why an expression is refused; null if it is valid. */
+/** Returns why a pattern is invalid, or null if it is valid. */
 export function patternFault(pattern: string): string | null {
   try {
     programOf(parsePattern(pattern));

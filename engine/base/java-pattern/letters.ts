@@ -1,4 +1,4 @@
-/** The character classes that Java's regular expressions name, such as `\w` and `\p{Lu}`. */
+/** The named character classes of Java regular expressions, such as `\w` and `\p{Lu}`. */
 import { type CharacterClass, PatternError } from './nodes.ts';
 
 /** A set in JavaScript's notation, without the brackets. */
@@ -55,7 +55,7 @@ const ofJava: Readonly<Record<string, string>> = {
   javaUpperCase: '\\p{Uppercase}',
 };
 
-/** Properties of Unicode, as `\p{IsNAME}` in any case. */
+/** Unicode binary properties, written `\p{IsNAME}` and case-insensitive. */
 const binary: Readonly<Record<string, string>> = {
   ALPHABETIC: '\\p{Alphabetic}',
   ASSIGNED: '\\P{Cn}',
@@ -108,7 +108,7 @@ function ofCategory(name: string): string | undefined {
   return category.test(name) ? `\\p{${name}}` : undefined;
 }
 
-/** JavaScript wants the names of scripts in their usual case, such as `Old_Italic`. */
+/** JavaScript requires script names in canonical case, such as `Old_Italic`. */
 function script(name: string): string | undefined {
   if (!/^\w+$/.test(name)) return undefined;
   const usual = name.toLowerCase().replace(/(?:^|_)[a-z]/g, (letter) => letter.toUpperCase());

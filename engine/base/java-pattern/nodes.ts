@@ -1,7 +1,7 @@
 /** Whether a code point belongs to a set. */
 export type CharacterClass = (code: number) => boolean;
 
-/** Whether an edge, such as `^`, is at a position in the text. The text is given as code points. */
+/** Whether an anchor, such as `^`, matches at a position. The text is given as code points. */
 export type Edge = (text: readonly number[], at: number) => boolean;
 
 /** A parsed expression. */
@@ -19,10 +19,10 @@ export type PatternNode =
     }
   /** Capturing groups have numbers from 1. */
   | { readonly kind: 'group'; readonly body: PatternNode; readonly group: number }
-  /** Once it has matched, it is not tried in another way. */
+  /** An atomic group, into which the matcher never backtracks. */
   | { readonly kind: 'atomic'; readonly body: PatternNode }
   | { readonly kind: 'look'; readonly body: PatternNode; readonly isBehind: boolean; readonly isNegative: boolean }
-  /** The text that a group matched last. */
+  /** A backreference. */
   | { readonly kind: 'again'; readonly group: number; readonly isSame: (left: number, right: number) => boolean };
 
 /** An expression is invalid, or has a part that is not supported. The message says which. */

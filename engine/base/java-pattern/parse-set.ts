@@ -2,7 +2,7 @@ import { inverse } from './letters.ts';
 import { type CharacterClass, PatternError } from './nodes.ts';
 import type { Source } from './source.ts';
 
-/** Reads a set in brackets, after its `[`. Sets can hold other sets, and `&&` takes what two have in common. */
+/** Parses a character class after its `[`. Classes can be nested, and `&&` intersects them. */
 export function parseSet(source: Source, depth = 0): CharacterClass {
   if (depth > 50) throw new PatternError('more than 50 sets are within each other');
   const isNegative = source.take('^');
@@ -10,7 +10,7 @@ export function parseSet(source: Source, depth = 0): CharacterClass {
   for (;;) {
     const members = needed.at(-1)!;
     if (source.isAtEnd) throw new PatternError('a [ has no ]');
-    // A ] that comes first is a member.
+    // A leading ] is a literal.
     if (source.sees(']') && (members.length > 0 || needed.length > 1)) break;
     if (source.sees('&') && source.peek(1) === '&') {
       source.next();

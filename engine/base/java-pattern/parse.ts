@@ -1,4 +1,4 @@
-/** Reads the regular expressions of Java (java.util.regex.Pattern). */
+/** Parses Java regular expressions (java.util.regex.Pattern). */
 
 import { shorthands } from './letters.ts';
 import { type CharacterClass, type Edge, PatternError, type PatternNode } from './nodes.ts';
@@ -17,13 +17,13 @@ export function parsePattern(text: string): ParsedPattern {
   return { node: parser.whole(), groupCount: parser.groupCount, groupNames: parser.groupNames };
 }
 
-/** More parts within each other than anyone writes. */
+/** The nesting limit, far above that of any realistic pattern. */
 const maxDepth = 200;
 
 const lineEnds: ReadonlySet<number> = new Set([0x0a, 0x0d, 0x85, 0x2028, 0x2029]);
 const [lineFeed, carriageReturn] = [0x0a, 0x0d];
 const isAtEnd: Edge = (text, at) => at === text.length;
-/** CR and LF end a line together. */
+/** CRLF is a single line terminator. */
 const isInLineEnd: Edge = (text, at) => text[at - 1] === carriageReturn && text[at] === lineFeed;
 const isLineEnd: Edge = (text, at) => lineEnds.has(text[at]!) && !isInLineEnd(text, at);
 const isLastLineEnd: Edge = (text, at) =>
@@ -79,7 +79,7 @@ class Parser {
     return parts.length === 1 ? parts[0]! : { kind: 'sequence', parts };
   }
 
-  /** Null: only flags were set. */
+  /** Returns null for a group that only sets flags. */
   private part(): PatternNode | null {
     const { source } = this;
     const { flags } = source;
@@ -121,7 +121,7 @@ class Parser {
     return { kind: 'letter', letters: source.escaped() };
   }
 
-  /** Further digits belong to the number as long as there is such a group. */
+  /** Consumes further digits as long as they form the number of an existing group. */
   private groupNumber(): number {
     let group = Number(String.fromCodePoint(this.source.next()));
     for (let sign = this.source.peek(); sign >= '0' && sign <= '9'; sign = this.source.peek()) {
@@ -224,7 +224,7 @@ const only =
   (code: number): CharacterClass =>
   (other) =>
     other === code;
-/** `\R`: one end of a line. */
+/** `\R` matches any line break. */
 const lineBreak: PatternNode = {
   kind: 'either',
   ways: [

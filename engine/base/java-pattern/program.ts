@@ -1,28 +1,28 @@
-/** Makes the steps that `run` takes of a parsed expression. */
+/** Compiles a parsed expression into the instructions that `run` executes. */
 import { type CharacterClass, type Edge, PatternError, type PatternNode } from './nodes.ts';
 import type { ParsedPattern } from './parse.ts';
 
-/** Slots are numbers that a step can keep. Going back to an earlier choice restores them. */
+/** Slots are numeric registers, which backtracking restores. */
 export type PatternStep =
   | { readonly op: 'letter'; readonly letters: CharacterClass }
   | { readonly op: 'edge'; readonly edge: Edge }
   | { readonly op: 'again'; readonly group: number; readonly isSame: (left: number, right: number) => boolean }
   | { readonly op: 'jump'; readonly to: number }
-  /** Goes on at `first`, and at `second` if that fails. */
+  /** Continues at `first`, and backtracks to `second` on failure. */
   | { readonly op: 'choose'; readonly first: number; readonly second: number }
-  /** Keeps the position in the text. */
+  /** Saves the text position. */
   | { readonly op: 'keep'; readonly slot: number }
   /** Ends a group that began at the position in `slot`. */
   | { readonly op: 'capture'; readonly group: number; readonly slot: number }
-  /** Goes on at `to` if nothing was matched since `slot` was kept: another round would never end. */
+  /** Jumps to `to` if no input was consumed since `slot` was saved, which prevents an infinite loop. */
   | { readonly op: 'leaveIfStill'; readonly slot: number; readonly to: number }
-  /** Keeps how many choices there are. */
+  /** Saves the depth of the backtracking stack. */
   | { readonly op: 'countChoices'; readonly slot: number }
-  /** Forgets the choices since then. */
+  /** Discards the choice points above the saved depth. */
   | { readonly op: 'settle'; readonly slot: number }
-  /** Forgets them, and fails. */
+  /** Like `settle`, but then fails. */
   | { readonly op: 'refute'; readonly slot: number }
-  /** Goes back to the position in `slot`. */
+  /** Restores the position saved in `slot`. */
   | { readonly op: 'return'; readonly slot: number }
   /** Fails unless this is the position in `slot`. */
   | { readonly op: 'beAt'; readonly slot: number }
@@ -32,12 +32,12 @@ export type PatternStep =
 
 export interface PatternProgram {
   readonly steps: readonly PatternStep[];
-  /** The first ones hold start and end of each group; group 0 is the whole match. */
+  /** The first slots hold the start and end of each group. Group 0 is the whole match. */
   readonly slotCount: number;
   readonly groupCount: number;
 }
 
-/** Repetitions such as `{1,1000}` are written out. */
+/** Counted repetitions such as `{1,1000}` are unrolled. */
 const maxSteps = 50_000;
 
 export function programOf({ node, groupCount }: ParsedPattern): PatternProgram {
@@ -74,7 +74,7 @@ class Writer {
     return this.slotCount++;
   }
 
-  /** The number may be that of a group that does not exist. Nothing matches then. */
+  /** A backreference to a nonexistent group never matches. */
   private again({ group, isSame }: Extract<PatternNode, { kind: 'again' }>): void {
     const isGroup = group <= this.groupCount;
     this.steps.push(isGroup ? { op: 'again', group, isSame } : { op: 'edge', edge: () => false });
@@ -101,7 +101,7 @@ class Writer {
     this.steps.push({ op: 'capture', group, slot });
   }
 
-  /** A round that matches nothing is the last one, as in Java, even if there should be more. */
+  /** As in Java, an empty iteration ends the loop, even below the minimum count. */
   private repeat({ body, min, max, isLazy }: Extract<PatternNode, { kind: 'repeat' }>): void {
     const slot = canBeEmpty(body) ? this.slot() : null;
     const choices: number[] = [];
@@ -150,7 +150,7 @@ class Writer {
     }
   }
 
-  /** A step whose target is not known yet. */
+  /** Reserves a placeholder for an instruction whose jump target is not known yet. */
   private reserve(): number {
     return this.steps.push({ op: 'end' }) - 1;
   }

@@ -1,10 +1,10 @@
 import { assert } from '../assert.ts';
 import type { PatternProgram, PatternStep } from './program.ts';
 
-/** The match takes too many steps. Java would go on, in the worst case for years. */
+/** The match exceeded the step limit. Java would continue, in the worst case for years. */
 export class PatternEffortError extends Error {}
 
-/** Steps for one text: some ten milliseconds. */
+/** The step limit per input, which takes on the order of 10 ms. */
 export const maxEffort = 200_000;
 
 /** What is left of `maxEffort`. */
@@ -13,8 +13,8 @@ export interface Effort {
 }
 
 /**
- * Matches from one position on, by trying each choice in turn, as Java does. Returns start and end of each group, -1
- * for those that did not match, or null. Throws PatternEffortError.
+ * Matches from `start` by backtracking, as Java does. Returns the start and end of each group (-1 for unmatched
+ * groups), or null if there is no match. Throws PatternEffortError.
  */
 export function run(
   program: PatternProgram,
@@ -34,15 +34,15 @@ export function run(
   }
 }
 
-/** A position in the program and in the text, with the choices that are left. */
+/** The matcher's state: its positions in the program and the text, and its remaining choice points. */
 class Trial {
   next = 0;
   at: number;
   readonly slots: number[];
   private readonly text: readonly number[];
   /**
-   * Pairs: the next step and the position in the text for a choice, or, to restore a slot, its number as -1 - slot and
-   * its value.
+   * The backtracking stack. Each pair is either a choice point (next step, text position) or a slot to restore (-1 -
+   * slot, value).
    */
   private readonly trail: number[] = [];
 
@@ -52,7 +52,7 @@ class Trial {
     this.slots = new Array(slotCount).fill(-1);
   }
 
-  /** False: this choice has failed. */
+  /** Executes one step, and returns false if it fails to match. */
   take(step: PatternStep): boolean {
     const { slots, text, at } = this;
     switch (step.op) {
@@ -103,7 +103,7 @@ class Trial {
     }
   }
 
-  /** Takes up the last choice that is left. False: there is none. */
+  /** Backtracks to the latest choice point. Returns false if there is none. */
   goBack(): boolean {
     while (this.trail.length > 0) {
       const value = this.trail.pop()!;
@@ -123,7 +123,7 @@ class Trial {
     this.slots[slot] = value;
   }
 
-  /** Removes the choices after a length of the trail, and keeps the values of slots. */
+  /** Discards the choice points above `length`, but keeps the saved slot values. */
   private settle(length: number): void {
     const { trail } = this;
     let end = length;

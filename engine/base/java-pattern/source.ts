@@ -3,7 +3,7 @@ import { type CharacterClass, PatternError } from './nodes.ts';
 
 export interface Flags {
   readonly ignoresCase: boolean;
-  /** With `ignoresCase`: letters outside ASCII, too. */
+  /** Extends `ignoresCase` to non-ASCII letters. */
   readonly foldsUnicode: boolean;
   readonly dotAll: boolean;
   readonly multiline: boolean;
@@ -11,7 +11,7 @@ export interface Flags {
 
 const controls: Readonly<Record<string, number>> = { a: 7, e: 27, f: 12, n: 10, r: 13, t: 9 };
 
-/** The text of an expression while it is read, with the flags that hold at this position. */
+/** A cursor over the pattern text, with the flags in effect at its position. */
 export class Source {
   flags: Flags = { ignoresCase: false, foldsUnicode: false, dotAll: false, multiline: false };
   private readonly codes: number[] = [];
@@ -28,7 +28,7 @@ export class Source {
         at += 2;
         continue;
       }
-      // Two characters at once, so that the second backslash of \\Q begins nothing.
+      // Consume escapes as pairs, so that the second backslash of \\Q does not start a quotation.
       for (let left = two[0] === '\\' && !isQuoted && two.length === 2 ? 2 : 1; left > 0; left--) {
         const code = text.codePointAt(at)!;
         this.codes.push(code);
@@ -63,14 +63,14 @@ export class Source {
     return this.codes[this.at++]!;
   }
 
-  /** The text up to a sign, which is taken too. */
+  /** Returns the text before `sign`, and consumes both. */
   until(sign: string): string {
     const start = this.at;
     while (!this.sees(sign)) this.next();
     return String.fromCodePoint(...this.codes.slice(start, this.at++));
   }
 
-  /** One code point, and its other case if that does not matter. */
+  /** Matches one code point, in either case if the pattern is case-insensitive. */
   one(code: number): CharacterClass {
     return this.range(code, code);
   }
@@ -83,14 +83,14 @@ export class Source {
     return (code) => isIn(code) || isIn(upper(code)) || isIn(lower(upper(code)));
   }
 
-  /** Gives code points that are the same, apart from their case, one number. */
+  /** The case-folding function for the current flags. */
   get fold(): (code: number) => number {
     const { ignoresCase, foldsUnicode } = this.flags;
     if (!ignoresCase) return (code) => code;
     return foldsUnicode ? (code) => lower(upper(code)) : (code) => (isAsciiLetter(code) ? code | 32 : code);
   }
 
-  /** What follows a backslash: a set, or a single code point. */
+  /** Parses an escape sequence as a character class or a single code point. */
   escaped(): CharacterClass {
     const sign = this.peek();
     const known = Object.hasOwn(shorthands, sign.toLowerCase()) ? shorthands[sign.toLowerCase()]! : undefined;
@@ -124,7 +124,7 @@ export class Source {
     return code;
   }
 
-  /** Two halves of a code point may have an escape each. */
+  /** A surrogate pair may be written as two escapes. */
   private unicode(): number {
     const unit = (): number => Number.parseInt(this.digits(/^[0-9a-f]{4}/i, '\\u'), 16);
     const first = unit();
@@ -158,7 +158,7 @@ function lower(code: number): number {
   return sole(String.fromCodePoint(code).toLowerCase(), code);
 }
 
-/** Only letters whose other case is a single letter change. */
+/** Applies a case mapping only if it yields a single code point. */
 function sole(text: string, code: number): number {
   const found = text.codePointAt(0)!;
   return text.length === (found > 0xffff ? 2 : 1) ? found : code;

@@ -3,14 +3,14 @@ import { joinedBytes } from './joined-bytes.ts';
 import { ReasonedError } from './reasoned-error.ts';
 
 /**
- * - `missing`: there is no such object. A bucket or directory that is not there is `refused` or `unreachable`.
- * - `forbidden`: credentials or permissions do not allow it.
- * - `full`: no space, or a quota is used up.
- * - `throttled`: the store asked for fewer requests, also after retries.
- * - `unreachable`: a timeout, a reset connection or a server error, also after retries.
- * - `damaged`: bytes are not what they should be, or a write that was confirmed did not arrive.
+ * - `missing`: the object does not exist. A missing bucket or directory is `refused` or `unreachable` instead.
+ * - `forbidden`: the credentials or permissions are insufficient.
+ * - `full`: the store is out of space or quota.
+ * - `throttled`: the store rate-limited the request, even after retries.
+ * - `unreachable`: a timeout, a connection reset or a server error, even after retries.
+ * - `damaged`: the data is corrupt, or an acknowledged write was lost.
  * - `refused`: the request can never succeed: a bad key, no such bucket, a wrong region, an unknown encryption key.
- * - `aborted`: the caller's signal ended it.
+ * - `aborted`: the caller's signal cancelled the request.
  */
 export type StoreFailure =
   | 'missing'
@@ -23,14 +23,14 @@ export type StoreFailure =
   | 'aborted';
 
 /**
- * Every failure of a store is one of these. Its message names the object and the cause, and never a secret. An error
- * that the caller's own body throws is passed on as it is.
+ * The error for every store failure. Its message names the object and the cause, but never a secret. Errors thrown by
+ * the caller's own body stream propagate unchanged.
  */
 export class StoreError extends ReasonedError<StoreFailure> {
   override readonly name = 'StoreError';
 }
 
-/** Whether a write failed because the store takes none, as a snapshot or with the keys of a reader. */
+/** Whether a write failed because the store is read-only, as with a snapshot or read-only credentials. */
 export function isReadOnlyError(error: unknown): error is StoreError {
   return error instanceof StoreError && (error.reason === 'forbidden' || error.reason === 'full');
 }
@@ -53,7 +53,7 @@ export type Body = Uint8Array | ByteStream;
 
 export interface ByteRange {
   readonly startBytes: number;
-  /** Exclusive. Absent, or beyond the end: to the end. */
+  /** Exclusive. If absent or too large, the range extends to the end of the object. */
   readonly endBytes?: number | undefined;
 }
 
@@ -65,17 +65,17 @@ export interface ObjectInfo {
 }
 
 export interface ObjectPage {
-  /** In the order of their keys. */
+  /** Sorted by key. */
   readonly objects: readonly ObjectInfo[];
   /** To be passed as `after` for the next page; null on the last one. */
   readonly next: string | null;
 }
 
-/** A write that has begun and not ended: a multipart upload, or a temporary file. */
+/** An incomplete write: a multipart upload or a temporary file. */
 export interface UnfinishedUpload {
   readonly key: string;
   readonly id: string;
-  /** When it began, or later got bytes. */
+  /** When the upload began or last received data. */
   readonly activeMs: number;
 }
 
@@ -83,17 +83,20 @@ export interface UnfinishedUpload {
 export interface ObjectStore {
   /** `s3://bucket/prefix/` or an absolute path, always with `/` at the end: address + key names an object. */
   readonly address: string;
-  /** Writes or replaces the whole object, or nothing. Resolves with its size when it is durable and was seen there. */
+  /** Writes or replaces an object atomically. Resolves with its size once it is durable and verified to exist. */
   put(key: string, body: Body, signal?: StopSignal): Promise<number>;
-  /** As `put` of another object's bytes. Between buckets of one S3 server they do not pass through this process. */
+  /** Copies an object, with the guarantees of `put`. Between buckets on one S3 server, this is a server-side copy. */
   copyFrom(source: ObjectStore, sourceKey: string, key: string, signal?: StopSignal): Promise<number>;
-  /** Failures, `missing` too, come while it is read. It never ends early without one. Null: the whole object. */
+  /**
+   * A null range reads the whole object. The stream throws all errors, including `missing`, and is never silently
+   * truncated.
+   */
   get(key: string, range: ByteRange | null, signal?: StopSignal): ByteStream;
   /** Null if there is no such object. */
   head(key: string, signal?: StopSignal): Promise<ObjectInfo | null>;
   /** A page of the keys that begin with `prefix`, at any depth. `after` is null for the first page. */
   list(prefix: string, after: string | null, signal?: StopSignal): Promise<ObjectPage>;
-  /** A missing object is no error. */
+  /** Succeeds if the object does not exist. */
   delete(key: string, signal?: StopSignal): Promise<void>;
   unfinishedUploads(prefix: string, signal?: StopSignal): AsyncIterable<UnfinishedUpload>;
   abortUpload(upload: UnfinishedUpload, signal?: StopSignal): Promise<void>;
@@ -101,7 +104,7 @@ export interface ObjectStore {
   close(): void;
 }
 
-/** All pages of a list. */
+/** Iterates over all pages of a listing. */
 export async function* listAll(store: ObjectStore, prefix: string, signal?: StopSignal): AsyncIterable<ObjectInfo> {
   let after: string | null = null;
   do {

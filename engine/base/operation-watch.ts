@@ -2,9 +2,9 @@
 export const watchCell = { call: 0, write: 1, other: 2 } as const;
 
 /**
- * Publishes which disk operations of one thread are in flight. Each cell holds the number of an operation, or 0, so a
- * monitor that keeps seeing the same number knows of a stall. That costs no clock reading and no system call, and it
- * works while the thread is blocked.
+ * Publishes a thread's in-flight disk operations. Each cell holds an operation's sequence number or 0, so a monitor
+ * detects a stall when the number stops changing. This needs no clock read or system call, and works while the thread
+ * is blocked.
  */
 export class OperationWatch {
   private readonly cells: Int32Array;

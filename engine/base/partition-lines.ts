@@ -13,8 +13,8 @@ interface Line {
 }
 
 /**
- * Log lines about partitions, one for all partitions of which the same is to be said at the same time. When a broker is
- * lost or thousands of partitions move, a line for each would hold up the thread for longer than the change itself.
+ * Merges identical, simultaneous log messages about many partitions into one line. When a broker fails or thousands of
+ * partitions move, logging each one would block the thread for longer than the change itself.
  */
 export class PartitionLines {
   readonly #logger: Logger;
@@ -33,7 +33,7 @@ export class PartitionLines {
     if (line.partitions.length < maxNamed) line.partitions.push(partition);
   }
 
-  /** Comparing with a few lines is much quicker than making a key. */
+  /** Comparing with a few recent lines is much faster than building a key. */
   #recentLine(fields: object, message: string): Line | undefined {
     for (const line of this.#recent) if (line.message === message && sameFields(line.fields, fields)) return line;
     return undefined;
@@ -59,7 +59,7 @@ export class PartitionLines {
   }
 }
 
-/** Fields are plain values or lists of them. For any others the result may be false although they are equal. */
+/** Compares primitives and lists of primitives. Other values may be reported as different although they are equal. */
 function sameFields(a: object, b: object): boolean {
   return sameValues(Object.values(a), Object.values(b)) && sameValues(Object.keys(a), Object.keys(b));
 }

@@ -1,8 +1,8 @@
-/** Figures about the process. */
+/** The process's resource usage. */
 export interface ProcessFacts {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
-  /** Undefined if the system does not tell. */
+  /** Undefined if the operating system does not report it. */
   readonly openFiles: number | undefined;
   readonly maxOpenFiles: number;
   readonly startedAtSeconds: number;

@@ -1,14 +1,14 @@
 import { batchLimits } from './limits.ts';
 
 /**
- * One partition of a Produce request, in Int32 words: in a descriptor, in a list chunk, or in the memory of the thread
- * that asks. The owner of the partition writes the result into the same words.
+ * The layout of one Produce partition in Int32 words, in a descriptor, a list chunk or the requesting thread's memory.
+ * The partition's owner writes the result into the same words.
  */
 export const produceEntry = {
   row: 0,
-  /** Generation of the topic's row: if a topic is deleted and created again, it has another one. */
+  /** The generation of the topic's row, which changes if the topic is deleted and recreated. */
   topicGeneration: 1,
-  /** The batch's position in the asking thread's arena. */
+  /** The batch's position in the requesting thread's arena. */
   from: 2,
   length: 3,
   /** The result. `baseOffset`, `logAppendTimeMs` and `logStartOffset` take two words. */
@@ -16,8 +16,8 @@ export const produceEntry = {
   baseOffset: 5,
   logAppendTimeMs: 7,
   /**
-   * In the request, where the result has its error code and base offset: `Append.transactionVersion` and
-   * `Append.verifiedAtMs` of a transactional batch (`putTime`).
+   * In a request, the words for the error code and base offset hold a transactional batch's `Append.transactionVersion`
+   * and `Append.verifiedAtMs` (`putTime`).
    */
   transactionVersion: 4,
   verifiedAtMs: 5,
@@ -43,9 +43,7 @@ export interface ProduceDetail {
   readonly recordErrors: readonly RefusedRecord[];
 }
 
-/**
- * The details of a request's rejected batches, by entry. Together they name at most as many records as one of them may.
- */
+/** The details of a request's rejected batches, by entry. All batches share one limit on record errors. */
 export class ProduceDetails extends Map<number, ProduceDetail> {
   #room: number = batchLimits.recordErrors;
 

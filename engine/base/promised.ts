@@ -8,7 +8,7 @@ export function promised<T>(start: (done: (error: Error | null, value: T) => voi
   });
 }
 
-/** The same for an operation without a result. */
+/** Like `promised`, for an operation without a result. */
 export function completed(start: (done: (error: Error | null) => void) => void): Promise<void> {
   return new Promise((resolve, reject) => {
     start((error) => {

@@ -16,7 +16,7 @@ export class RateLimiter {
   private recordedBytes = 0;
   private refilledAtMs: number;
 
-  /** An idle limiter saves up at most the bytes of `burstMs`. */
+  /** An idle limiter accumulates at most `burstMs` worth of tokens. */
   constructor(clock: Pick<Clock, 'monotonicMs'>, bytesPerSecond: () => number, burstMs = 0) {
     this.clock = clock;
     this.bytesPerSecond = bytesPerSecond;
@@ -62,7 +62,7 @@ export class RateLimiter {
     const nowMs = this.clock.monotonicMs();
     const earnedBytes = (rate * (nowMs - this.refilledAtMs)) / 1000;
     this.refilledAtMs = nowMs;
-    // Kafka's configs say "unlimited" with the maximum long, which is too large for exact arithmetic.
+    // Kafka's configs express "unlimited" as Long.MAX_VALUE, which is too large for exact arithmetic.
     const isUnlimited = rate >= Number.MAX_SAFE_INTEGER;
     this.availableBytes = isUnlimited ? 0 : Math.min(this.availableBytes + earnedBytes, (rate * this.burstMs) / 1000);
     return rate;

@@ -1,6 +1,6 @@
 /** One pass over the records of a batch, passed as an argument: native on Node, otherwise in TypeScript. */
 
-/** What can be wrong with records, by number. The first means nothing. */
+/** The kinds of malformed record, by code. Code 0 means no error. */
 export const recordFaults = [
   null,
   'record count',
@@ -13,7 +13,7 @@ export const recordFaults = [
 ] as const;
 
 export interface RecordWalk {
-  /** What the last walk without an error found. Valid until the next one. */
+  /** The results of the last successful walk, valid until the next walk. */
   readonly walked: {
     /** Smallest and largest difference to the base timestamp. */
     minTimestampDelta: number;

@@ -1,6 +1,6 @@
 /**
- * Runs `step` until it no longer calls `again`. `again` may be called at once or later. Calls that come at once do not
- * deepen the stack, so a loop over a whole segment needs only a constant amount of stack.
+ * A trampoline that runs `step` until it stops calling `again`, which it may do synchronously or later. A loop over a
+ * whole segment therefore uses constant stack space.
  */
 export function repeat(step: (again: () => void) => void): void {
   let running = false;

@@ -1,4 +1,4 @@
-/** What the command, the controller and the brokers agree on for a restore (docs/decisions/0047). */
+/** The restore definitions shared by the command, the controller and the brokers (docs/decisions/0047). */
 
 /** While a topic has this key, only the restore that its value names may append, and clients wait. */
 export const restoreKey = 'millrace.restore.source';

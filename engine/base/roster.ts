@@ -1,13 +1,13 @@
 /** An object that can be in a Roster. */
 export interface Listed {
-  /** Its index there; -1 while it is in none. */
+  /** The object's index in its Roster, or -1. */
   place: number;
 }
 
 /**
- * A set for members that come and go with every request. A Set or a Map is unsuitable: when one grows, V8 links its old
- * table to the new one. Once one of these tables is among the old objects, all later ones stay until the whole heap is
- * collected, and each small collection copies them all.
+ * A set for short-lived, per-request members. Set and Map are unsuitable, because V8 links the old hash table to the
+ * new one on growth. Once a table is promoted to the old generation, all its successors survive until a major GC, and
+ * every minor GC copies them.
  */
 export class Roster<T extends Listed> {
   readonly #members: (T | undefined)[] = [];
@@ -22,7 +22,7 @@ export class Roster<T extends Listed> {
     this.#members[this.#size++] = member;
   }
 
-  /** False: the member is not here. */
+  /** Returns false if the member was not in this set. */
   delete(member: T): boolean {
     const { place } = member;
     if (place < 0 || this.#members[place] !== member) return false;

@@ -1,20 +1,17 @@
-/** What records name a schema by: its id, or the 16 bytes of its GUID. */
+/** How a record refers to its schema: by ID or by 16-byte GUID. */
 export type SchemaName = number | Uint8Array;
 
 /** Slots in the table, a power of two. Pages of it that are never written take no memory. */
 const slotCount = 1 << 19;
 const maxPairs = slotCount * 0.75;
-/**
- * Two words for the hash of a pair, and 1 + the number of versions that make the pair valid; 0: the slot was never
- * used.
- */
+/** Two words hold the pair's hash. The third is 1 + the number of versions with that pair, or 0 in an unused slot. */
 const slotWords = 3;
 const word = { wanted: 0, isRead: 1, changes: 2, address: 3, isTopicRefused: 5, slots: 6 } as const;
 
 /**
- * The schema ids and GUIDs of each subject, in shared memory. One thread writes them from the registry's topic, and
- * shards read them directly. A pair of subject and id is stored as a hash of 64 bits. A slot never gets another pair, so
- * readers cannot see half of one.
+ * The schema IDs and GUIDs of each subject, in shared memory. One thread writes them from the registry's topic, and
+ * shards read them directly. Each (subject, ID) pair is stored as a 64-bit hash. Slots are never reassigned, so there
+ * are no torn reads.
  */
 export class SchemaIds {
   private readonly words: Int32Array;
@@ -63,7 +60,10 @@ export class SchemaIds {
     return `millrace-schemas-${this.words[word.address]}-${this.words[word.address + 1]}`;
   }
 
-  /** Two random numbers, which no other node of this process has. They stay when the writing thread is replaced. */
+  /**
+   * Sets two random numbers that are unique among this process's nodes. They persist when the writing thread is
+   * replaced.
+   */
   setAddress([first, second]: readonly [number, number]): void {
     if (this.words[word.address] !== 0) return;
     this.words[word.address + 1] = second;

@@ -1,16 +1,16 @@
-// The id of a tiered segment tells which cluster made it, so that `millrace remote check` never takes the objects of
-// another cluster for orphans. The topic's id cannot tell: a restore keeps it.
+// A remote segment's ID encodes the cluster that created it, so that `millrace remote check` never mistakes another
+// cluster's objects for orphans. The topic ID is not enough, because a restore preserves it.
 import { restoreEpochStep } from './restore.ts';
 import { textHash } from './text-hash.ts';
 
 const digits = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
-/** Five characters of the 22 are the mark; 92 bits stay as they were. */
+/** The mark takes 5 of the 22 characters, which leaves 92 random bits. */
 const markAt = 16;
 const markLength = 5;
 
 /**
- * A random id with the mark. `leaderEpoch` is the partition's: a restore raises it by a step, so a restored partition
- * has another mark also in a cluster of the same id.
+ * Embeds the mark in a random ID. A restore raises the partition's `leaderEpoch` by a step, so a restored partition
+ * gets a different mark even if the cluster ID is the same.
  */
 export function markedSegmentId<Id extends string>(randomId: Id, clusterId: string, leaderEpoch: number): Id {
   const head = randomId.slice(0, markAt);

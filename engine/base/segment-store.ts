@@ -1,7 +1,7 @@
-// Segments in a bucket: the equal of Kafka's RemoteStorageManager (KIP-405). The layouts are in engine/buckets.
+// Stores segments in a bucket, like Kafka's RemoteStorageManager (KIP-405). The layouts are in engine/buckets.
 import type { Body, ByteRange, ByteStream, ObjectInfo, ObjectStore, StopSignal } from './object-store.ts';
 
-/** What the names of a segment's objects are made of. Ids are 22 characters of base64url. */
+/** The components of a segment's object keys. IDs are 22 characters of base64url. */
 export interface SegmentName {
   readonly topic: string;
   readonly topicId: string;
@@ -47,7 +47,7 @@ export interface SegmentContent {
   readonly transaction: Uint8Array | null;
 }
 
-/** An object whose key is one of the layout's. */
+/** An object whose key follows the layout. */
 export interface SegmentObject extends ObjectInfo {
   readonly segment: SegmentName;
 }
@@ -62,19 +62,19 @@ export interface SegmentStore {
    * Resolves with the custom metadata when all objects are durable. After a failure some may be left: call `delete`.
    */
   copy(segment: SegmentDescription, content: SegmentContent, signal?: StopSignal): Promise<Uint8Array | null>;
-  /** Bytes of the log as they were uploaded, whatever compression and encryption did to them. */
+  /** Reads a range of the original log bytes, decrypted and decompressed as needed. */
   fetch(segment: StoredSegment, range: ByteRange, signal?: StopSignal): ByteStream;
   /** Null only for a transaction index that the segment does not have. */
   fetchIndex(segment: StoredSegment, kind: IndexKind, signal?: StopSignal): Promise<Uint8Array | null>;
-  /** Removes what is there of the segment, which may be nothing. Does nothing to a borrowed one. */
+  /** Removes whichever of the segment's objects exist. Borrowed segments are left untouched. */
   delete(segment: StoredSegment, signal?: StopSignal): Promise<void>;
-  /** The objects under `prefix` that have the layout's names: all, or those of one partition. */
+  /** Lists the objects under `prefix` whose keys follow the layout, optionally for one partition only. */
   list(partition: PartitionName | null, signal?: StopSignal): AsyncIterable<SegmentObject>;
   /** The segment that a key of `objects` belongs to; null if it is not a name of this layout directly under `prefix`. */
   segmentOf(key: string): SegmentName | null;
   /** The keys in `objects` without which the segment cannot be read. */
   keysOf(segment: StoredSegment): readonly string[];
-  /** Whether the segment reads the objects of another, which it never deletes. */
+  /** Whether the segment refers to another segment's objects, which it never deletes. */
   isBorrowed(segment: StoredSegment): boolean;
 }
 

@@ -4,32 +4,32 @@ export const handoffLimits = {
   slots: 65_536,
   /** The maximum number of slots in one handoff. */
   slotsAtOnce: 256,
-  /** A slot whose requests have not finished after this time stays where it is. */
+  /** A slot that has not drained within this time is not handed off. */
   drainMs: 50,
-  /** The same while requests wait for followers, which takes two round trips. */
+  /** The drain timeout while requests await replication, which takes two round trips. */
   replicatedDrainMs: 500,
   /** How often a request that waits for a handoff, or a handoff that waits for requests, checks again. */
   retryMs: 1,
-  /** A partition with more producers stays, because copying their state would take too long. */
+  /** A partition with more producers is not handed off, because copying their state would take too long. */
   producers: 10_000,
 } as const;
 
-/** When shards are added and given back. A load is the share of one core that a shard's thread uses. */
+/** Thresholds for adding and retiring shards. Load is the fraction of one core that a shard's thread uses. */
 export const scalingLimits = {
-  /** From this load on, a further thread is started, so that it is ready when it is needed. */
+  /** At this load, another thread is started in advance. */
   prestartLoad: 0.45,
-  /** From this load on, a shard hands off a part of its work. */
+  /** At this load, a shard hands off part of its work. */
   splitLoad: 0.75,
-  /** Below this load, a shard that is in use takes that work, and no shard is added. */
+  /** An active shard below this load takes over that work instead of a new shard. */
   spareLoad: 0.2,
   /** When no shard can be added, a busy one gives half of the difference to a shard whose load is this much lower. */
   unevenLoad: 0.3,
-  /** A shard is given back when its load and another's have been below this sum for `mergeAfterMs`. */
+  /** A shard is retired when its load plus another shard's has been below this for `mergeAfterMs`. */
   mergeLoad: 0.5,
   mergeAfterMs: 30_000,
-  /** A shard is left alone for this long after a handoff, so that its load shows the result. */
+  /** The cooldown after a handoff, which lets the shard's load reflect the change. */
   settleMs: 750,
-  /** The same if nothing could be handed off. */
+  /** The cooldown if nothing could be handed off. */
   backoffMs: 5000,
   /** How long traffic is sampled before a split. */
   sampleMs: 100,

@@ -1,12 +1,12 @@
-/** The known word that a misspelt one probably stands for: a key, an option or a command. */
+/** Suggests corrections for misspelt keys, options and commands. */
 
-/** Changed, missing, added or swapped letters that a suggestion may differ by. */
+/** The maximum edit distance of a suggestion. */
 const maxChanges = 3;
 
-/** Undefined where no word is close. Case counts for nothing. */
+/** Returns the closest word, ignoring case, or undefined if none is close. */
 function similarWord(name: string, words: Iterable<string>): string | undefined {
   const written = name.toLowerCase();
-  // In a short word three changes make another word.
+  // Short words allow fewer edits, because three edits would yield an unrelated word.
   let min = Math.min(maxChanges, Math.floor(written.length / 4)) + 1;
   let best: string | undefined;
   for (const word of words) {
@@ -19,13 +19,13 @@ function similarWord(name: string, words: Iterable<string>): string | undefined 
   return best;
 }
 
-/** ` (did you mean …?)`, or nothing: to append to an unknown word. */
+/** Returns ` (did you mean …?)` to append to an error about an unknown word, or an empty string. */
 export function didYouMean(name: string, words: Iterable<string>): string {
   const similar = similarWord(name, words);
   return similar === undefined ? '' : ` (did you mean ${similar}?)`;
 }
 
-/** How many letters have to be changed, added, removed or swapped with their neighbour to make `b` of `a`. */
+/** The edit distance, counting substitutions, insertions, deletions and adjacent transpositions. */
 function distance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, at) => at);

@@ -2,7 +2,7 @@ import type { Clock } from './clock.ts';
 import { Fifo } from './fifo.ts';
 import { turnLimits } from './turn-limits.ts';
 
-/** How many steps are made between two readings of the clock, if they are short. */
+/** The maximum number of short steps between clock reads. */
 const maxStepsPerClockRead = 16;
 
 export interface SlicesOptions {
@@ -14,22 +14,22 @@ export interface SlicesOptions {
 }
 
 /**
- * Does work on very many partitions in slices, so that requests and heartbeats have their turn in between. The work is
- * a generator that yields wherever other events may come. What it has read before a `yield` may be outdated after it.
- * All waiting work shares one slice per turn, in round-robin order.
+ * Time-slices work on many partitions, so that requests and heartbeats are handled in between. The work is a generator
+ * that yields wherever other events may run, so state read before a `yield` may be stale afterwards. All queued work
+ * shares one slice per turn, in round-robin order.
  */
 export class Slices {
   private readonly options: SlicesOptions;
   private readonly waiting = new Fifo<() => void>();
   private isScheduled = false;
-  /** When the running slice of the waiting work ends. */
+  /** The deadline of the current shared slice. */
   private endMs: number | undefined = undefined;
 
   constructor(options: SlicesOptions) {
     this.options = options;
   }
 
-  /** The first slice is done at once, so small work is complete, and `done` was called, when this returns. */
+  /** Runs the first slice synchronously, so a small task completes and calls `done` before this returns. */
   run<T>(work: Iterator<void, T>, done: (result: T) => void = () => {}): void {
     const goOn = (): void => {
       const end = this.slice(work);
@@ -40,8 +40,8 @@ export class Slices {
   }
 
   /**
-   * For a walk whose steps end in callbacks: returns a function that calls `next` at once while there is time left, and
-   * otherwise after the events that are waiting.
+   * For callback-based iteration. The returned function calls `next` synchronously while the slice has time left, and
+   * otherwise after the pending events.
    */
   walk(): (next: () => void) => void {
     let mayGoOn = this.begin();
@@ -84,7 +84,7 @@ export class Slices {
     if (this.waiting.length > 0) this.schedule();
   }
 
-  /** Works for one slice. Null: there is more to do. */
+  /** Runs one slice. Returns null if the work is unfinished. */
   private slice<T>(work: Iterator<void, T>): IteratorReturnResult<T> | null {
     const mayGoOn = this.begin();
     for (;;) {
@@ -94,7 +94,7 @@ export class Slices {
     }
   }
 
-  /** Begins a slice. The result is called after each step and tells whether there is time for another. */
+  /** Starts a slice. Call the returned function after each step to check whether there is time for another. */
   private begin(): () => boolean {
     const { clock, maxSteps } = this.options;
     let stepsLeft = maxSteps?.() ?? Number.POSITIVE_INFINITY;
@@ -106,7 +106,7 @@ export class Slices {
       if (--stepsLeft <= 0) return false;
       if (--untilLook > 0) return true;
       const nowMs = clock.monotonicMs();
-      // Long steps are looked at one by one.
+      // If steps are slow, read the clock after each one.
       perLook = nowMs - lookedAtMs < sliceMs / 8 ? Math.min(perLook * 2, maxStepsPerClockRead) : 1;
       untilLook = perLook;
       lookedAtMs = nowMs;

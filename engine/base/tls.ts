@@ -20,7 +20,7 @@ export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 export interface TlsTerms {
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
-  /** In OpenSSL's form; null: Node's own choice. */
+  /** In OpenSSL's format. Null uses Node's defaults. */
   readonly ciphers: string | null;
   readonly clientCertificates: ClientCertificates;
   /** For clients: the server's certificate must name the host that was connected to. */
@@ -32,12 +32,12 @@ export interface TlsSettings extends TlsTerms {
   readonly trustStore: StoreSettings;
 }
 
-/** The certificates that one side of a connection shows and trusts, in PEM. */
+/** The certificates that one side of a connection presents and trusts, in PEM. */
 export interface TlsMaterial extends TlsTerms {
-  /** Null: this side shows no certificate. */
+  /** Null if this side presents no certificate. */
   readonly key: string | null;
-  /** The certificate of the key, followed by those that lead to its authority. */
+  /** The key's certificate, followed by its CA chain. */
   readonly chain: string | null;
-  /** Null: the authorities that Node knows. */
+  /** Null uses Node's default CAs. */
   readonly trusted: readonly string[] | null;
 }

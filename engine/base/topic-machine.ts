@@ -1,11 +1,9 @@
 import type { TopicId } from './brands.ts';
 
-/**
- * The number under which a machine's host keeps a caller. The host may have forgotten it by the time of the response.
- */
+/** The host's ID for a waiting caller. The host may have dropped the caller by the time of the response. */
 export type Waiter = number;
 
-/** When an event happens: time-outs are measured on the first, records bear the second. */
+/** The time of an event. Timeouts use the monotonic clock, and record timestamps use the wall clock. */
 export interface Moment {
   readonly monotonicMs: number;
   readonly wallMs: number;
@@ -18,10 +16,13 @@ export interface MachineProducer {
   readonly verifiedAtMs: number;
 }
 
-/** What a machine wants done, in order. `Message` is what it sends to other nodes, if it does. */
+/**
+ * An action that the host performs, in order, for a state machine. `Message` is the type that it sends to other nodes,
+ * if any.
+ */
 export type MachineEffect<Reply, Rec, Message = never> =
   | { readonly kind: 'response'; readonly waiter: Waiter; readonly reply: Reply }
-  /** Records to append as one batch; `appended` tells the machine the result. */
+  /** Records to append as one batch. The host reports the result through `appended`. */
   | {
       readonly kind: 'append';
       readonly id: number;
@@ -29,23 +30,24 @@ export type MachineEffect<Reply, Rec, Message = never> =
       /** The records belong to the open transaction of this producer. */
       readonly producer?: MachineProducer;
     }
-  /** To other nodes and threads; the result comes back as a call. */
+  /** A message to another node or thread. The result arrives as a call. */
   | ([Message] extends [never] ? never : { readonly kind: 'send'; readonly message: Message });
 
 /**
- * The state that one partition of an internal topic keeps: calls, time and committed records in, effects out. It decides
- * on a call when the call comes, and changes durable state only when `replay` or `appended` shows it the record.
+ * The state machine for one partition of an internal topic. It takes calls, time and committed records, and returns
+ * effects. It decides each call on arrival, but changes durable state only in `replay` and `appended`.
  *
- * Its host reads the partition first (`replay`, `endTransaction`, then `loaded`), and then calls it, until `unload`.
+ * The host first loads the partition (`replay`, `endTransaction`, then `loaded`), and then delivers calls until
+ * `unload`.
  */
 export interface TopicMachine<Call, Reply, Rec, Message = never> {
-  /** A record of the partition was read, before `loaded`. `producerId`: the record belongs to that producer's transaction. */
+  /** Applies a record during loading. `producerId` is set if the record is transactional. */
   replay(record: Rec, offset: number, producerId: bigint | null): void;
-  /** The end of a transaction was read. */
+  /** Applies a transaction marker. */
   endTransaction(producerId: bigint, isCommitted: boolean): void;
   /** Records read from here on lie beyond the high watermark: another leader may not have them. */
   beginTail(): void;
-  /** How many of the records read are not known to be committed; -1: all are. */
+  /** How many loaded records are not known to be committed, or -1 if all are committed. */
   readonly tailLength: number;
   /** All records that were read are committed. */
   tailCommitted(now: Moment): void;
@@ -55,16 +57,16 @@ export interface TopicMachine<Call, Reply, Rec, Message = never> {
   call(call: Call, waiter: Waiter, now: Moment): void;
   /** The result of an append: 0 and the offset of its first record, or the code of its failure. */
   appended(id: number, code: number, baseOffset: number, now: Moment): void;
-  /** Topics were deleted; others may have their names already. */
+  /** Reports deleted topics, whose names may already have been reused. */
   topicsDeleted(topics: readonly { readonly name: string; readonly id: TopicId }[], now: Moment): void;
-  /** When `advance` has something to do next (monotonic); Infinity for never. */
+  /** The monotonic time at which `advance` is next due, or Infinity. */
   readonly nextDeadlineMs: number;
-  /** Time has passed. */
+  /** Fires the expired deadlines. */
   advance(now: Moment): void;
-  /** The host did not run for a while: every deadline moves by `ms`. */
+  /** Extends every deadline by `ms` after the host has stalled. */
   putOff(ms: number): void;
-  /** This node does not lead the partition any more: every caller is told to look for its coordinator. */
+  /** Called when this node loses the partition's leadership. All callers must rediscover their coordinator. */
   unload(now: Moment): void;
-  /** The effects of the events since the last time, in order. */
+  /** Returns the effects produced since the last call, in order. */
   takeEffects(): MachineEffect<Reply, Rec, Message>[];
 }

@@ -40,8 +40,8 @@ export interface Transport {
    */
   unsentBytes(): number;
   /**
-   * An object that identifies the oldest unsent bytes in memory that have a `done`. It stays the same as long as they
-   * are unsent; undefined: there are none.
+   * An opaque token for the oldest unsent in-memory write that has a `done` callback. It is stable until that write is
+   * sent, and undefined if there is no such write.
    */
   heldMemory?(): unknown;
   /**
@@ -50,34 +50,34 @@ export interface Transport {
    */
   pauseReading(closesWithPeer?: boolean): void;
   resumeReading(): void;
-  /** From now on the connection never waits for bulk connections, however many bytes it moves itself. */
+  /** Gives the connection priority over bulk connections, regardless of its own traffic. */
   prioritize?(): void;
   /** Sends what is queued, then closes the connection. */
   end(): void;
   /**
-   * Takes the connection out of this thread, without any effect on it, and offers it to others. Returns the offer's
-   * number. Nothing may be unsent. Null: it stays.
+   * Detaches the open connection from this thread and offers it to others. All data must have been sent. Returns the
+   * offer's ID, or null if the connection was not detached.
    */
   takeOut?(): number | null;
   /** Closes the connection at once. With `reset` the peer gets a reset, and loses what it has not read yet. */
   destroy(reset?: boolean): void;
 }
 
-/** What a Transport tells its owner. */
+/** The events that a Transport emits to its owner. */
 export interface TransportEvents {
   /**
-   * The memory for the next read. Native sockets ask when there may be something to read. Node's streams ask right
-   * after a read, however much later the next one comes, so an idle connection keeps a reference to this memory.
+   * Returns the buffer for the next read. Native sockets call this when data may be available. Node's streams call it
+   * right after the previous read, so an idle connection keeps a reference to the buffer.
    */
   landing(): Uint8Array;
-  /** `length` bytes came, in the memory that `landing` returned last. */
+  /** `length` bytes were read into the buffer that `landing` returned last. */
   received(length: number): void;
   /**
-   * The connection is encrypted now. `subject`: the subject of the client's certificate, as `CN=name,O=organisation`;
-   * null if it showed none. Comes before any bytes, and never on connections without TLS.
+   * The TLS handshake has completed. `subject` is the client certificate's subject, as `CN=name,O=organisation`, or
+   * null without a certificate. Emitted before any data, and only on TLS connections.
    */
   secured?(subject: string | null): void;
-  /** No bytes came: `landing` is called again when some do. */
+  /** The read returned no data. `landing` is called again when data arrives. */
   idle?(): void;
   /** The kernel has accepted all bytes that had to wait: `unsentBytes` is zero again. */
   drained?(): void;
@@ -95,7 +95,7 @@ export interface TransportEvents {
 
 export interface Listener {
   readonly port: number;
-  /** Stops accepting until `resume`; open transports stay. */
+  /** Stops accepting connections until `resume`. Existing connections are unaffected. */
   pause(): void;
   resume(): void;
   close(done: () => void): void;

@@ -8,8 +8,8 @@ import { Guard, type GuardServices } from './guard.ts';
 import type { Request } from './request.ts';
 
 /**
- * One API as a listener serves it. The listeners of brokers and of controllers each have a table of these. ApiVersions,
- * the dispatcher and docs/reference/apis.md are made from the tables.
+ * One API served by a listener. Broker and controller listeners each have a table of these, from which ApiVersions, the
+ * dispatcher and docs/reference/apis.md are derived.
  */
 export interface Api<Services> {
   readonly key: number;
@@ -19,10 +19,10 @@ export interface Api<Services> {
   readonly handler: HandlerFactory<Services>;
 }
 
-/** An API of Millrace's own, which travels in a request of Kafka's (private-apis/table.ts). */
+/** A Millrace-specific API that is carried in a Kafka request (private-apis/table.ts). */
 export interface PrivateApi<Services, Req = never, Res = never> {
   readonly name: keyof typeof privateApiKey;
-  /** One sentence for the page of APIs. */
+  /** A one-sentence description for the API reference. */
   readonly about: string;
   /** The key of the API that carries it, whose handler must be `decoded(…)`. */
   readonly carrierKey: number;
@@ -80,7 +80,7 @@ export interface ApiHandler {
   respondUnsupported?(request: Request): void;
 }
 
-/** What a listener gives the handler of an API. */
+/** The context that a listener passes to each API handler. */
 export interface ListenerContext<Services> {
   readonly services: Services;
   readonly responses: ResponseServices;
@@ -93,7 +93,7 @@ export interface ListenerContext<Services> {
   handlerOf(key: number): ApiHandler | undefined;
 }
 
-/** Makes the handlers of a table. `rowOf` gives the versions in which the listener serves an API. */
+/** Creates the handlers for a table. `rowOf` returns the versions of an API that the listener supports. */
 export function handlersOf<Services>(
   table: readonly Api<Services>[],
   rowOf: (key: number) => ApiRow,
@@ -127,8 +127,8 @@ export function handlersOf<Services>(
 }
 
 /**
- * Handles a decoded request, and calls `respond` exactly once, now or later. Fields of bytes are views: a handler
- * copies those that it keeps before it returns. A request with a long response may be handled again from its beginning.
+ * Handles a decoded request and calls `respond` exactly once, now or later. Byte fields are views, so the handler must
+ * copy any that it retains before it returns. A request with a long response may be handled again from the start.
  */
 export type Handle<Req, Res, Services> = (
   request: Req,
@@ -138,8 +138,8 @@ export type Handle<Req, Res, Services> = (
 ) => void;
 
 /**
- * For an API whose messages use the generic codecs. They are loaded at the first request, which until then holds back
- * later ones on its connection.
+ * Wraps a handler that uses the generic codecs. The first request loads them lazily, and blocks later requests on its
+ * connection meanwhile.
  */
 export function decoded<Req, Res, Services>(
   handle: Handle<Req, Res, Services>,

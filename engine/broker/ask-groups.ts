@@ -14,7 +14,7 @@ export function groupPartitionCount(services: BrokerServices): number {
   return topicRow < 0 ? 0 : services.topics.partitionCountOf(topicRow);
 }
 
-/** The client of a request, as its group describes it. */
+/** The client details that a group records for the request's sender. */
 export function callerOf({ clientId, identity, version }: Request): GroupCaller {
   return { clientId: clientId ?? '', clientHost: `/${identity.host}`, version };
 }
@@ -22,7 +22,7 @@ export function callerOf({ clientId, identity, version }: Request): GroupCaller 
 /** The reply is present only if the error code is 0. */
 export type GroupsCallback<A extends GroupCall['api']> = (errorCode: number, reply: GroupReplies[A] | null) => void;
 
-/** Calls the groups of a partition. If `onResponse` throws, only this request fails. */
+/** Calls the group coordinator of one partition. If `onResponse` throws, only this request fails. */
 export function callPartition<C extends GroupCall>(
   services: BrokerServices,
   request: Request,
@@ -48,7 +48,7 @@ export function callGroup<C extends GroupCall>(
   return callPartition(services, request, partition, call, onResponse);
 }
 
-/** The same for calls that may wait long: if the connection closes, the call is cancelled. */
+/** Like `callGroup`, for long-running calls, which are cancelled if the connection closes. */
 export function callGroupAndWait<C extends GroupCall>(
   services: BrokerServices,
   request: Request,

@@ -70,7 +70,7 @@ export interface OwnerRequest<Item, Response> {
   readonly itemsPerMessage?: number;
 }
 
-/** Asks each owner for its items, all owners at once. If `onResponse` or `done` throws, only `request` fails. */
+/** Sends each owning shard its items, in parallel. If `onResponse` or `done` throws, only `request` fails. */
 export function askOwners<Item, Response>(
   services: BrokerServices,
   request: Request,
@@ -128,12 +128,12 @@ function guarded(services: BrokerServices, request: Request, run: () => void): v
   }
 }
 
-/** The response of the shard that has a machine; undefined if the shard died. */
+/** Receives the response of the shard that hosts the state machine, or undefined if that shard died. */
 type MachineCallback = (response: { readonly errorCode: number; readonly reply: unknown } | undefined) => void;
 
 /**
- * Lets `ask` send a request to the machine of a partition of an internal topic, if this node leads it. If `onResponse`
- * throws, only this request fails.
+ * Uses `ask` to call the state machine of an internal topic's partition, if this node leads it. If `onResponse` throws,
+ * only this request fails.
  */
 export function askMachine<Reply, Asked>(
   services: BrokerServices,
@@ -145,7 +145,7 @@ export function askMachine<Reply, Asked>(
 ): Asked | undefined {
   const told: MachineCallback = (response) => {
     try {
-      // It is unknown what a dead shard had recorded. The client retries, and finds the current coordinator.
+      // The shard may have written the change before it died. The client rediscovers the coordinator and retries.
       if (response === undefined) onResponse(errorCode.COORDINATOR_NOT_AVAILABLE, null);
       else onResponse(response.errorCode, response.reply as Reply | null);
     } catch (error) {

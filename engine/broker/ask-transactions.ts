@@ -20,7 +20,7 @@ export function partitionOfTransaction(services: BrokerServices, transactionalId
   return count === 0 ? -1 : partitionOfGroup(transactionalId, count);
 }
 
-/** Calls the transactional ids of a partition. If `onResponse` throws, only this request fails. */
+/** Calls the transaction coordinator of one partition. If `onResponse` throws, only this request fails. */
 export function callTransactionPartition<C extends TransactionCall>(
   services: BrokerServices,
   request: Request,
@@ -49,7 +49,7 @@ export function callTransaction<C extends TransactionCall & { readonly transacti
 
 type WithFreshId = Extract<TransactionCall, { readonly freshProducerId: bigint | null }>;
 
-/** The same for calls that may need an unused producer id: they are repeated with one. */
+/** Like `callTransaction`, but repeats the call with a new producer ID if it needs one. */
 export function callWithProducerIds(
   services: BrokerServices,
   request: Request,

@@ -22,7 +22,7 @@ export interface AuthenticationOptions {
   readonly logger: Logger;
   readonly digests: Digests;
   readonly credentials: CredentialRecords;
-  /** Makes the checker of OAuth tokens for a listener. */
+  /** Creates a listener's OAuth token validator. */
   readonly tokenChecker: (settings: OauthSettings) => TokenChecker;
   readonly kerberos: Kerberos;
   /** Returns the same object as long as nothing has changed. */

@@ -16,7 +16,7 @@ export function operationBits(access: Access, resource: keyof typeof supported, 
   return bits;
 }
 
-/** The same for the cluster. It is 0 for clients that may not describe it. */
+/** The authorized operations on the cluster, or 0 if the client may not describe it. */
 export function clusterBits(access: Access): number {
   return access.allows('Describe', 'Cluster', clusterName) ? operationBits(access, 'Cluster', clusterName) : 0;
 }

@@ -32,10 +32,10 @@ export interface ClientTelemetryOptions {
 }
 
 const never = Number.NEGATIVE_INFINITY;
-/** In the order in which clients are to prefer them. */
+/** In order of preference. */
 const { none, zstd, lz4, gzip, snappy } = compressionCodec;
 const acceptedCompressionTypes = [zstd, lz4, gzip, snappy];
-/** A small push costs as much as this many bytes. */
+/** The minimum size charged for a push. */
 const minCostBytes = 1024;
 
 /**

@@ -20,8 +20,7 @@ type Described<Call extends DescribeCall> = GroupReplies[Call['api']][number];
 const memberBytes = 200;
 
 /**
- * Describes groups of the consumer protocol, or share groups, which have some of the same fields. `api` null: their
- * protocol is switched off.
+ * Describes consumer groups or share groups, which have fields in common. `api` is null if their protocol is disabled.
  */
 export function describeByPartition(
   services: BrokerServices,
@@ -34,7 +33,7 @@ export function describeByPartition(
   describeWith(services, context, request, { callOf, bytesOf }, respond);
 }
 
-/** The same for any kind of group. `bytesOf`: the approximate size of a group in the response. */
+/** Describes groups of any type. `bytesOf` estimates a group's size in the response. */
 export function describeWith<Call extends DescribeCall>(
   services: BrokerServices,
   context: Request,

@@ -11,7 +11,7 @@ import type { TrafficSample } from './traffic-sample.ts';
 /** What the dispatcher needs from a connection. */
 export interface DispatchedConnection {
   readonly peer: Peer;
-  /** The last request in flight that came before the exchange. */
+  /** The latest in-flight request that precedes the exchange. */
   newestBefore(exchange: ExchangePort): Pick<ExchangePort, 'overlapsKey' | 'isOfReplica'> | undefined;
   proceed(): void;
 }

@@ -8,7 +8,7 @@ export class FetchHome {
   private readonly self: number;
   private readonly bytes: Float64Array;
   private total = 0;
-  /** A connection that came from another shard stays for a while, whatever it fetches. */
+  /** A connection that has just moved here does not move again until this time. */
   private readonly staysUntilMs: number;
 
   constructor(self: number, shards: number, staysUntilMs: number) {

@@ -11,7 +11,7 @@ export interface FetchedRecords {
   readonly release: () => void;
 }
 
-/** What a Fetch request says about one partition. */
+/** One partition's fields in a Fetch request. */
 export interface RequestedPosition {
   readonly fetchOffset: number;
   readonly partitionMaxBytes: number;
@@ -46,7 +46,7 @@ const neverSent = -2;
 export class FetchPartition {
   readonly sessionTopic: FetchTopic;
   readonly partition: number;
-  /** Names the partition's watch. A session does not reuse it, so a late wake-up cannot hit another partition. */
+  /** Identifies the partition's watch. A session does not reuse IDs, so a late wake-up cannot hit another partition. */
   readonly watchId: number;
   /** Partitions are served in ascending rank. */
   rank = 0;

@@ -30,7 +30,7 @@ export class FetchSession {
   /** The connection that used it last, with which it moves to another shard. */
   peerId = -1;
   lastUsedMs = 0;
-  /** When the session took its place in the cache's eviction order. */
+  /** When the session's position in the eviction order was last updated. */
   listedMs = 0;
   isFetching = false;
   subscription: SessionSubscription | undefined;
@@ -40,7 +40,7 @@ export class FetchSession {
   private readonly byWatchId = new Map<number, FetchPartition>();
   private readyList: FetchPartition[] = [];
   private ownBytes = 0;
-  /** The total of the cache that holds the session, if any. */
+  /** The memory counter of the cache that holds the session, if any. */
   private usage: { bytes: number } | undefined;
   private nextRank = 1;
   private nextWatchId = 0;
@@ -72,7 +72,7 @@ export class FetchSession {
     return [...this.byWatchId.values()].sort(byRank);
   }
 
-  /** Counts the session's memory in this total from now on. */
+  /** Moves the session's memory accounting to this counter. */
   countIn(usage: { bytes: number } | undefined): void {
     if (this.usage !== undefined) this.usage.bytes -= this.ownBytes;
     if (usage !== undefined) usage.bytes += this.ownBytes;
@@ -116,7 +116,7 @@ export class FetchSession {
     this.requestedCount = 0;
   }
 
-  /** A partition that is named twice keeps its first place, and takes the last position. */
+  /** A duplicate partition keeps its first rank and takes its last fetch position. */
   request(topic: FetchTopic, index: number, position: RequestedPosition): void {
     const isRepeated = (topic.partitions.get(index)?.rank ?? 0) >= this.firstRequestedRank;
     const partition = this.update(topic, index, position);
@@ -199,7 +199,7 @@ export class FetchSession {
   }
 
   private add(topic: FetchTopic, index: number): FetchPartition {
-    // The ID travels in one word, so it wraps around after 2^31 partitions.
+    // The ID is sent as one word, so it wraps around after 2^31 partitions.
     do this.nextWatchId = (this.nextWatchId + 1) & 0x7fffffff;
     while (this.byWatchId.has(this.nextWatchId));
     const partition = new FetchPartition(topic, index, this.nextWatchId);

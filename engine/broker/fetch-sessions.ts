@@ -23,7 +23,10 @@ export interface FetchSessionLimits {
   readonly evictionMs: number;
 }
 
-/** The sessions of connections get this much of the memory limit on top of it, so that they never displace others. */
+/**
+ * Per-connection sessions get this fraction of the memory limit as a separate budget, so they never evict other
+ * sessions.
+ */
 const connectionShare = 0.25;
 /** The eviction order is exact to this share of `evictionMs`, which saves most requests from changing it. */
 const orderPrecision = 0.01;
@@ -88,7 +91,7 @@ export class FetchSessionCache {
     return true;
   }
 
-  /** A request begins to use the session. Every use counts, also one whose response is empty (KAFKA-9137). */
+  /** Marks the session as in use. Every fetch counts as a use, even if its response is empty (KAFKA-9137). */
   acquire(session: FetchSession, nowMs: number): void {
     session.isFetching = true;
     session.lastUsedMs = nowMs;
@@ -105,7 +108,7 @@ export class FetchSessionCache {
     else if (isClientGone || (session.id === 0 && !isWorthKeeping)) this.suspend(session);
   }
 
-  /** Lets the logs close that only sessions without a fetch since `beforeMs` keep open. */
+  /** Drops the watches of sessions unused since `beforeMs`, so that their logs can close. */
   suspendUnused(beforeMs: number): void {
     for (const sessions of [this.sessions, this.byConnection]) {
       for (const session of sessions.values()) {
@@ -128,7 +131,7 @@ export class FetchSessionCache {
     return { id, usesTopicIds, privileged, nextEpoch, partitions: partitions.map(movedPartition) };
   }
 
-  /** The same for all sessions of a connection. */
+  /** Like `take`, for all sessions of a connection. */
   takeOf(peerId: number): MovedSession[] {
     const own = [...this.sessions.values()].filter((session) => session.peerId === peerId);
     return own.map(({ id }) => this.take(id)!);
@@ -149,7 +152,7 @@ export class FetchSessionCache {
     this.register(session, privileged, nowMs, id);
   }
 
-  /** A session with an ID stays without its watches, because its client may return. */
+  /** A session with an ID only loses its watches, because its client may return. */
   private suspend(session: FetchSession): void {
     if (session.id === 0) this.discard(session);
     else session.unsubscribe();

@@ -1,12 +1,12 @@
 import { errorCode } from '../protocol/errors.ts';
 import type { BrokerServices } from './services.ts';
 
-/** Whether the consumer protocol is switched on, for the cluster and on this broker. */
+/** Whether the consumer protocol is enabled, both for the cluster and on this broker. */
 export function servesConsumerProtocol(services: BrokerServices): boolean {
   return servesProtocol(services, 'group.version', 'consumer');
 }
 
-/** Whether share groups are switched on for the cluster. */
+/** Whether share groups are enabled for the cluster. */
 export function servesShareGroups(services: Pick<BrokerServices, 'cluster'>): boolean {
   return services.cluster().features.some(({ name, level }) => name === 'share.version' && level > 0);
 }
@@ -25,7 +25,7 @@ export function shareGroupError(services: BrokerServices, groupId: string): numb
   return groupId === '' || shareGroupIdFault(groupId) !== null ? errorCode.INVALID_GROUP_ID : 0;
 }
 
-/** Whether streams groups are switched on, for the cluster and on this broker. */
+/** Whether streams groups are enabled, both for the cluster and on this broker. */
 export function servesStreamsGroups(services: BrokerServices): boolean {
   return servesProtocol(services, 'streams.version', 'streams');
 }

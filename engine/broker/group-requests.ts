@@ -4,7 +4,7 @@ import type { GroupApi, GroupCall, GroupReplies } from '../protocol/group-calls.
 /** The topic whose partitions store groups and their offsets. */
 export const offsetsTopic = '__consumer_offsets';
 
-/** A call to the groups of one partition, as plain data, because it may go to another thread. */
+/** A call to one partition's group coordinator. It is plain data, because it may be sent to another thread. */
 export interface GroupRequest {
   readonly kind: 'groups';
   readonly row: PartitionRow;
@@ -12,7 +12,7 @@ export interface GroupRequest {
   readonly call: GroupCall;
 }
 
-/** A non-zero `errorCode` is the reason why the call did not reach the groups. */
+/** A non-zero `errorCode` means that the call did not reach the coordinator. */
 export type GroupResponse<A extends GroupApi = GroupApi> =
   | { readonly errorCode: 0; readonly reply: GroupReplies[A] }
   | { readonly errorCode: number; readonly reply: null };

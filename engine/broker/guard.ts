@@ -4,7 +4,7 @@ import type { AnyCheck, Check } from '../security/checks/check.ts';
 import type { Respond } from './api-response.ts';
 import type { Request } from './request.ts';
 
-/** What a listener's guards know besides the request. */
+/** The services that a listener's guards need. */
 export interface GuardServices {
   /** Undefined if no topic has this id. */
   topicName(id: TopicId): string | undefined;

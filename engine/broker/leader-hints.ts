@@ -18,7 +18,7 @@ const unknown: KnownLeader = { id: -1, epoch: -1 };
  * leader, and the response lists the leaders' addresses once, for the listener that the client used.
  */
 export class LeaderHints {
-  /** Addresses of those leaders named so far that are up. */
+  /** The endpoints of the live leaders referenced so far. */
   readonly endpoints: NodeEndpoint[] = [];
   private readonly services: BrokerServices;
   private readonly listener: string;

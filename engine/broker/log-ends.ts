@@ -9,7 +9,7 @@ import type { ListOffsetsItem, ListOffsetsResult } from './partition-requests.ts
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 
-/** A partition whose high watermark is wanted. It is named once. */
+/** A request for one partition's high watermark. Each partition appears only once. */
 export interface OffsetEndRequest {
   readonly topic: string;
   readonly partition: number;

@@ -17,9 +17,7 @@ export class LongResponses {
     this.later = later;
   }
 
-  /**
-   * Whether `make` may be called now. False: another response is being made, and `begin` is called when that is done.
-   */
+  /** Whether `make` may be called now. If another response is being built, `begin` is called when that finishes. */
   mayBegin(peer: Peer, begin: () => void): boolean {
     if (this.isMaking) this.waiting.set(peer, begin);
     return !this.isMaking;
@@ -42,8 +40,8 @@ export class LongResponses {
   }
 
   /**
-   * The same for the data that a response needs. If one step is enough it runs at once; otherwise it is queued. A
-   * queued request holds nothing, and is handled again from the beginning.
+   * Like `make`, for gathering a response's data. A single step runs immediately, and longer work is queued. A queued
+   * request retains nothing, and is handled again from the start.
    */
   prepare<T>(
     request: Request,

@@ -8,7 +8,7 @@ import type { TrafficCounts } from './traffic-counts.ts';
 export interface MonitoringServices {
   /** Absent unless the load was requested recently, so that traffic is not counted needlessly. */
   readonly traffic: TrafficCounts | undefined;
-  /** Absent unless the node takes the metrics of clients. */
+  /** Absent unless client telemetry is enabled. */
   readonly telemetry: ClientTelemetry | undefined;
   /** Asks all shards. */
   load(withGroups: boolean, onResponse: (load: BrokerLoad) => void): void;

@@ -12,8 +12,8 @@ export interface AuthenticatedSession {
   /** Infinity: it lasts as long as the connection. */
   readonly endsAtMs: number;
   /**
-   * From when the client may authenticate again on this connection (KIP-368); Infinity: never. Re-authentications must
-   * be a second apart, but the first may follow the authentication at once: the token may be about to expire.
+   * The earliest time for re-authentication (KIP-368), or Infinity for never. Re-authentications must be a second
+   * apart, but the first may happen immediately, because the token may be about to expire.
    */
   readonly renewableAtMs: number;
 }

@@ -130,6 +130,6 @@ export interface FetchPort {
 
 export interface StartedFetch {
   readonly cancel: () => void;
-  /** Ends the wait soon, as if its time were up. */
+  /** Completes the delayed fetch early, as if it had timed out. */
   readonly hurry?: (() => void) | undefined;
 }

@@ -73,14 +73,16 @@ export interface Peer {
   clientSoftwareName: string;
   clientSoftwareVersion: string;
   telemetry?: TelemetryInstance | undefined;
-  /** Tracks where the records that it fetches lie; absent if connections stay on their shard. */
+  /** Tracks which shards own the fetched records. Absent if connections never move between shards. */
   home?: FetchHome | undefined;
   /** The client has sent a request other than for discovery: see LostClients. */
   hasArrived?: boolean;
   asking?: Asking | undefined;
   /** Cancels what the connection waits for; called when the connection is gone. */
   onClose: (() => void) | undefined;
-  /** Ends the wait of a fetch soon: its connection is to move, or a follower has sent another request after it. */
+  /**
+   * Completes a delayed fetch early, because its connection is about to move or a follower has sent another request.
+   */
   hurry?: (() => void) | undefined;
   /** Ends the share sessions that the connection has opened; called when it is gone. */
   endSessions?: () => void;
@@ -128,7 +130,7 @@ export class Request {
     return authorizer === undefined ? freeAccess : authorizer.accessOf(identity);
   }
 
-  /** The sender, as quotas name it. */
+  /** The sender's quota entity. */
   get quotaClient(): QuotaClient {
     return { user: this.peer.identity.principal.name, clientId: this.clientId ?? '' };
   }

@@ -34,10 +34,10 @@ import type { ShareServices } from './share/share-services.ts';
 import type { TrafficSample } from './traffic-sample.ts';
 import type { MarkerItem, TransactionRequest, TransactionResponse } from './transaction-requests.ts';
 
-/** Reads the key stores and trust stores that a change of `keys` names. Gives the reason if they cannot be used. */
+/** Loads the key stores and trust stores affected by a change to `keys`. Returns an error if they are unusable. */
 export type CheckStores = (wanted: EffectiveBrokerConfig, keys: readonly string[]) => Promise<string | null>;
 
-/** What the handlers of a shard can use. */
+/** The services available to a shard's handlers. */
 export interface BrokerServices {
   readonly nodeId: NodeId;
   readonly shard: number;
@@ -95,18 +95,18 @@ export interface BrokerServices {
   ): { cancel(): void };
   /** There is no status if the scrubber, or the log that the request names, is not available. */
   askScrubber(request: AlterScrubRequest, onResponse: (status: ScrubStatus | null | undefined) => void): void;
-  /** Creates an internal topic. Calls back with the error code; 0 also if the topic exists already. */
+  /** Creates an internal topic. Calls back with the error code, which is 0 if the topic already exists. */
   createInternalTopic(topic: InternalTopic, request: Request, created: (errorCode: number) => void): void;
   /**
-   * Calls the groups of a partition. Undefined: their thread died before it could respond. The call can be cancelled;
-   * then there is no response.
+   * Calls one partition's group coordinator. The response is undefined if its thread died. A cancelled call gets no
+   * response.
    */
   askGroups(
     owner: ThreadIndex,
     request: GroupRequest,
     onResponse: (response: GroupResponse | undefined) => void,
   ): { cancel(): void };
-  /** Calls the transactional ids of a partition. Undefined: their thread died before it could respond. */
+  /** Calls one partition's transaction coordinator. The response is undefined if its thread died. */
   askTransactions(
     owner: ThreadIndex,
     request: TransactionRequest,
@@ -158,7 +158,7 @@ export interface CallCodecs<Req, Res> {
   decode(reader: Reader, version: number): Res;
 }
 
-/** What handlers count. `generation` is that of the topic's row. */
+/** The metrics that handlers record. `generation` is the generation of the topic's row. */
 export interface ServedCounters {
   add(name: 'copiedFetchBytes' | 'replicatedBytes', amount: number): void;
   /** Counts one partition of a Produce or of a Fetch. */
@@ -170,7 +170,7 @@ export interface ServedCounters {
 }
 
 export interface LogDirectoryView {
-  /** Undefined: it is not known. */
+  /** Undefined if unknown. */
   readonly id?: DirectoryId | undefined;
   /** An absolute path. */
   readonly path: string;

@@ -7,14 +7,14 @@ import { clusterName } from '../security/acl-codes.ts';
 import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 
-/** Topics that a shard is creating, or could not create. Further ones wait for a later heartbeat. */
+/** How many pending or failed topic creations a shard tracks. Further topics wait for a later heartbeat. */
 const maxAttempts = 2000;
 const namedFailures = 3;
 
 interface Attempt {
   /** Null while the controller has not responded. */
   failure: string | null;
-  /** Monotonic: when the topic is tried again. */
+  /** The monotonic time of the next attempt. */
   untilMs: number;
 }
 

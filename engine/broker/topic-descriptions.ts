@@ -38,7 +38,7 @@ export class Reachability {
     }
   }
 
-  /** `partitions.listAt`, made once. */
+  /** A memoized `partitions.listAt`. */
   listAt(ref: number, partitions: PartitionTable): readonly NodeId[] {
     let list = this.lists.get(ref);
     if (list === undefined) {
@@ -85,7 +85,7 @@ export interface PartitionDescription {
   readonly offlineReplicas: readonly number[];
 }
 
-/** Describes a partition from the words of its row in the shared table, which were read at one moment. */
+/** Describes a partition from a consistent snapshot of its row in the shared table. */
 export function describePartition(
   words: Int32Array,
   partitionIndex: number,

@@ -24,7 +24,7 @@ interface CountedPartition {
 }
 
 interface ProducedPartition extends CountedPartition {
-  /** -1: its batch was refused at once. */
+  /** -1 if the batch was rejected before it was routed. */
   readonly entry: number;
   readonly errorCode: number;
 }

@@ -2,7 +2,7 @@ import type { PartitionRow } from '../base/brands.ts';
 import { scalingLimits } from '../base/shard-limits.ts';
 import type { FetchPartition } from './fetch-partition.ts';
 
-/** Which connection causes how much work in which partition. It is recorded only briefly, before a shard is split. */
+/** The cost of requests by connection and partition, sampled briefly before a shard is split. */
 export class TrafficSample {
   isRecording = false;
   private costs = new Map<number, Map<PartitionRow, number>>();

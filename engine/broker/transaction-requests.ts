@@ -5,7 +5,7 @@ import type { PartitionItem } from './partition-requests.ts';
 /** The topic whose partitions store transactional ids. */
 export const transactionTopic = '__transaction_state';
 
-/** A call to the transactional ids of one partition, as plain data, because it may go to another thread. */
+/** A call to one partition's transaction coordinator. It is plain data, because it may be sent to another thread. */
 export interface TransactionRequest {
   readonly kind: 'transactions';
   readonly row: PartitionRow;
@@ -13,18 +13,18 @@ export interface TransactionRequest {
   readonly call: TransactionCall;
 }
 
-/** A non-zero `errorCode` is the reason why the call did not reach the transactional ids. */
+/** A non-zero `errorCode` means that the call did not reach the coordinator. */
 export type TransactionResponse<A extends TransactionApi = TransactionApi> =
   | { readonly errorCode: 0; readonly reply: TransactionReplies[A] }
   | { readonly errorCode: number; readonly reply: null };
 
-/** Markers for partitions that one shard owns: one error code for each, in their order, when they are committed. */
+/** Markers for one shard's partitions. Once they are committed, the response has an error code for each, in order. */
 export interface MarkerRequest {
   readonly kind: 'markers';
   readonly items: readonly MarkerItem[];
 }
 
-/** The end of one producer's transaction, to be written into a partition. */
+/** A marker that ends one producer's transaction in a partition. */
 export interface MarkerItem extends PartitionItem {
   readonly producerId: bigint;
   readonly producerEpoch: number;

@@ -12,7 +12,7 @@ export class UncreatedLogs {
   private readonly services: BrokerServices;
   private readonly ids: readonly LogDirectoryView['id'][];
   private readonly open: readonly number[];
-  /** The lists of replicas and directories that were looked at last: neighbours mostly have the same. */
+  /** Caches the last replica and directory lists, because adjacent partitions usually share them. */
   private known = { replicas: -1, directories: -1 };
   private assigned = -1;
 

@@ -22,7 +22,7 @@ export interface TransactionParticipant {
   readonly adds: boolean;
 }
 
-/** From this version on other brokers may ask. */
+/** The first version for inter-broker requests. */
 const ofBrokersSince = 4;
 const codecs = {
   apiKey: requests.apiKey,

@@ -1,4 +1,5 @@
-// What the two layouts share: finding, reading, listing and deleting a segment. Either reads a borrowed segment of both.
+// The operations common to both layouts: locating, reading, listing and deleting segments. A borrowed segment may have
+// either layout.
 import {
   type ByteRange,
   type ByteStream,
@@ -56,7 +57,7 @@ export abstract class BucketSegments implements SegmentStore {
       return await readAll(this.objects.get(key, null, signal), maxIndexBytes, this.objects.address + key);
     } catch (error) {
       if (kind !== 'transaction' || !(error instanceof StoreError) || error.reason !== 'missing') throw error;
-      // "No transaction was aborted" must not be said of a segment that is gone.
+      // A missing segment must not be reported as having no aborted transactions.
       if ((await this.objects.head(stem + endings.local.log, signal)) === null) throw error;
       return null;
     }
@@ -66,7 +67,7 @@ export abstract class BucketSegments implements SegmentStore {
     const { layout, stem, isBorrowed } = this.locate(segment);
     if (isBorrowed) return;
     this.aiven.forget(stem);
-    // The object that was written last goes first, so that half a segment never looks whole.
+    // Delete the last-written object first, so that a partial segment never looks complete.
     const keys = Object.values<string>(endings[layout]).map((ending) => stem + ending);
     if (layout === 'aiven') keys.reverse();
     await this.removeUploads(stem, keys[0], signal);
@@ -103,12 +104,12 @@ export abstract class BucketSegments implements SegmentStore {
         await this.objects.abortUpload(upload, signal);
       }
     } catch (error) {
-      // Listing uploads is a permission of its own, and not every server can do it. The deletion does not need it.
+      // Listing uploads needs a separate permission, and not every server supports it. The deletion works without it.
       if (!(error instanceof StoreError) || (error.reason !== 'forbidden' && error.reason !== 'refused')) throw error;
     }
   }
 
-  /** The stem is a key without its ending. */
+  /** The stem is a key without its suffix. */
   private locate(segment: StoredSegment): { layout: Layout; stem: string; isBorrowed: boolean } {
     const { prefix, mainKey, borrowedLayout } = decodeCustomMetadata(segment.customMetadata);
     const layout = borrowedLayout ?? this.layout;

@@ -8,19 +8,19 @@ import { Writer } from '../protocol/writer.ts';
 import { mainKeyOf } from './segment-keys.ts';
 
 export interface CustomFields {
-  /** Of all objects together. */
+  /** The total size of the segment's objects. */
   remoteSizeBytes?: number;
   prefix?: string;
-  /** What follows the prefix, without the ending. */
+  /** The key without its prefix and suffix. */
   mainKey?: string;
-  /** The objects belong to another, and have this layout. */
+  /** Set if the objects belong to another segment, to their layout. */
   borrowedLayout?: SegmentStore['layout'];
 }
 
 const sizeTag = 0;
 const prefixTag = 1;
 const keyTag = 2;
-/** Ours. Aiven's plugin skips a tag that it does not know. */
+/** Millrace's own tag. Aiven's plugin skips unknown tags. */
 const borrowedTag = 10_000;
 
 /** Null if there is no field. */
@@ -70,9 +70,9 @@ function readFields(reader: Reader): CustomFields | null {
 }
 
 /**
- * Custom metadata with which a segment of any topic, id and partition reads the objects of `source`, and never deletes
- * them. They lie in the same bucket or directory under `prefix`, in the given layout. A source that is itself borrowed
- * passes on where its objects are.
+ * Builds custom metadata that lets any segment read the objects of `source` without ever deleting them. They are under
+ * `prefix` in the same bucket or directory, in the given layout. If `source` is itself borrowed, the result refers to
+ * the original objects.
  */
 export function borrowedMetadata(source: StoredSegment, prefix: string, layout: SegmentStore['layout']): Uint8Array {
   const own = decodeCustomMetadata(source.customMetadata);

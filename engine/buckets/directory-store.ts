@@ -1,4 +1,4 @@
-// A directory as a bucket: an object is a file. It is written under another name, flushed and renamed.
+// An object store backed by a directory. Each object is written to a temporary file, flushed and renamed.
 import { randomBytes } from 'node:crypto';
 import { type FileHandle, mkdir, open, readdir, rename, rmdir, stat, unlink } from 'node:fs/promises';
 import { dirname, join, resolve, sep } from 'node:path';
@@ -21,7 +21,7 @@ import { untilStopped } from './stopping.ts';
 const pieceBytes = 1 << 20;
 /** Each page reads its directories again, so pages are long. */
 const pageCount = 10_000;
-/** A file is flushed on the way, so that no single flush holds up the disk and the other writes for long. */
+/** Files are flushed incrementally, so that no single flush stalls the disk and other writes for long. */
 const unflushedBytes = 64 << 20;
 /** A deletion removes empty directories, and may do so just before a write creates its file there. */
 const createTryCount = 5;
@@ -35,8 +35,8 @@ export class DirectoryStore implements ObjectStore {
   private readonly writes: FileCalls;
 
   /**
-   * Without `createsRoot`, a root that is not there is `unreachable`: it may be a volume that is not mounted.
-   * `writeCount` is how many writes and flushes run at a time.
+   * Without `createsRoot`, a missing root is `unreachable`, because it may be an unmounted volume. `writeCount` limits
+   * concurrent writes and flushes.
    */
   constructor(root: string, options: { readonly createsRoot?: boolean; readonly writeCount?: number } = {}) {
     this.root = resolve(root);
@@ -69,7 +69,7 @@ export class DirectoryStore implements ObjectStore {
         await syncDirectory(dirname(path));
       });
     } catch (error) {
-      // The first failure is the one to report. A file that stays is listed by `unfinishedUploads`.
+      // Report the original failure. `unfinishedUploads` lists any leftover file.
       const cleaning = this.writes.run(what, undefined, () => discard(file));
       await Promise.allSettled([untilStopped(cleaning, signal, what)]);
       const isLost = error instanceof StoreError && error.message.startsWith(what) && error.reason === 'missing';
@@ -153,7 +153,7 @@ export class DirectoryStore implements ObjectStore {
     return join(this.root, key);
   }
 
-  /** Called when something was not found, to tell that from a root that is gone. */
+  /** Distinguishes a missing object from a missing root directory. */
   private async checkRoot(): Promise<null> {
     const found = await unless(stat(this.root), 'ENOENT');
     if (found === null ? this.createsRoot : found.isDirectory()) return null;
@@ -218,7 +218,7 @@ export class DirectoryStore implements ObjectStore {
 
 async function writeAll(file: FileHandle, pieces: Uint8Array[]): Promise<void> {
   const { bytesWritten } = await file.writev(pieces);
-  // `writeFile` goes on from here, and reports why the write was short.
+  // After a short write, `writeFile` writes the rest or reports the cause.
   if (bytesWritten < sizeOf(pieces)) await file.writeFile(Buffer.concat(pieces).subarray(bytesWritten));
 }
 
@@ -233,7 +233,7 @@ async function syncDirectory(path: string): Promise<void> {
   try {
     await directory.sync();
   } catch (error) {
-    // Some file systems cannot flush a directory; their names are durable without it, or never.
+    // Some file systems do not support fsync on a directory, so nothing more can be done for durability.
     if (!hasCode(error, 'EINVAL', 'ENOTSUP', 'EPERM')) throw error;
   } finally {
     await directory.close();

@@ -3,7 +3,7 @@ import type { ByteStream } from '../base/object-store.ts';
 
 const pieceBytes = 1 << 20;
 
-/** A file, or at most its first `sizeBytes`. It is opened at the first read; its errors are Node's. */
+/** Streams a file, up to `sizeBytes`. The file is opened on the first read, and Node's errors propagate. */
 export async function* fileBody(path: string, sizeBytes = Number.POSITIVE_INFINITY): ByteStream {
   const file = await open(path, 'r');
   try {

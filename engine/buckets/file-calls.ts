@@ -1,9 +1,9 @@
-// Calls of the file system for a directory store. A network file system may hang, and each call that hangs holds one of
-// the threads that the whole process has for files. So only a few run at a time, and callers can stop waiting.
+// File system calls for a directory store. On a hung network file system, each call occupies a thread of the
+// process-wide pool. Concurrency is therefore limited, and callers can stop waiting.
 import { type StopSignal, StoreError, type StoreFailure } from '../base/object-store.ts';
 import { checkSignal, untilStopped } from './stopping.ts';
 
-/** A call that has waited for its turn or run for so long fails as `unreachable`. */
+/** A call that is queued or running for this long fails as `unreachable`. */
 const defaultLimitMs = 120_000;
 
 const reasons: Readonly<Record<string, StoreFailure>> = {
@@ -24,7 +24,7 @@ export function hasCode(error: unknown, ...codes: string[]): boolean {
   return codes.includes((error as NodeJS.ErrnoException).code ?? '');
 }
 
-/** Null where `work` fails with one of the codes. */
+/** Returns null if `work` fails with one of the error codes. */
 export async function unless<T>(work: Promise<T>, ...codes: string[]): Promise<T | null> {
   try {
     return await work;
@@ -44,7 +44,7 @@ export class FileCalls {
     this.freeCount = parallelCount;
   }
 
-  /** Fails with StoreError. `undo` gets a result that came after the caller had stopped. */
+  /** Rejects with StoreError. `undo` cleans up a result that arrives after the caller has given up. */
   async run<T>(
     what: string,
     signal: StopSignal | undefined,
@@ -82,7 +82,7 @@ export class FileCalls {
     try {
       await this.inTime(promise, signal, what);
     } catch (error) {
-      // The turn may have come at the same moment.
+      // The permit may have been granted at the same moment.
       if (!this.waiting.delete(resolve)) this.release();
       throw error;
     }

@@ -3,7 +3,7 @@ import { StoreError } from '../base/object-store.ts';
 /** S3's limit. */
 const maxKeyBytes = 1024;
 
-/** Why a key cannot be used, or null. No key that passes leads out of a directory. */
+/** Returns why a key is invalid, or null. A valid key cannot escape its directory. */
 export function keyProblem(key: string): string | null {
   if (Buffer.byteLength(key) > maxKeyBytes) return `it is longer than ${maxKeyBytes} bytes`;
   if (/[\p{Cc}\p{Cs}\\]/u.test(key)) return 'it has a backslash or a control character';

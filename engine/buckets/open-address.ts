@@ -6,7 +6,7 @@ import { s3Options } from './s3/s3-settings.ts';
 import { S3Store } from './s3/s3-store.ts';
 import { BucketSettings, StoreSettingsError } from './store-settings.ts';
 
-/** A command has Node's four threads for files to itself. */
+/** A command can use all four threads of Node's file I/O pool. */
 const writeCount = 4;
 
 const addressForm = /^([a-z][a-z\d+.-]*):\/\/([^/]*)\/?(.*)$/is;
@@ -20,15 +20,15 @@ const credentialKeys = [
 ];
 
 export interface Overrides {
-  /** The properties that still count. */
+  /** The properties that remain in effect. */
   readonly properties: ReadonlyMap<string, string>;
-  /** A sentence for each variable that replaces some of them. */
+  /** A note for each environment variable that overrides properties. */
   readonly notes: readonly string[];
 }
 
 /**
- * A broker's properties describe its tiered storage, and the address may lie elsewhere. So the environment wins if it
- * names another server, and for region and credentials also if the address names another bucket.
+ * A broker's properties describe its tiered storage, but the address may point elsewhere. The environment therefore
+ * takes precedence if it names another server. It also supplies the region and credentials for another bucket.
  */
 export function withOverrides(text: string, all: ReadonlyMap<string, string>, env: Variables = process.env): Overrides {
   const [, scheme, bucket] = addressForm.exec(text) ?? [];
@@ -68,7 +68,7 @@ function mayExistIn(region: string, keyId: string, regionOfTier = region): boole
   return region === regionOfTier || /^(alias\/|mrk-)/.test(keyId);
 }
 
-/** The properties with a KMS key of the address's own. */
+/** Overrides the KMS key in the properties with the key for this address. */
 export function withKmsKey(
   properties: ReadonlyMap<string, string>,
   keyId: string | undefined,

@@ -1,4 +1,4 @@
-// From a broker's configuration to its store. The names of Java classes choose our equals of them.
+// Creates the segment store from a broker's configuration. Java class names select the equivalent implementations.
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { accessSync, constants, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ const directoryBackend = `${backendPackage}filesystem.FileSystemStorage`;
 /** OAEP with SHA3-512 needs 130 bytes in addition to the 32 of a data key. */
 const minKeyBits = 1296;
 
-/** A broker needs a directory that it can write. A command takes one as it is, and creates nothing. */
+/** A broker needs a writable directory. A command uses an existing directory, and creates nothing. */
 type DirectoryNeed = 'writable' | 'existing';
 
 type Backend = (storage: BucketSettings, env: Variables, need: DirectoryNeed) => ObjectStore | Promise<ObjectStore>;
@@ -35,7 +35,7 @@ function absent(instead: string): Backend {
   };
 }
 
-/** A new kind of store is an ObjectStore and a row here. */
+/** To add a backend, implement ObjectStore and add an entry here. */
 const backends = new Map<string, Backend>([
   [
     s3Backend,
@@ -53,7 +53,7 @@ const backends = new Map<string, Backend>([
   ],
 ]);
 
-/** `properties` are all of the broker's, as they were written. Sends no request. An error names the key at fault. */
+/** `properties` is the broker's complete raw configuration. Sends no request. Errors name the invalid key. */
 export async function openSegmentStore(
   properties: ReadonlyMap<string, string>,
   env: Variables = process.env,

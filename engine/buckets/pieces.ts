@@ -1,4 +1,4 @@
-// Streams of bytes, split and counted.
+// Helpers that split byte streams and check their length.
 import { type Body, type ByteRange, type ByteStream, StoreError } from '../base/object-store.ts';
 
 function piecesOf(body: Body): ByteStream | Iterable<Uint8Array> {
@@ -36,7 +36,7 @@ export async function* split(body: Body, sizeAt: (index: number) => number): Asy
   if (group.length > 0) yield group;
 }
 
-/** The same bytes; `damaged` in place of the end if they are not exactly `sizeBytes`. */
+/** Passes the body through, and fails with `damaged` unless it has exactly `sizeBytes`. */
 export async function* exactly(body: Body, sizeBytes: number, what: string): ByteStream {
   let seenBytes = 0;
   for await (const piece of piecesOf(body)) {

@@ -1,4 +1,4 @@
-// The names of a segment's objects in the two layouts: prefix, main key, ending.
+// The object keys of a segment in both layouts. Each consists of a prefix, a main key and a suffix.
 import type { PartitionName, SegmentName, SegmentStore } from '../base/segment-store.ts';
 
 type Layout = SegmentStore['layout'];

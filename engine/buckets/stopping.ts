@@ -1,4 +1,4 @@
-// Waiting that a caller's signal ends.
+// Cancellable waiting.
 import { type StopSignal, StoreError } from '../base/object-store.ts';
 
 export function abortedError(what: string): StoreError {
@@ -9,7 +9,7 @@ export function checkSignal(signal: StopSignal | undefined, what: string): void 
   if (signal?.aborted) throw abortedError(what);
 }
 
-/** Ends with `work`, or earlier with `aborted`. The work itself goes on. */
+/** Settles with `work`, or rejects with `aborted` if the signal fires first. The work itself is not cancelled. */
 export function untilStopped<T>(work: Promise<T>, signal: StopSignal | undefined, what: string): Promise<T> {
   if (signal === undefined) return work;
   return new Promise((resolve, reject) => {

@@ -13,7 +13,7 @@ export class BucketSettings {
     this.prefix = prefix;
   }
 
-  /** Those of the remote storage manager, among all of a broker. */
+  /** Selects the remote storage manager's settings from a broker's properties. */
   static ofBroker(properties: ReadonlyMap<string, string>): BucketSettings {
     return new BucketSettings(
       properties,
@@ -33,7 +33,7 @@ export class BucketSettings {
     return new StoreSettingsError(`${this.nameOf(key)} ${problem}`);
   }
 
-  /** An empty value is none. */
+  /** An empty value counts as unset. */
   text(key: string): string | undefined {
     return this.properties.get(this.nameOf(key))?.trim() || undefined;
   }

@@ -28,11 +28,11 @@ import { throttle } from '../throttle.ts';
 import { errorOf, type TransactionParticipant, verifyTransaction } from '../verify-transaction.ts';
 
 /**
- * Produce, versions 3 to 13. (ApiVersions also names 0 to 2, because old clients look for them.) Topics have names up
- * to 12, and ids from 13 on. Responses have per-record errors from 8 on, and the current leader from 10 on (KIP-951).
+ * Produce, versions 3 to 13. (ApiVersions also advertises 0 to 2, because old clients look for them.) Topic IDs replace
+ * names from version 13. Responses have per-record errors from 8, and the current leader from 10 (KIP-951).
  *
- * Batches are read where they were received: they are looked up here, and appended by the shard that owns the
- * partition. Requests of one connection overlap; their responses are sent in order.
+ * Batches stay in the receive buffer. Their partitions are looked up here, and the owning shards append them. A
+ * connection's requests are pipelined, and their responses are sent in order.
  */
 const zstdSince = 7;
 const topicIdsSince = 13;
@@ -112,7 +112,7 @@ class ServedProduce extends ProduceCall {
   private results: PartitionResult[] = nothingAdded();
   /** The results for partitions that this node leads, by entry. */
   private routed: PartitionResult[] = nothingAdded();
-  /** Where the topics' names are read from: the request, or a copy of the names after its memory is given back. */
+  /** The buffer with the topic names: the request itself, or a copy once the request's memory is released. */
   private names: Uint8Array;
   private hints: LeaderHints | undefined;
   /** Transactional batches. They become entries once their partitions are verified to be in the transaction. */
@@ -365,7 +365,7 @@ function hasForeignTransaction({ access, exchange, bodyStart, version }: Request
   return isTransactional;
 }
 
-/** Of the request that `view` has open. */
+/** Returns the transactional ID of the request that `view` has open. */
 function transactionalIdOf(bytes: Uint8Array): string {
   const { transactionalIdStart: start, transactionalIdBytes: length } = view;
   return decodeUtf8(bytes, start, start + length);

@@ -86,7 +86,7 @@ function serve(
       services.fail(request, error);
     }
   };
-  // If no partition has to be asked, there is nothing to wait for. One example is the request that closes a session.
+  // A fetch with no partitions to read, such as one that closes a session, completes immediately.
   if (failedCount === session.size) {
     finish();
     return true;
@@ -100,7 +100,7 @@ function serve(
   );
   if (started === false) {
     sessions.release(session);
-    // The request will be started again unchanged: a session made for it now would be made twice.
+    // The request will be restarted unchanged, and would otherwise create a second session.
     if (context.allPartitions !== undefined) sessions.remove(context.sessionId);
     return false;
   }
@@ -139,7 +139,7 @@ function resolveReady(request: Request, services: BrokerServices, context: Fetch
   return failedCount;
 }
 
-/** Returns 0 or an error code. The session keeps a success until the topic is deleted or the ACLs change. */
+/** Returns 0 or an error code. The session caches a successful lookup until the topic is deleted or the ACLs change. */
 function resolveTopic(request: Request, { topics }: BrokerServices, topic: FetchTopic, byId: boolean): number {
   if (topic.row >= 0 && topics.isLive(topic.row) && topics.generationOf(topic.row) === topic.generation) return 0;
   const row = byId ? topics.findById(topic.bytes, 0) : topics.findByNameString(topic.key);

@@ -21,11 +21,11 @@ import { anyBroker, describePartitions, type PartitionDescription, Reachability 
 type Topic = Init<MetadataResponseTopic>;
 
 /**
- * Metadata, versions 0 to 13. Responses have topic ids from 10, requests from 12 (before that, an id or a topic without
- * a name fails the request). If a request names any id, only its ids are described. Topics that are named twice are
- * described once. Missing topics are created if both the client and `auto.create.topics.enable` allow it, and the
- * response waits for that; internal topics are not created this way. Version 0 has no list of offline replicas: it
- * leaves these out, and says so in the partition's error code.
+ * Metadata, versions 0 to 13. Responses have topic IDs from version 10, and requests from 12 (before that, an ID or a
+ * null name fails the request). If a request contains any ID, only its IDs are described. Duplicate topics are
+ * described once. Missing topics other than internal ones are created if both the client and
+ * `auto.create.topics.enable` allow it, and the response waits for that. Version 0 has no field for offline replicas,
+ * so it omits them and sets the partition's error code.
  */
 const noneAsksForAll = 0;
 const offlineLeftOut = 0;
@@ -187,10 +187,7 @@ function missingCode(name: string): number {
   return topicNameProblem(name) === null ? errorCode.UNKNOWN_TOPIC_OR_PARTITION : errorCode.INVALID_TOPIC_EXCEPTION;
 }
 
-/**
- * Describes the topics of one response, one part at a time. The response names the brokers that were there at its
- * start.
- */
+/** Describes the topics of one response, one part at a time. The broker list is fixed when the response starts. */
 class TopicDescriber {
   private readonly services: BrokerServices;
   private readonly lists: ListsInParts;
@@ -198,7 +195,7 @@ class TopicDescriber {
   private readonly leavesOutOffline: boolean;
   private readonly access: Access;
   private readonly reach: () => Reachability;
-  /** Belongs to the current part. */
+  /** Cached for the current part only. */
   private reachability: Reachability | undefined;
   private described: Topic[] = [];
   /** The number of topics and partitions in the current part. */
@@ -253,7 +250,7 @@ class TopicDescriber {
       errorCode: errorCode.NONE,
       name,
       topicId: topics.idOf(row),
-      // Brokers write the state of mirrors as clients, but subscriptions by pattern must not get it.
+      // Brokers write the mirror state topic as clients, but pattern subscriptions must not match it.
       isInternal: topics.isInternal(row) || name === mirrorStateTopic,
       partitions:
         count <= limits.describedAtOnce
@@ -268,7 +265,7 @@ class TopicDescriber {
     return this.leavesOutOffline ? described.map((one) => withoutOffline(one, reachability)) : described;
   }
 
-  /** A topic that is deleted meanwhile has no more partitions. */
+  /** Stops early if the topic is deleted between parts. */
   private *partitionsInParts(
     row: TopicRow,
     count: number,

@@ -120,7 +120,7 @@ function noOffset(partitionIndex: number, code: number): Init<OffsetFetchRespons
   return { partitionIndex, committedOffset: -1n, metadata: '', errorCode: code };
 }
 
-/** Before version 2 an error of the group is repeated for each of its partitions. */
+/** Before version 2, a group-level error is repeated for each partition. */
 function inOldForm(
   response: Init<OffsetFetchResponseGroup>,
   group: OffsetFetchRequestGroup,

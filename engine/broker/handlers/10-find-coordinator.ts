@@ -14,8 +14,8 @@ import type { BrokerServices } from '../services.ts';
 import { transactionTopic } from '../transaction-requests.ts';
 
 /**
- * FindCoordinator, versions 0 to 6: for one key, and from version 4 for several. The topics of groups, transactions and
- * share partitions are created when a coordinator is first looked for, and the response waits for that.
+ * FindCoordinator, versions 0 to 6, with batched keys from version 4. The first lookup creates the internal topic for
+ * groups, transactions or share partitions, and the response waits for that.
  */
 const keyType = { group: 0, transaction: 1, share: 2 } as const;
 const topicNames = [offsetsTopic, transactionTopic, shareStateTopic];

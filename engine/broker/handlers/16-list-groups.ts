@@ -18,7 +18,7 @@ export const handleListGroups: HandlerOf<'ListGroups'> = (request, context, serv
   for (let partition = 0; partition < count; partition++) {
     callPartition(services, context, partition, { api: 'listGroups', statesFilter, typesFilter }, (code, reply) => {
       for (const group of reply ?? []) groups.push(group);
-      // Other brokers coordinate the groups of such partitions.
+      // NOT_COORDINATOR only means that another broker coordinates this partition's groups.
       if (code !== errorCode.NOT_COORDINATOR) failure ||= code;
       one();
     });

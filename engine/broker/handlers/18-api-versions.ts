@@ -17,19 +17,19 @@ import { decoded, type Handle, type HandlerFactory } from '../api.ts';
 import type { Request } from '../request.ts';
 
 /**
- * ApiVersions, versions 0 to 5. Names what this listener serves and nothing else. A version that is too new gets a
- * version 0 response, with UNSUPPORTED_VERSION and the range of ApiVersions itself, so that the client can choose
- * (KIP-511). Between SaslHandshake and the end of authentication it is rejected.
+ * ApiVersions, versions 0 to 5. Advertises exactly the APIs that this listener serves. A request with an unsupported
+ * version gets a version 0 response with UNSUPPORTED_VERSION and the range of ApiVersions itself, so that the client
+ * can retry (KIP-511). The request is rejected between SaslHandshake and the end of authentication.
  */
 const softwareName = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 const softwareSince = 3;
 /** From this version on, clients identify the node that they want to reach, if they know it (KIP-1242). */
 const addresseeSince = 5;
 
-/** What ApiVersions tells about the cluster, from the services of a listener. */
+/** Extracts the cluster information for ApiVersions from a listener's services. */
 type ClusterOf<Services> = (services: Services) => ClusterView;
 
-/** With `digestsOf`, the gateways of brokers can name the addresses of their callers. */
+/** With `digestsOf`, the brokers' gateways can forward their callers' addresses. */
 export function apiVersions<Services extends { readonly nodeId: NodeId }>(
   clusterOf: ClusterOf<Services>,
   digestsOf?: (services: Services) => Digests,

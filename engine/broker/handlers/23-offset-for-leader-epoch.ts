@@ -6,9 +6,9 @@ import type { HandlerOf } from '../handler.ts';
 import type { EpochEndItem, EpochEndResponse } from '../partition-requests.ts';
 
 /**
- * OffsetForLeaderEpoch, versions 2 to 4: the end, in the leader's log, of the last epoch that is not after the
- * requested one (KIP-101, KIP-320). Epoch and offset are -1 if the log knows none. Partitions are listed in the order
- * of the request, as often as they were named.
+ * OffsetForLeaderEpoch, versions 2 to 4: returns the end offset of the largest epoch in the leader's log that does not
+ * exceed the requested epoch (KIP-101, KIP-320). Epoch and offset are -1 if there is none. Partitions are returned in
+ * request order, including duplicates.
  */
 export const handleOffsetForLeaderEpoch: HandlerOf<'OffsetForLeaderEpoch'> = (request, context, services, respond) => {
   const items: OwnerItem<EpochEndItem, EpochEndResponse>[] = [];

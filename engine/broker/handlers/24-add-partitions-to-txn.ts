@@ -9,8 +9,8 @@ import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
 /**
- * AddPartitionsToTxn, versions 0 to 5. Producers send one transaction (up to version 3), and brokers several (from
- * version 4 on, KIP-890), also to ask whether partitions are part of one. If a partition does not exist, none is added.
+ * AddPartitionsToTxn, versions 0 to 5. Producers send one transaction (up to version 3). Brokers send several (from
+ * version 4, KIP-890), and may only verify the partitions. If any partition does not exist, none is added.
  */
 const severalSince = 4;
 const fencedSince = 2;

@@ -17,7 +17,7 @@ export function handleAddOffsetsToTxn(
   services: BrokerServices,
   respond: (response: Init<AddOffsetsToTxnResponse>) => void,
 ): void {
-  // The group's coordinator, and with it the topic, may be looked for only after this request.
+  // The offsets topic may not exist yet, because the client may send FindCoordinator only after this request.
   const count = groupPartitionCount(services) || services.config().values.number('offsets.topic.num.partitions');
   const topics = [{ topic: offsetsTopic, partitions: [partitionOfGroup(groupId, count)] }];
   const call = { api: 'addPartitions', transactionalId, producerId, epoch, topics, clientVersion: 0 } as const;

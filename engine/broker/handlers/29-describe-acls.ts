@@ -14,7 +14,7 @@ interface WithAuthorizer {
   readonly authorizer?: Authorizer | undefined;
 }
 
-/** DescribeAcls, versions 1 to 3: the ACLs that match a filter, as this node has them. */
+/** DescribeAcls, versions 1 to 3: the ACLs in this node's metadata that match a filter. */
 export function handleDescribeAcls(
   listener: 'broker' | 'controller',
 ): Handle<DescribeAclsRequest, DescribeAclsResponse, WithAuthorizer> {

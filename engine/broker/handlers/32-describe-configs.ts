@@ -38,11 +38,11 @@ import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 
 /**
- * DescribeConfigs, versions 1 to 4: configs of topics, of this broker (by its id; the empty name means the cluster-wide
- * defaults), of its loggers, of groups and of client metrics subscriptions. A request asks for all keys or for some, and for synonyms
- * if it wants them; types and documentation are there from version 3. Unknown keys are left out of the response.
+ * DescribeConfigs, versions 1 to 4: the configs of topics, this broker (by ID; an empty name means the cluster-wide
+ * defaults), its loggers, groups and client metrics subscriptions. A request may select keys and include synonyms.
+ * Version 3 adds types and documentation. Unknown keys are omitted.
  *
- * If a request asks for more than one response can hold (`messageLimits`), the remaining resources get INVALID_REQUEST.
+ * If the response would exceed `messageLimits`, the remaining resources get INVALID_REQUEST.
  */
 const documentationSince = 3;
 

@@ -50,7 +50,7 @@ export function handleDescribeLogDirs(
   );
 }
 
-/** By topic; null: all partitions. */
+/** The requested partitions by topic, or null for all partitions. */
 type Asked = ReadonlyMap<string, ReadonlySet<number>> | null;
 
 /**
@@ -124,9 +124,7 @@ function describe(
   });
 }
 
-/**
- * The topics in a directory, in parts. Each part checks the same number of partitions, in whatever directory they lie.
- */
+/** Yields a directory's topics in parts. Each part scans the same number of partitions, across all directories. */
 function* topicsIn(
   directory: number,
   asked: Asked,

@@ -18,11 +18,11 @@ import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
 /**
- * AlterConfigs, versions 0 to 2, and IncrementalAlterConfigs, 0 and 1. The controller decides, except for checks that
- * only the broker itself can make, and those of the request's form: Apache Kafka's controllers rely on brokers for
- * these. Configs of one broker are changed through that broker, and those of all brokers
- * through any of them, because only a broker knows its other settings. A broker refuses values that it could not run
- * with, and changes for another broker. Each node, also a controller, changes its own loggers.
+ * AlterConfigs, versions 0 to 2, and IncrementalAlterConfigs, 0 and 1. The controller decides, but the broker validates
+ * the request's structure and whatever only it can check, as Apache Kafka's controllers expect. Per-broker configs are
+ * changed through that broker, and cluster-wide configs through any broker, because only a broker knows its other
+ * settings. A broker rejects values that it could not run with, and changes meant for another broker. Every node,
+ * including a controller, changes its own loggers.
  */
 interface Resource extends NamedResource {
   readonly configs: readonly Change[];
@@ -187,15 +187,15 @@ function deadLetterNameProblem(configs: readonly Change[], { config }: BrokerSer
   const key = 'errors.deadletterqueue.topic.name';
   const change = configs.find(({ name }) => name === key);
   const topic = change?.configOperation === configOperation.delete ? '' : trim(change?.value ?? '');
-  // The controller refuses internal topics with the message of Apache Kafka.
+  // The controller rejects internal topics with Apache Kafka's error message.
   if (topic === '' || topic.startsWith('__')) return null;
   const prefix = config().values.text(`${key}.prefix`);
   return topic.startsWith(prefix) ? null : `${key} must begin with ${prefix} (${key}.prefix), but is ${topic}.`;
 }
 
 /**
- * Why this broker could not run with the new per-broker or cluster-wide configs, or that the operation is unknown. The
- * controller rejects operations that a key does not allow.
+ * Returns an error if the operation is unknown, or if this broker could not run with the new per-broker or cluster-wide
+ * configs. The controller rejects operations that a key does not allow.
  */
 async function ownProblem(
   configs: readonly Change[],

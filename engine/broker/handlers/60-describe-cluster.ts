@@ -76,7 +76,7 @@ function describeBrokers(
   return { ...response, clusterAuthorizedOperations: clusterBits(context.access) };
 }
 
-/** The same on a controller's listener: it lists the controllers that have a listener of the same name. */
+/** DescribeCluster on a controller listener. It lists the controllers that have a listener of the same name. */
 export const handleDescribeControllers: HandlerOf<'DescribeCluster', ControllerView> = (
   request,
   context,

@@ -5,7 +5,7 @@ import { callerOf, callGroup } from '../ask-groups.ts';
 import { servesShareGroups, shareGroupIdFault } from '../group-protocols.ts';
 import type { HandlerOf } from '../handler.ts';
 
-/** As long as a uuid in Java's form. */
+/** The length of a UUID in Java's text format. */
 const longestMemberId = 36;
 
 /** ShareGroupHeartbeat, version 1: the only request by which members of a share group (KIP-932) join, get partitions and leave. */

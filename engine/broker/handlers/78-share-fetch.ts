@@ -137,7 +137,7 @@ function fetch(call: Call, session: MemberSession, done: (gathered: Gathered) =>
     }
     done(gathered);
   };
-  // Each fetch begins at another partition, so that a full one does not keep the others waiting.
+  // Rotate the first partition on each fetch, so that a partition with a backlog cannot starve the others.
   const params = { ...paramsOf(call), firstRank: request.shareSessionEpoch % routes.placed.length };
   if (routes.placed.length === 0 || params.maxRecords <= 0 || request.maxBytes <= 0) finish(new Map());
   else new DelayedShareFetch(services, session, routes, params, finish).begin();

@@ -113,7 +113,7 @@ function lagRequest(
 ): OffsetEndRequest[] {
   const { startOffset, leaderEpoch, deliveryCompleteCount } = summary;
   if (summary.errorCode !== 0) {
-    // Apache Kafka hides this error, so that a state that cannot be read looks like none.
+    // Apache Kafka hides this error, which makes unreadable state look like missing state.
     tell({ ...withoutState(partitionIndex), errorCode: summary.errorCode, errorMessage: summary.errorMessage });
     return [];
   }

@@ -1,9 +1,7 @@
 import type { HandlerOf } from '../handler.ts';
 import { changeShareOffsets } from '../share/change-offsets.ts';
 
-/**
- * DeleteShareGroupOffsets, version 0: deletes the state of a share group without members in whole topics.
- */
+/** DeleteShareGroupOffsets, version 0: deletes an empty share group's state for entire topics. */
 export const handleDeleteShareGroupOffsets: HandlerOf<'DeleteShareGroupOffsets'> = (
   request,
   context,

@@ -3,7 +3,7 @@ import type { ConfigSources } from './32-describe-configs.ts';
 
 const noConfigs: ReadonlyMap<string, string> = new Map();
 
-/** The configs as a shard has them. */
+/** A shard's view of the configs. */
 export function configSources(services: BrokerServices): ConfigSources {
   const { nodeId, topics, logLevels } = services;
   return {

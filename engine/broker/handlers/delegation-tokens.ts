@@ -13,7 +13,7 @@ import type { TokenServices } from '../authentication.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
-/** Only a client that has authenticated, and not with a token, can ask for tokens. */
+/** Token requests require a client that has authenticated by other means than a delegation token. */
 function mayAsk({ identity: { principal, protocol } }: Request): boolean {
   const isNobody = principal.type === anonymous.type && principal.name === anonymous.name;
   return !principal.fromToken && protocol !== 'PLAINTEXT' && !(protocol === 'SSL' && isNobody);

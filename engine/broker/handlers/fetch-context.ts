@@ -27,7 +27,7 @@ export interface FetchContext {
 /** The request that is being started. All requests of a thread share it. */
 export const view = new FetchRequestView();
 
-/** Finds or makes the session. Returns what to fetch, or an error code for the whole request. */
+/** Finds or creates the session. Returns the fetch context, or a top-level error code. */
 export function openContext(request: Request, services: BrokerServices): FetchContext | number {
   const sessions = services.fetchSessions;
   const { sessionId, sessionEpoch: epoch } = view;
@@ -106,7 +106,7 @@ function replicaIdOf(named: number): number {
   return isConsumer ? readerId.consumer : readerId.comparer;
 }
 
-/** Neither client names its software. kafka-python 2.0 sends version 4, and the Reader of kafka-go version 10. */
+/** Neither client reports its software name. kafka-python 2.0 sends version 4, and kafka-go's Reader version 10. */
 function mayExposeControlRecords({ version, clientId }: Request): boolean {
   return version === 4 || (version <= 10 && clientId?.includes('kafka-go') === true);
 }

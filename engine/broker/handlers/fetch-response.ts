@@ -1,4 +1,4 @@
-/** Writes the response to a Fetch, and counts what it contains. */
+/** Encodes a Fetch response and records its metrics. */
 import type { FetchReader } from '../../base/fetch-reader.ts';
 import { type Releases, type Sendable, sendableBytes } from '../../base/transport.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -15,7 +15,7 @@ import type { FetchContext } from './fetch-context.ts';
 const leadersSince = 16;
 
 const responseWriter = new FetchResponseWriter();
-/** All responses of a thread share its memory. */
+/** All of a thread's responses share this writer's buffer. */
 const responses = new Writer();
 
 export function sendErrorResponse(request: Request, code: number): void {

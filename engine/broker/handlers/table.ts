@@ -123,7 +123,7 @@ const changeOfTopics = forwarded<BrokerServices>((request, onResponse, { service
   }),
 );
 
-/** Every API of the brokers' listeners. An API that is not here is neither served nor named by ApiVersions. */
+/** Every API of the broker listeners. An API that is not listed here is neither served nor advertised. */
 export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.Produce,
@@ -378,7 +378,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   ...shareGroupApis,
 ];
 
-/** Served and named only with `millrace.metrics.clients.enable`, as Apache Kafka names them only with a plug-in. */
+/** Served and advertised only with `millrace.metrics.clients.enable`, as Apache Kafka does only with a plugin. */
 export const telemetryApis: readonly Api<BrokerServices>[] = [
   { key: apiKey.GetTelemetrySubscriptions, authorize: nothing, handler: decoded(handleGetTelemetrySubscriptions) },
   { key: apiKey.PushTelemetry, authorize: nothing, handler: decoded(handlePushTelemetry) },

@@ -39,7 +39,7 @@ interface AskedTopic {
   readonly partitions: { readonly partition: number; readonly offsets: readonly number[] }[];
 }
 
-/** Null: a partition names no offsets, or all together name too many. */
+/** Returns null if any partition has no offsets, or if the total exceeds the limit. */
 function offsetsAsked({ topics }: ListOffsetsRequest): AskedTopic[] | null {
   const asked: AskedTopic[] = [];
   let count = 0;

@@ -104,7 +104,7 @@ function join(
 ): void {
   const items: OwnerItem<JoinItem, boolean>[] = [];
   const rejectedJoins: WakeListPartition[] = [];
-  // A follower asks again for those that are left out.
+  // The follower retries any joins beyond the limit.
   for (const { topicId, partition, leaderEpoch } of joins.slice(0, sleepLimits.joinsPerRequest)) {
     const place = locatePartition(services, services.topics.findByIdUuid(topicId), partition);
     if (typeof place === 'number') continue;

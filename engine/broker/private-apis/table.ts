@@ -1,6 +1,6 @@
 /**
- * Millrace's private APIs. Each travels in an extension of one of Kafka's requests, its carrier. This table alone
- * decides which requests belong to a private API; they then have its permissions, its handler and its name in metrics.
+ * Millrace's private APIs. Each is carried in an extension of a Kafka request, its carrier. Only this table decides
+ * which requests belong to a private API, and so get its permissions, its handler and its name in metrics.
  */
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { checkedBy, inHandler, needs } from '../../security/checks/authorization.ts';
@@ -37,7 +37,7 @@ function carriedBy<Carrier extends keyof typeof apiKey>(
   return { ...row, carrierKey: apiKey[carrier] } as unknown as PrivateApi<BrokerServices>;
 }
 
-/** The first row that matches a request gets it. */
+/** The first matching row handles a request. */
 export const privateApis: readonly PrivateApi<BrokerServices>[] = [
   carriedBy('WriteTxnMarkers', {
     name: 'RestoreBatches',

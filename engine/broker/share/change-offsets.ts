@@ -7,7 +7,9 @@ import type { BrokerServices } from '../services.ts';
 
 type ChangeOfOffsets = Extract<GroupCall, { readonly api: 'alterShareOffsets' | 'deleteShareOffsets' }>;
 
-/** Passes a change of its offsets to a share group. A request that fails as a whole gets only a code and a text. */
+/**
+ * Sends an offset change to a share group's coordinator. A top-level failure returns only an error code and message.
+ */
 export function changeShareOffsets<Call extends ChangeOfOffsets>(
   services: BrokerServices,
   context: Request,

@@ -59,7 +59,7 @@ export function takeShareSessions(peer: Peer, { shares }: BrokerServices): Moved
 export function adoptShareSession(moved: MovedShareSession, peer: Peer, services: BrokerServices): void {
   const { sessions } = services.shares;
   const { groupId, memberId } = moved;
-  // The member has opened a newer one meanwhile.
+  // The member has opened a newer session in the meantime.
   if (sessions.get(groupId, memberId) !== undefined) return;
   const session = sessions.open(groupId, memberId, sessionsOf(peer, services));
   session.nextEpoch = moved.nextEpoch;

@@ -8,7 +8,7 @@ import { locatePartition, type PartitionLocation } from '../ask-owners.ts';
 import type { BrokerServices } from '../services.ts';
 import type { Locked, MemberSession, PartitionById } from './share-sessions.ts';
 
-/** The place of a partition, or the error code that a share request for it gets. */
+/** Returns a partition's location, or the error code for a share request to it. */
 export function locateSharePartition(
   services: BrokerServices,
   { topicId, partition }: PartitionById,
@@ -81,11 +81,11 @@ export function giveBack(
   askShareOwners(services, stillLed(services, locked), request, ignoreResult, ignoreResult);
 }
 
-/** Ends a session and releases its member's records. `done` when that is stored. */
+/** Ends a session and releases its member's records. Calls `done` once the release is persisted. */
 export function endSession(services: BrokerServices, session: MemberSession, done = ignoreResult): void {
   const { groupId, memberId, partitions, isOver } = session;
   services.shares.sessions.remove(session);
-  // A session that was replaced has left its locks to its successor.
+  // The locks of a replaced session belong to its successor.
   const led = isOver ? [] : stillLed(services, partitions.values());
   const request = (some: readonly Placed<unknown>[]): ShareItemsRequest => {
     return { kind: 'share', step: 'leave', groupId, memberId, items: some.map(itemOf) };

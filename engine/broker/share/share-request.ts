@@ -41,7 +41,7 @@ export function errorOf(code: number, message = errorMessage(code)): ShareOutcom
   return { errorCode: code, errorMessage: message };
 }
 
-/** Why the client may not ask about the group; null if it may. */
+/** Returns the error if the client may not access the group, or null. */
 export function groupError(
   { groupId }: ShareRequest,
   context: Request,

@@ -19,9 +19,9 @@ export interface PartitionById {
 }
 
 export interface SessionPartition extends PartitionById {
-  /** The next response includes it even without records. */
+  /** The next response includes the partition even if it has no records. */
   mustInclude: boolean;
-  /** It is not fetched any more, but the member may still hold locks there. */
+  /** The partition is no longer fetched, but the member may still hold locks in it. */
   isForgotten: boolean;
 }
 
@@ -40,13 +40,13 @@ export interface RankedPartition {
 export interface SharePart {
   readonly owner: ThreadIndex;
   readonly placed: readonly RankedPartition[];
-  /** The owner has got the list, so fetches need not repeat it. */
+  /** The owning shard already has the list, so fetches need not repeat it. */
   isKnownToOwner: boolean;
 }
 
-/** Where the partitions of a share session are, and what that depends on. */
+/** The cached locations of a share session's partitions, with the inputs that invalidate them. */
 export interface ShareRoutes {
-  /** Names these lists to their owners. */
+  /** Identifies these lists to the owning shards. */
   readonly id: number;
   readonly placed: readonly RankedPartition[];
   readonly parts: readonly SharePart[];
@@ -69,7 +69,7 @@ export class MemberSession {
   hasUnreported = true;
   nextEpoch = 1;
   isOver = false;
-  /** Ends the fetch that waits. */
+  /** Completes the delayed fetch. */
   stopFetch: (() => void) | undefined;
   /** The records in responses that have not been written to the socket completely. */
   readonly unsent: (readonly Locked[])[] = [];
@@ -97,7 +97,7 @@ export class ShareSessions {
     return this.members.get(memberId)?.get(groupId);
   }
 
-  /** It replaces an earlier session of the member, whose locks stay. */
+  /** Replaces any earlier session of the member, but keeps its locks. */
   open(groupId: string, memberId: string, ofConnection: Set<MemberSession>): MemberSession {
     this.openedElsewhere(groupId, memberId);
     const session = new MemberSession(groupId, memberId, ofConnection);
@@ -157,7 +157,7 @@ export class ShareSessions {
     this.partitionCount -= 1;
   }
 
-  /** A number that no other fetch of the node has. */
+  /** Returns a fetch ID that is unique within the node. */
   nextFetchId(shard: number, shards: number): number {
     return this.fetchCount++ * shards + shard;
   }

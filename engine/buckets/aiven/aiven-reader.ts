@@ -17,7 +17,7 @@ import { decodeManifest, type Manifest } from './manifest.ts';
 /** Kafka's indexes have at most 10 MiB by default. */
 export const maxIndexBytes = 256 << 20;
 const maxManifestBytes = 16 << 20;
-/** Manifests that are kept: about 4,000 plain ones. */
+/** The size of the manifest cache, which holds about 4,000 plain manifests. */
 const maxKeptBytes = 4 << 20;
 
 interface Opened {
@@ -29,7 +29,7 @@ interface Opened {
 export class AivenReader {
   private readonly objects: ObjectStore;
   private readonly keys: KeyRing | null;
-  /** By stem; the one that was used last is last. */
+  /** Keyed by stem, least recently used first. */
   private readonly kept = new Map<string, Opened>();
   private keptBytes = 0;
 
@@ -125,7 +125,7 @@ function storedSize({ stored, chunkBytes, logBytes }: Manifest, index: number): 
   return (index + 1) * chunkBytes >= logBytes ? stored.lastBytes : stored.eachBytes;
 }
 
-/** Where a chunk begins in the object; for the one after the last, the object's size. */
+/** A chunk's position in the object. The index after the last chunk gives the object's size. */
 function storedAt(manifest: Manifest, index: number): number {
   const { stored } = manifest;
   if ('eachBytes' in stored) return index === 0 ? 0 : (index - 1) * stored.eachBytes + storedSize(manifest, index - 1);

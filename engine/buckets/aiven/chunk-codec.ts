@@ -1,4 +1,4 @@
-// What is done to each chunk: zstd, then AES-256-GCM.
+// Encodes each chunk with zstd and then AES-256-GCM.
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 
@@ -11,7 +11,7 @@ export interface DataKey {
 const ivBytes = 12;
 const tagBytes = 16;
 export const encryptionOverheadBytes = ivBytes + tagBytes;
-/** Node's 16 KiB would cost a call into zstd for each. */
+/** Node's default would cost a call into zstd for every 16 KiB. */
 const maxStepBytes = 1 << 20;
 
 const stepFor = (sizeBytes: number) => Math.min(sizeBytes + 64, maxStepBytes);
@@ -31,7 +31,7 @@ export function decompress(bytes: Uint8Array, maxBytes: number): Uint8Array {
   return zstdDecompressSync(bytes, { maxOutputLength: maxBytes, chunkSize: stepFor(maxBytes) });
 }
 
-/** The pieces of: initialization vector, cipher text, tag. */
+/** Returns the initialization vector, the ciphertext and the tag as separate buffers. */
 export function encrypt(pieces: readonly Uint8Array[], { key, aad }: DataKey): Uint8Array[] {
   const iv = randomBytes(ivBytes);
   const cipher = createCipheriv('aes-256-gcm', key, iv).setAAD(aad);

@@ -1,6 +1,8 @@
-// The stored sizes of compressed chunks, as a manifest has them: base64 of zstd of
-//   count (4) | smallest (4) | width (1) | each size but the last, less the smallest (width) | last size (4)
-// With one chunk only the count and the last size are there.
+// The manifest's encoding of compressed chunk sizes. This layout is compressed with zstd, then base64-encoded:
+//
+//     count (4) | smallest (4) | width (1) | each size but the last, less the smallest (width) | last size (4)
+//
+// With a single chunk, only the count and the last size are present.
 import { compress, decompress } from './chunk-codec.ts';
 
 /** The limit of Aiven's plugin. */
@@ -24,7 +26,7 @@ export function encodeChunkSizes(sizes: readonly number[]): string {
   return Buffer.from(compress(bytes)).toString('base64');
 }
 
-/** Throws an Error that says what is wrong. */
+/** Throws a descriptive Error if the text is malformed. */
 export function decodeChunkSizes(text: string): number[] {
   const bytes = Buffer.from(decompress(Buffer.from(text, 'base64'), maxEncodedBytes));
   const count = bytes.readInt32BE(0);

@@ -7,7 +7,7 @@ export interface KeyPair {
   readonly privateKey: KeyObject;
 }
 
-/** Bouncy Castle's RSA/NONE/OAEPWithSHA3-512AndMGF1Padding: the mask is made with the same hash. */
+/** Bouncy Castle's RSA/NONE/OAEPWithSHA3-512AndMGF1Padding, in which MGF1 uses the same hash. */
 const padding = { padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha3-512' };
 
 export class KeyRing {
@@ -20,7 +20,7 @@ export class KeyRing {
     this.pairs = pairs;
   }
 
-  /** `id:base64`, as the manifest has it. */
+  /** Returns the wrapped key in the manifest's format, `id:base64`. */
   wrap(dataKey: Uint8Array): string {
     const key = this.pairs.get(this.activeId)!.publicKey;
     return `${this.activeId}:${publicEncrypt({ key, ...padding }, dataKey).toString('base64')}`;

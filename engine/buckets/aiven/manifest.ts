@@ -6,7 +6,7 @@ import { decodeChunkSizes, encodeChunkSizes } from './chunk-sizes.ts';
 export interface Manifest {
   readonly chunkBytes: number;
   readonly logBytes: number;
-  /** The stored size of each chunk, or of all but the last and of the last. */
+  /** The stored chunk sizes: either a list, or one fixed size plus the size of the last chunk. */
   readonly stored: readonly number[] | { readonly eachBytes: number; readonly lastBytes: number };
   readonly indexes: Readonly<Record<IndexKind, IndexPlace | null>>;
   readonly isCompressed: boolean;
@@ -135,7 +135,7 @@ export function decodeManifest(bytes: Uint8Array, what: string): Manifest {
   }
 }
 
-/** What the manifest repeats of the segment's entry in `__remote_log_metadata`. Throws StoreError. */
+/** Decodes the manifest's copy of the segment's `__remote_log_metadata` entry. Throws StoreError. */
 export function decodeManifestDescription(bytes: Uint8Array, what: string) {
   const { logBytes, indexes } = decodeManifest(bytes, what);
   try {

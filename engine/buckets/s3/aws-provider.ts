@@ -24,7 +24,7 @@ export const hasContainerRole = (env: Variables): boolean =>
   Boolean(env.AWS_CONTAINER_CREDENTIALS_RELATIVE_URI || env.AWS_CONTAINER_CREDENTIALS_FULL_URI);
 
 const requestTimeoutMs = 5000;
-/** For the whole chain, with its retries and a `credential_process`. */
+/** The timeout for the whole chain, including retries and a `credential_process`. */
 const chainTimeoutMs = 30_000;
 /** For credentials without an expiration, as a `credential_process` may return. */
 const unlimitedLeaseMs = 600_000;
@@ -83,7 +83,7 @@ class ChainLog {
     if (cause !== undefined && !isUnconfigured.test(cause)) this.causes.add(cause.trim().slice(0, 300));
   }
 
-  // Whatever fails also reaches `debug` or the caller.
+  // Failures are also reported to `debug` or to the caller.
   info(): void {}
   warn(): void {}
   error(): void {}

@@ -77,7 +77,7 @@ async function fromProfileSource(env: Variables, region: string): Promise<Creden
   if (entries.has('aws_access_key_id') && !assumesRole) return fromProfileKeys(profile, env);
   const keys = [...entries.keys()];
   if (keys.some((key) => sourceKeys.test(key))) return fromAwsProvider('profile', region);
-  // After a typo, the chain would go on to the instance's role, which is another identity.
+  // With a misspelt profile, the chain would fall back to the instance role, which is a different identity.
   if (keys.length === 0 && env.AWS_PROFILE && env.AWS_PROFILE !== 'default') {
     throw new StoreSettingsError(
       `The profile ${env.AWS_PROFILE} (AWS_PROFILE) is neither in ${path} nor in AWS's config file`,

@@ -1,4 +1,4 @@
-// Static keys for S3. Files are read again now and then, so keys can be replaced while the broker runs.
+// Static S3 credentials. Files are reloaded periodically, so keys can be rotated while the broker runs.
 import { readFileSync, statSync } from 'node:fs';
 import { StoreError } from '../../base/object-store.ts';
 import { decodeProperties, parseProperties } from '../../metadata/config/properties.ts';
@@ -14,7 +14,7 @@ export const maxFileBytes = 1 << 20;
 export interface CredentialLease {
   readonly credentials: AwsCredentials;
   readonly renewAtMs: number;
-  /** Until then they stay in use if no new ones can be had. */
+  /** If renewal fails, the credentials stay in use until this time. */
   readonly validUntilMs: number;
 }
 
@@ -57,13 +57,13 @@ function readText(path: string): string {
   }
 }
 
-/** Null unless both keys are there. */
+/** Returns null unless both keys are present. */
 export function credentialsOf(id?: string, secret?: string, token?: string): AwsCredentials | null {
   if (!id?.trim() || !secret?.trim()) return null;
   return { accessKeyId: id.trim(), secretAccessKey: secret.trim(), sessionToken: token?.trim() || undefined };
 }
 
-/** A file that is being rewritten does not end the use of the old keys at once. */
+/** The old keys stay valid for a while, in case the file is read while it is being rewritten. */
 export function reread(read: () => AwsCredentials | Promise<AwsCredentials>, nowMs: () => number): CredentialSource {
   return renewed(
     async () => ({ credentials: await read(), renewAtMs: nowMs() + rereadMs, validUntilMs: nowMs() + 6 * rereadMs }),
@@ -80,7 +80,7 @@ export function fromPropertiesFile(path: string, nowMs = Date.now): CredentialSo
     if (found === null) throw new StoreError('forbidden', `${path} lacks aws.access.key.id or aws.secret.access.key`);
     return found;
   };
-  // A wrong file fails at startup.
+  // Fail at startup if the file is invalid.
   read();
   return reread(read, nowMs);
 }

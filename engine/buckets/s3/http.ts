@@ -1,4 +1,4 @@
-// One HTTP request with a limit on silence. No redirect is followed.
+// Sends one HTTP request with an idle timeout. Redirects are not followed.
 import { type Agent, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { type ByteStream, type StopSignal, StoreError, type StoreFailure } from '../../base/object-store.ts';
@@ -22,14 +22,14 @@ export interface HttpRequest {
 export interface StreamedResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
-  /** Must be read, or begun and left; else call `discard`. */
+  /** The caller must either start reading the body or call `discard`. */
   readonly body: ByteStream;
   discard(): void;
 }
 
-/** A failure that another try may not have. */
+/** A transient failure. */
 export class RetriableError extends StoreError {
-  /** What the server asked for in Retry-After. */
+  /** The delay from the server's Retry-After header. */
   readonly waitMs: number;
 
   constructor(reason: StoreFailure, message: string, waitMs = 0) {

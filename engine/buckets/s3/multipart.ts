@@ -1,15 +1,15 @@
-// An object that is written in parts.
+// S3 multipart uploads.
 import { type StopSignal, StoreError } from '../../base/object-store.ts';
 import { sizeOf } from '../pieces.ts';
 import { untilStopped } from '../stopping.ts';
 import type { S3Client } from './s3-client.ts';
 import { escapeText, textOf } from './xml.ts';
 
-/** An upload holds these parts in memory, and the two that are being read. */
+/** An upload holds this many parts in memory, plus the two that are being read. */
 const parallelPartCount = 3;
 /** S3's limit. */
 const maxPartCount = 10_000;
-/** For so long an upload that was stopped may take to remove its parts. */
+/** The timeout for removing the parts of a cancelled upload. */
 const cleaningMs = 5000;
 
 export interface Upload {
@@ -19,7 +19,7 @@ export interface Upload {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** The tag is null if the server no longer knew the upload at its end: an earlier try may have completed it. */
+/** The ETag is null if the upload no longer existed at completion, because an earlier attempt may have completed it. */
 export async function uploadParts(
   upload: Upload,
   parts: AsyncIterable<Uint8Array[]>,
@@ -33,7 +33,7 @@ export async function uploadParts(
     const { sizeBytes, tags } = await sendParts(upload, uploadId, parts, signal);
     return { sizeBytes, tag: await complete(upload, uploadId, tags, signal) };
   } catch (error) {
-    // The first failure is the one to report. Parts that stay are listed by `unfinishedUploads`.
+    // Report the original failure. `unfinishedUploads` lists any leftover parts.
     const removal = client.call({ what, method: 'DELETE', key, query: { uploadId } }, AbortSignal.timeout(cleaningMs));
     await Promise.allSettled([removal]);
     throw error;

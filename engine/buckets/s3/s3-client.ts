@@ -1,4 +1,4 @@
-// Signed requests to one bucket, the meaning of their errors, and retries.
+// Sends signed requests to one bucket, classifies their errors and retries them.
 import type { Agent, IncomingHttpHeaders } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { isIP } from 'node:net';
@@ -15,7 +15,7 @@ export interface S3Options {
   readonly bucket: string;
   readonly region: string;
   readonly endpoint: URL;
-  /** The bucket is the first name of the path, not of the host. */
+  /** Whether the bucket name is in the path instead of the host name. */
   readonly isPathStyle: boolean;
   readonly credentials: CredentialSource;
   readonly checksCertificate: boolean;
@@ -25,7 +25,7 @@ export interface S3Options {
   readonly kmsKeyId: string | null;
   readonly partBytes: number;
   readonly silenceMs: number;
-  /** No try of a request begins later than this after the first. */
+  /** The retry window, measured from a request's first attempt. */
   readonly retryForMs: number;
 }
 
@@ -39,7 +39,7 @@ export interface S3Request {
   readonly body?: readonly Uint8Array[];
   /** Statuses above 299 that the caller handles. */
   readonly expects?: readonly number[];
-  /** The server has work to do before it responds. */
+  /** The server may take a long time to respond. */
   readonly isSlow?: boolean;
 }
 
@@ -49,13 +49,13 @@ export interface S3Response {
   readonly text: string;
 }
 
-/** A throttled request is not counted: S3 throttles for as long as it takes to scale. */
+/** Throttled attempts do not count, because S3 keeps throttling until it has scaled. */
 const tryCount = 6;
 /** S3 refuses a signature whose time is 15 minutes off. */
 const maxSkewMs = 5 * 60_000;
 const firstWaitMs = 50;
 const maxWaitMs = 5000;
-/** A page of a thousand keys of the greatest length, all escaped, fits. */
+/** Enough for a page of 1,000 fully escaped keys of the maximum length. */
 const maxResponseBytes = 8 << 20;
 const slowFactor = 10;
 /** Below the 20 s after which S3 closes an idle connection. */
@@ -89,7 +89,7 @@ function errorOf(what: string, { status, headers, text }: S3Response): StoreErro
   return new RetriableError(reason, message, Number(headers['retry-after']) * 1000 || 0);
 }
 
-/** Counts the tries of one request. */
+/** Tracks the attempts of one request. */
 export class Tries {
   private readonly retryForMs: number;
   private failedCount = 0;
@@ -105,7 +105,7 @@ export class Tries {
     this.startMs = performance.now();
   }
 
-  /** Waits until the next try may begin, or throws the error. */
+  /** Backs off before the next attempt, or rethrows the error. */
   async failed(error: unknown, what: string, signal: StopSignal | undefined): Promise<void> {
     if (!(error instanceof RetriableError)) throw error;
     const ownMs = firstWaitMs * 2 ** this.failedCount++ * (1 + Math.random());
@@ -142,12 +142,12 @@ export class S3Client {
     this.rootPath = endpoint.pathname.replace(/\/$/, '') + (isInPath ? `/${bucket}` : '');
   }
 
-  /** With retries. */
+  /** Sends a request, with retries. */
   async call(request: S3Request, signal: StopSignal | undefined): Promise<S3Response> {
     for (const tries = new Tries(this.options.retryForMs); ; ) {
       try {
         const response = await this.read(request, await this.open(request, signal));
-        // A copy and the end of an upload send their status before they do the work.
+        // CopyObject and CompleteMultipartUpload send their status first, so a 200 response may contain an error.
         if (response.status === 200 && request.isSlow && /<Error[ >]/.test(response.text))
           throw errorOf(request.what, response);
         return response;
@@ -188,7 +188,7 @@ export class S3Client {
     throw isAdapted ? new RetriableError(error.reason, error.message) : error;
   }
 
-  /** True if the next try differs in what the server has refused. */
+  /** Adjusts the client to the server's rejection. Returns true if the next attempt will differ. */
   private adaptTo({ status, headers, text }: S3Response, signedMs: number, hasMd5: boolean): boolean {
     if (textOf(text, 'Code') === 'ExpiredToken') this.hasExpiredToken = true;
     // The response to HEAD has no body that would name the cause.

@@ -1,4 +1,4 @@
-// The keys of Aiven's S3Storage, and the variables of AWS's tools where a key is not set.
+// Reads the config keys of Aiven's S3Storage, falling back to AWS's environment variables.
 
 import { type BucketSettings, StoreSettingsError } from '../store-settings.ts';
 import { credentialSource } from './credential-chain.ts';
@@ -9,7 +9,7 @@ import type { S3Options } from './s3-client.ts';
 const defaultPartBytes = 8 << 20;
 const defaultSilenceMs = 15_000;
 const defaultRetryForMs = 30_000;
-/** Longer times are capped at this; Node's timers hold 24 days. */
+/** The cap on durations. Node's timers overflow after 24 days. */
 const dayMs = 86_400_000;
 
 function urlOf(text: string, name: string): URL {
@@ -62,7 +62,7 @@ export async function s3Options(bucket: string, storage: BucketSettings, env: Va
     bucket,
     region,
     endpoint: own ?? awsUrl(region),
-    // A name with a dot does not fit the certificate of AWS's hosts.
+    // A bucket name with a dot does not match AWS's wildcard certificate.
     isPathStyle: storage.flag('s3.path.style.access.enabled') ?? (own !== null || !/^[a-z\d-]+$/.test(bucket)),
     credentials: await credentialSource(storage, env, region),
     checksCertificate: storage.flag('aws.certificate.check.enabled') ?? true,

@@ -1,4 +1,4 @@
-// A bucket of S3, or of a server that speaks its protocol.
+// An object store on S3 or an S3-compatible server.
 import { randomUUID } from 'node:crypto';
 import {
   type Body,
@@ -19,7 +19,7 @@ import { type S3Client, type S3Response, Tries } from './s3-client.ts';
 import { encodePath } from './signature.ts';
 import { elements, textOf } from './xml.ts';
 
-/** Tells the object of one multipart upload from any other of the same name. */
+/** Distinguishes the result of one multipart upload from other objects with the same key. */
 const writeIdHeader = 'x-amz-meta-write-id';
 
 const bare = (tag: string | undefined) => tag?.replace(/^W\/|"/g, '') ?? '';
@@ -75,7 +75,8 @@ export class S3Store implements ObjectStore {
     if (isNear && original !== null) {
       const from = encodePath(`/${source.client.options.bucket}/${source.prefix}${sourceKey}`);
       const headers = { ...this.writeHeaders, 'x-amz-copy-source': from };
-      // Too large for one copy, not readable with this store's credentials, or a server that does not copy.
+      // These statuses mean that the source is too large, that these credentials cannot read it, or that copying is
+      // unsupported.
       const expects = [400, 403, 501];
       const copied = await this.client.call({ ...target, method: 'PUT', headers, expects, isSlow: true }, signal);
       if (copied.status < 300)
@@ -155,7 +156,7 @@ export class S3Store implements ObjectStore {
   async *unfinishedUploads(prefix: string, signal?: StopSignal): AsyncIterable<UnfinishedUpload> {
     const what = `Listing the uploads of ${this.address}${prefix}`;
     const markers = { 'key-marker': 'NextKeyMarker', 'upload-id-marker': 'NextUploadIdMarker' };
-    // MinIO takes a prefix only if it is a whole key, so all are listed.
+    // MinIO accepts only a complete key as the prefix, so list all uploads.
     for await (const xml of this.pages(what, '', { uploads: '' }, 'ListMultipartUploadsResult', markers, signal)) {
       for (const entry of elements(xml, 'Upload')) {
         const [key, id] = [textOf(entry, 'Key'), textOf(entry, 'UploadId')];
@@ -198,7 +199,7 @@ export class S3Store implements ObjectStore {
     return status === 404 ? null : headers;
   }
 
-  /** Asks whether the object that was written is the one that is there. */
+  /** Verifies that the stored object is the one that was just written. */
   private async confirm(
     key: string,
     sizeBytes: number,
@@ -229,7 +230,7 @@ export class S3Store implements ObjectStore {
     return lastMs;
   }
 
-  /** `markers` says which parameter of the next request takes which element of a response. */
+  /** `markers` maps each pagination parameter to the response element that supplies it. */
   private async *pages(
     what: string,
     key: string,
@@ -267,12 +268,12 @@ async function unlessMissing<T>(work: Promise<T>): Promise<T | null> {
   }
 }
 
-/** A time that cannot be read is taken as now, so that nothing is removed as old. */
+/** An unparsable time defaults to now, so that nothing is mistakenly removed as old. */
 function timeOf(text: string): number {
   return Date.parse(text) || Date.now();
 }
 
-/** Infinity if the response does not say. Throws unless the response begins at `startBytes`. */
+/** Returns Infinity if the size is unknown. Throws unless the response starts at `startBytes`. */
 function objectSize({ status, headers }: StreamedResponse, startBytes: number, what: string): number {
   // Some servers, rclone among them, send a range with status 200.
   const range = /^bytes (\d+)-\d+\/(\d+)$/.exec(headers['content-range'] ?? '');

@@ -14,7 +14,7 @@ export interface Unsigned {
   readonly query: string;
   /** Names in lower case, with `host`. All are signed. */
   readonly headers: Readonly<Record<string, string>>;
-  /** SHA-256 in hex. The server refuses a body that has another. */
+  /** SHA-256 in hex. The server rejects a body that does not match. */
   readonly bodyHash: string;
 }
 
@@ -37,7 +37,7 @@ export function digest(kind: 'sha256' | 'md5', pieces: readonly (Uint8Array | st
   return hash.digest();
 }
 
-/** The request's headers with those of the signature. */
+/** Returns the request's headers with the signature headers added. */
 export function sign(
   request: Unsigned,
   credentials: AwsCredentials,

@@ -1,7 +1,7 @@
-// The little XML that S3 returns: elements that have no attributes and do not contain their own kind.
+// A minimal parser for S3's XML, whose elements have no attributes and are never nested within the same name.
 const named: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 
-/** The raw contents of the elements of a name. */
+/** Yields the raw contents of each element with this name. */
 export function* elements(xml: string, name: string): Generator<string, undefined> {
   for (let start = xml.indexOf(`<${name}>`); start >= 0; ) {
     const end = xml.indexOf(`</${name}>`, start);

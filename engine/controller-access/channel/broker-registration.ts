@@ -44,7 +44,7 @@ export interface BrokerRegistrationOptions {
   readonly ask: Ask;
   /** The image offset up to which all shards have applied the metadata. */
   imageOffset(): Offset;
-  /** Directories that went offline, and those that take no new replicas. */
+  /** The offline and the cordoned log directories. */
   offlineLogDirs(): readonly DirectoryId[];
   cordonedLogDirs(): readonly DirectoryId[];
   /**
@@ -69,23 +69,20 @@ export interface BrokerRegistrationOptions {
 
 /** How long until a failed registration is tried again. */
 const registrationRetryMs = 100;
-/**
- * How long until the next heartbeat while the controller has not yet done what the broker asks: to unfence it, to fence
- * it or to let it stop.
- */
+/** The heartbeat interval while the broker waits to be unfenced, fenced or allowed to shut down. */
 const eagerIntervalMs = 20;
 /** How long until the next heartbeat while a host is unreachable: the controller trusts only recent reports. */
 const witnessIntervalMs = 500;
 const longestLeaveMs = 300_000;
 
-/** The first versions whose heartbeats name the directories that take no new replicas, and those that are offline. */
+/** The first heartbeat versions that report cordoned and offline directories. */
 const cordonedSince = 2;
 const offlineSince = 1;
 const keys = { brokerRegistration: 62, heartbeat: 63, controllerRegistration: 70 } as const;
 
 type Phase = 'idle' | 'registering' | 'running' | 'leaving' | 'gone';
 
-/** This node's life as a broker (KIP-631): it registers, sends heartbeats, and leaves in order. */
+/** The broker lifecycle (KIP-631): registration, heartbeats and controlled shutdown. */
 export class BrokerRegistration {
   readonly #options: BrokerRegistrationOptions;
   readonly #contact: ControllerContact;
@@ -96,11 +93,11 @@ export class BrokerRegistration {
   #gotResponse = false;
   #timer: Timer | null = null;
   #asking = false;
-  /** Until then the broker asks to stay fenced. */
+  /** The broker asks to stay fenced until it is ready. */
   #isReady = false;
   /**
-   * What the last heartbeat said, or the one under way: whether the broker may serve, how many directories failed, and
-   * which take no new replicas.
+   * The state reported by the latest heartbeat, which may be in flight: readiness, and offline and cordoned
+   * directories.
    */
   #reportedReady = false;
   #reportedOffline = 0;
@@ -149,13 +146,13 @@ export class BrokerRegistration {
     });
   }
 
-  /** This broker may serve, because its logs are found. Until now it asked to stay fenced. */
+  /** Called once the broker has found its logs, so that it stops asking to stay fenced. */
   ready(): void {
     this.#isReady = true;
     this.#heartbeatNow();
   }
 
-  /** A log directory went offline. The controller is told at once, so that other brokers lead its partitions. */
+  /** Reports an offline log directory immediately, so that other brokers take over leadership of its partitions. */
   directoryFailed(): void {
     this.#heartbeatNow();
   }
@@ -176,10 +173,10 @@ export class BrokerRegistration {
   }
 
   /**
-   * A newer image is published here. If this broker is missing in it, or has another epoch there, it registers again,
-   * because the next heartbeat may not be due for a while. It also registers again if the image could not store its log
-   * directories when it registered (KIP-858), once the metadata.version allows it. The controller is told at once which
-   * directories take no new replicas, so that it places none there.
+   * Handles a newly published image. If this broker is missing from it or has another epoch, it re-registers without
+   * waiting for the next heartbeat. It also re-registers once metadata.version supports log directories (KIP-858), if
+   * they could not be stored before. Cordoned directories are reported immediately, so that no replicas are placed on
+   * them.
    *
    * @returns whether the image is newer than the registration.
    */
@@ -199,8 +196,8 @@ export class BrokerRegistration {
   }
 
   /**
-   * Asks the controller to move the leaderships away. Calls `done` when the controller lets this broker stop, when the
-   * controller was silent for `silenceMs`, or after five minutes as in Apache Kafka.
+   * Starts a controlled shutdown. Calls `done` when the controller allows it, when the controller has not responded for
+   * `silenceMs`, or after five minutes as in Apache Kafka.
    */
   leave(silenceMs: number, done: () => void): void {
     const wasRunning = this.#phase === 'running';

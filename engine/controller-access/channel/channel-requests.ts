@@ -8,7 +8,7 @@ import type { MessageCodec } from '../../protocol/types.ts';
 import type { ChannelOutcome, ChannelRequest } from './controller-channel.ts';
 import { envelopeVersion, openEnvelopeResponse, type PassedOn, sealEnvelope } from './envelope.ts';
 
-/** The controller of this process, asked as if through a listener of its own. */
+/** The in-process controller, called as if through its listener. */
 export interface OwnController {
   isActive(): boolean;
   handle(apiKey: number, version: number, body: Uint8Array, context: RequestContext, respond: RespondWithBody): void;
@@ -20,7 +20,7 @@ export const noController: OwnController = {
   handle: (_apiKey, _version, _body, _context, respond) => respond(null),
 };
 
-/** A request that this broker makes itself: it is sent as it is. */
+/** A request that originates on this broker, and so needs no Envelope. */
 export interface BrokerRequest {
   readonly apiKey: number;
   readonly minVersion: number;
@@ -44,7 +44,7 @@ export function brokerRequest(own: OwnController, request: BrokerRequest): Chann
   };
 }
 
-/** A client's request: it goes to another node in an Envelope. `done` gets the response to the request itself. */
+/** Forwards a client's request, in an Envelope if the controller is remote. `done` gets the unwrapped response. */
 export function clientRequest(
   own: OwnController,
   request: PassedOn & { readonly context: RequestContext },

@@ -17,9 +17,9 @@ export type ChannelOutcome =
   | { readonly kind: 'response'; readonly version: number; readonly body: Uint8Array; readonly isOwn: boolean }
   /** No leader of the quorum responded in time. */
   | { readonly kind: 'timed-out' }
-  /** Too many requests wait, or this node stops. */
+  /** The queue is full, or this node is shutting down. */
   | { readonly kind: 'refused' }
-  /** The controller has no version of the API that this node knows. */
+  /** The controller and this node have no version of the API in common. */
   | { readonly kind: 'unsupported' }
   /** The controller could not read the request. */
   | { readonly kind: 'malformed' };
@@ -30,9 +30,8 @@ export interface ChannelRequest {
   readonly apiKey: number;
   readonly minVersion: number;
   readonly maxVersion: number;
-  /** The memory that the request holds while it is under way. */
+  /** The memory that the request holds while it is pending. */
   readonly bytes: number;
-  /** How long from now until the request is given up. */
   readonly timeoutMs: number;
   encode(version: number): Uint8Array;
   /** Asks the controller of this process. Null: it could not read the request. */
@@ -44,7 +43,7 @@ export interface ChannelRequest {
 
 export interface ControllerChannelOptions {
   readonly nodeId: NodeId;
-  /** The version that this node names to the controller in ApiVersions. */
+  /** The software version that this node sends in ApiVersions. */
   readonly softwareVersion: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -53,12 +52,12 @@ export interface ControllerChannelOptions {
   leaderId(): NodeId;
   /** The address of a controller; undefined if it is not known (yet). */
   nodeOf(id: NodeId): ControllerNode | undefined;
-  /** Whether the controller of this process leads and can decide; false if there is none. */
+  /** Whether this process has a controller that is active. */
   isOwnActive(): boolean;
   connect(node: ControllerNode): RpcConnection;
 }
 
-/** A request without a response so far; `isSent`: a controller has it. */
+/** A request that awaits its response. `isSent` means that it is in flight to a controller. */
 interface Pending {
   readonly request: ChannelRequest;
   readonly deadlineMs: number;
@@ -69,14 +68,14 @@ interface Pending {
 }
 
 /**
- * Takes requests to the active controller, wherever it is, over one connection. If a request gets no response, because
- * the connection dropped or the node does not lead (any longer), it is sent again to the current leader until its time
- * is over. So a request may be carried out twice, as in Apache Kafka. If this node leads, its own controller is asked.
+ * Sends requests to the active controller over one connection. If the connection drops or the node is not the leader, a
+ * request is retried against the current leader until it times out. A request may therefore be executed twice, as in
+ * Apache Kafka. If this node is the leader, its controller is called directly.
  */
 export class ControllerChannel {
   readonly #options: ControllerChannelOptions;
   readonly #backoff: Backoff;
-  /** Requests in the order in which they came. */
+  /** In arrival order. */
   readonly #pending = new Set<Pending>();
   #bytes = 0;
   #inFlight = 0;
@@ -106,10 +105,7 @@ export class ControllerChannel {
     this.#pump();
   }
 
-  /**
-   * The leader may have changed: requests that are with another node are sent to the new leader at once, without
-   * waiting for time-outs.
-   */
+  /** If the leader has changed, resends in-flight requests to the new leader without waiting for their timeouts. */
   leaderChanged(): void {
     const connection = this.#connection;
     if (connection !== null && this.#options.leaderId() !== connection.node.id) this.#disconnect();
@@ -142,7 +138,7 @@ export class ControllerChannel {
     const leaderId = this.#options.leaderId();
     if (this.#connection?.node.id === leaderId) return this.#connection;
     this.#disconnect();
-    // This node's controller does not lead yet, or no longer.
+    // There is no leader, or this node is the leader but its controller is not active.
     if (leaderId === -1 || leaderId === nodeId) return null;
     const node = this.#options.nodeOf(leaderId);
     if (node === undefined) return null;
@@ -181,7 +177,7 @@ export class ControllerChannel {
       request.encode(version),
       Math.min(limits.attemptMs, leftMs),
       (body) => {
-        // The requests of a connection that was given up are no longer counted.
+        // Requests on an abandoned connection no longer count as in flight.
         if (this.#connection !== connection) return;
         this.#inFlight -= 1;
         if (body === null) this.#retryElsewhere();
@@ -217,7 +213,7 @@ export class ControllerChannel {
     this.#pump();
   }
 
-  /** Gives up the connection: its requests wait for the next one. */
+  /** Closes the connection. Its requests are retried on the next one. */
   #retryElsewhere(): void {
     this.#disconnect();
     if (this.#pending.size > 0 && !this.#isClosed) this.#backoff.start();

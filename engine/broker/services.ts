@@ -137,7 +137,7 @@ export interface BrokerServices {
   isOffline(row: PartitionRow): boolean;
   /** The configs of all groups (type 32) or client metrics subscriptions (16) that have any, by name. */
   resourceConfigs(type: number): ReadonlyMap<string, ReadonlyMap<string, string>>;
-  /** Absent if every client may do everything. */
+  /** Absent if authorization is disabled. */
   readonly authorizer: Authorizer | undefined;
   readonly quotas: Quotas;
   /** Ids for idempotent producers. */

@@ -3,7 +3,7 @@ import type { MetadataRecord } from '../protocol/record-frame.ts';
 import type { DecisionContext } from './decision.ts';
 import { elrFeature, elrSafetyRecords } from './feature-levels.ts';
 
-/** Ends a transaction of the log that a predecessor left open (KIP-868). */
+/** Aborts a metadata transaction that the previous controller left open (KIP-868). */
 export function abortRecords(): readonly MetadataRecord[] {
   const message = { reason: 'the controller that began it is gone' };
   return [{ apiKey: recordKey.abortTransaction, version: 0, message }];

@@ -11,13 +11,13 @@ import type { Quotas } from '../security/quotas.ts';
 
 export interface AdmissionOptions {
   readonly image: MetadataImage;
-  /** Absent if every client may ask for everything. */
+  /** Absent if authorization is disabled. */
   readonly authorizer?: Authorizer | undefined;
-  /** Absent: there are no limits. */
+  /** Absent if there are no quotas. */
   readonly quotas?: Quotas | undefined;
 }
 
-/** From these versions on, a client that changed too many partitions is refused, not only held back (KIP-599). */
+/** From these versions on, requests over the mutation quota are rejected instead of only throttled (KIP-599). */
 const strictSince: Readonly<Record<number, number | undefined>> = {
   [apiKey.CreateTopics]: 6,
   [apiKey.DeleteTopics]: 5,
@@ -84,7 +84,7 @@ export class Mutations {
     this.isStrict = isStrict;
   }
 
-  /** Returns false if the client has already changed too many. */
+  /** Returns false if the client has exceeded its quota. */
   take(partitions: number): boolean {
     if (this.isStrict && this.waitMs > 0) return false;
     this.quotas.use('controller_mutation_rate', this.client, partitions);

@@ -17,7 +17,7 @@ interface AlterResponse {
 export const duplicateKeys = apiError(errorCode.INVALID_REQUEST, 'Error due to duplicate config keys');
 const notOnce = apiError(errorCode.INVALID_REQUEST, 'Each resource must appear at most once.');
 
-/** Alters the configs of each resource of a request with `alter`. Resources succeed and fail one by one. */
+/** Applies `alter` to each resource of a request. Resources succeed or fail independently. */
 export function alterResources<R extends NamedResource>(
   { resources, validateOnly }: AlterRequest<R>,
   alter: (resource: R) => readonly MetadataRecord[] | ApiError,

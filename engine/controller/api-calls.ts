@@ -13,7 +13,7 @@ import { checkCreateToken } from '../security/checks/tokens.ts';
 import { checkCreatePartitions, checkCreateTopics, checkDeleteTopics } from '../security/checks/topics.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 
-/** One API of the controller: how it decides, and how it responds when there is nothing to decide. */
+/** One controller API, with its decision function and its error response. */
 export interface ApiCall {
   readonly apiKey: number;
   readonly check: AnyCheck;
@@ -22,7 +22,7 @@ export interface ApiCall {
   decide(context: DecisionContext, request: never): Decision<object>;
   /** The response that rejects the request as a whole. */
   refuse(request: never, code: number, message: string | null, version: number): object;
-  /** How long the client waits, in milliseconds; Infinity if it does not say. */
+  /** The request's timeout in milliseconds, or Infinity if it has none. */
   timeoutMs(request: never): number;
 }
 

@@ -71,7 +71,7 @@ export class BrokerFencing {
       this.#options.sessions.end(broker.id);
       return isPart;
     } catch (error) {
-      // The broker's session ends once more, and then this is tried again.
+      // Fencing is retried when the broker's session expires again.
       this.#options.notWritten(error);
       return false;
     }

@@ -28,7 +28,8 @@ export function registrationChange(broker: BrokerState, change: RegistrationChan
   return { apiKey: recordKey.brokerRegistrationChange, version, message };
 }
 
-// If only a part of a decision is done, the state shows the rest: a fenced broker leads only what it alone has.
+// After a partial decision, the remaining work follows from the state: a fenced broker may lead only partitions whose
+// sole replica it hosts.
 
 /** The changes of partitions come first, so that no reader sees a fenced broker as leader where another can lead. */
 export function fenceBroker(changer: PartitionChanger, broker: BrokerState): void {
@@ -45,7 +46,7 @@ export function unfenceBroker(changer: PartitionChanger, broker: BrokerState): v
 export function unregisterBroker(changer: PartitionChanger, broker: BrokerState): void {
   brokerIsGone(changer, broker.id);
   if (!changer.hasRoom()) {
-    // An active broker would be back in sync before the next part.
+    // Otherwise the broker would stay active and rejoin the ISRs before the next part.
     const isBegun = isActive(broker) && changer.records.length > 0;
     if (isBegun) changer.records.push(registrationChange(broker, { inControlledShutdown: turnedOn }, 1));
     return;

@@ -6,15 +6,15 @@ import type { ImpairedLogDir } from '../protocol/generated/broker-heartbeat-requ
 import type { SilentHost } from '../protocol/silent-hosts.ts';
 import { isActive } from './placement.ts';
 
-/** What a broker's heartbeat said, and what was decided on it. */
+/** The contents of a broker's heartbeat, and its outcome. */
 export interface BrokerContact {
   readonly brokerId: NodeId;
   readonly epoch: Offset;
   /** The offset up to which the broker has published the metadata log. */
   readonly metadataOffset: Offset;
   /**
-   * `leaving`: the broker waits for permission to stop. `gone`: it got it, so its successor need not wait for the
-   * session's end.
+   * `leaving`: the broker is waiting for permission to shut down. `gone`: it has permission, so its next incarnation
+   * need not wait for the session to expire.
    */
   readonly is: 'here' | 'leaving' | 'gone';
   /** The brokers whose hosts this broker cannot reach; absent if there are none. */
@@ -23,17 +23,18 @@ export interface BrokerContact {
   readonly impairedLogDirs?: readonly ImpairedLogDir[];
 }
 
-/** What decisions ask about brokers' sessions. */
+/** The read-only view of broker sessions that decisions use. */
 export interface SessionView {
   /** Whether the broker sent anything under this registration within the session timeout. */
   isAlive(id: NodeId, epoch: Offset, nowMs: number): boolean;
   /** The offset up to which every active broker has published the metadata log; Infinity if no broker is active. */
   lowestActiveOffset(image: WrittenView): Offset;
   /**
-   * The offset that every active broker must have published before the broker may stop; -1 while it may lead something.
+   * The offset that every active broker must publish before this broker may shut down, or -1 while it may still lead
+   * partitions.
    */
   shutdownOffset(id: NodeId): Offset;
-  /** Registrations do not tell the software of a broker, so this is known only from its heartbeats. */
+  /** Registrations do not include the broker's software, so this is known only from its heartbeats. */
   runsApacheKafka(id: NodeId): boolean;
   /** What the broker's last heartbeat has reported. */
   impairedLogDirs(id: NodeId): readonly ImpairedLogDir[];
@@ -42,7 +43,7 @@ export interface SessionView {
 interface Session {
   readonly epoch: Offset;
   lastContactMs: number;
-  /** When the session ends, unless the broker sends something before. */
+  /** When the session expires unless the broker renews it. */
   endMs: number;
   metadataOffset: Offset;
   shutdownOffset: Offset;
@@ -54,8 +55,8 @@ interface Session {
 const none: readonly ImpairedLogDir[] = [];
 
 /**
- * When brokers were last heard from, and what they said. This is not part of the image: a new active controller assumes
- * that all unfenced brokers are alive, and gives each a whole session.
+ * Tracks each broker's latest heartbeat. This is not part of the image: a newly active controller assumes that all
+ * unfenced brokers are alive, and gives each a full session timeout.
  */
 export class BrokerSessions implements SessionView {
   readonly #sessions = new Map<NodeId, Session>();
@@ -73,7 +74,7 @@ export class BrokerSessions implements SessionView {
     for (const { id, epoch, fenced } of brokers) if (!fenced) this.#sessions.set(id, this.#newSession(epoch, nowMs));
   }
 
-  /** `endOffset`: that of the last record written for the heartbeat or before it. */
+  /** `endOffset` is the offset of the last record written for this heartbeat or before it. */
   heard(
     { brokerId, epoch, metadataOffset, is, impairedLogDirs }: BrokerContact,
     endOffset: Offset,
@@ -121,7 +122,7 @@ export class BrokerSessions implements SessionView {
     this.#sessions.delete(id);
   }
 
-  /** Extends all sessions by a time in which this thread could not read any messages. */
+  /** Extends all sessions after this thread was stalled for `ms`. */
   extend(ms: number): void {
     for (const session of this.#sessions.values()) session.endMs += ms;
   }
@@ -145,7 +146,7 @@ export class BrokerSessions implements SessionView {
     return this.#sessions.get(id)?.shutdownOffset ?? -1;
   }
 
-  /** Whether nothing came from the broker under this registration after that time. */
+  /** Whether the broker has sent nothing under this registration since `sinceMs`. */
   isSilentSince({ id, epoch }: BrokerState, sinceMs: number): boolean {
     const session = this.#sessions.get(id);
     return session?.epoch !== epoch || session.lastContactMs <= sinceMs;
@@ -179,7 +180,7 @@ export class BrokerSessions implements SessionView {
     return first;
   }
 
-  /** If nothing ever came under a registration, its session begins now. */
+  /** Starts a session if this registration has none yet. */
   #endMs({ id, epoch }: BrokerState, nowMs: number): number {
     let session = this.#sessions.get(id);
     if (session?.epoch !== epoch) {

@@ -51,7 +51,7 @@ export function changeConfigs(
   return recordsFor(context, resource, existing, values, touched, creating);
 }
 
-/** The same for AlterConfigs: `wanted` is the complete new list of configs. */
+/** Like `changeConfigs`, for AlterConfigs. `wanted` replaces all of the resource's configs. */
 export function replaceConfigs(
   context: DecisionContext,
   resource: ConfigResourceId,
@@ -103,7 +103,7 @@ function recordsFor(
     const isChanged = resource.type === configResourceType.topic && !creating && before !== after;
     const guarded = isChanged ? configChangeProblem(resource.name, name, after) : null;
     if (guarded !== null) return apiError(errorCode.INVALID_CONFIG, guarded);
-    // Brokers get each change of theirs, because files that a value names may be new (key stores).
+    // Broker configs are written even if unchanged, because a referenced file, such as a key store, may have changed.
     if (before === after && resource.type !== configResourceType.broker) continue;
     if (after !== null && after.length > controllerLimits.configValueLength) return tooLong;
     records.push(configRecord(resource.type, resource.name, name, after));
@@ -139,9 +139,9 @@ function minInsyncProblem(resource: ConfigResourceId, after: string | null): str
 }
 
 /**
- * Cordoned directories need their metadata.version (KIP-1066), but a value that earlier versions of Millrace took
- * without it may stay or be removed. Only a broker knows its directories, so a client that asks the controller itself
- * can uncordon them, and nothing else.
+ * Cordoning requires a recent metadata.version (KIP-1066), but a value that earlier versions of Millrace accepted
+ * without it may be kept or removed. Only a broker knows its directories, so a client that connects directly to the
+ * controller can only uncordon them.
  */
 function cordonProblem(
   { image, isForwarded }: DecisionContext,

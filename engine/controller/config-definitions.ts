@@ -42,8 +42,7 @@ export function rulesOfDefinitions(fixed: BrokerConfig): ConfigRules {
         case configResourceType.broker: {
           const ofBroker = resourceName !== '';
           const isOwn = ofBroker && Number(resourceName) === fixed.nodeId;
-          // The broker that forwarded the change has checked the rest: other brokers may run with other values than
-          // this node.
+          // The forwarding broker has validated the rest, because its other settings may differ from this node's.
           const problem = isOwn
             ? validateBrokerConfigChange(effective(layers), values, ofBroker)
             : validateBrokerConfigForm(values, ofBroker);

@@ -1,6 +1,6 @@
 import type { Offset } from '../base/brands.ts';
 
-/** Gets events of the controller, which metrics count and time. */
+/** Receives controller events for metrics. */
 export interface ControllerObserver {
   /** A response was sent to a request from a listener. */
   onResponse(apiKey: number, response: object): void;

@@ -18,11 +18,11 @@ export interface RequestContext {
   readonly clientId: string | null;
   /** The request comes from the broker in this process, not through a listener. */
   readonly isOwnBroker?: boolean;
-  /** Stands for the connection to the controller's listener; absent if the request comes from this process. */
+  /** Identifies the connection to the controller listener. Absent for in-process requests. */
   readonly connection?: object;
-  /** As the client has named it in ApiVersions. */
+  /** The client software name from ApiVersions. */
   readonly softwareName?: string;
-  /** False: a client asks the controller itself, and no broker has seen the request. */
+  /** False if the client connected directly to the controller, so that no broker has seen the request. */
   readonly isForwarded?: boolean;
 }
 

@@ -35,11 +35,11 @@ import { WaitingRequests } from './waiting-requests.ts';
 
 export interface ControllerOptions extends Omit<AdmissionOptions, 'image'>, BrokerProbes {
   readonly log: ControllerLog;
-  /** The controller alone feeds the image. */
+  /** Only the controller updates the image. */
   readonly image: MetadataImage;
   readonly settings: ControllerSettings;
   readonly configs: ConfigRules;
-  /** The records that formatting left, to be written first into an empty log. */
+  /** The bootstrap records from formatting, which are written first to an empty log. */
   readonly bootstrap: readonly MetadataRecord[];
   readonly clock: Clock;
   readonly random: Random;
@@ -74,7 +74,7 @@ export class Controller {
   readonly #fencing: BrokerFencing;
   readonly #admission: Admission;
   readonly #tasks: readonly PeriodicTask[];
-  /** Elects leaders that an earlier controller, or a decision without room for more, left to be elected. */
+  /** Runs the elections left over from a previous controller or a partial decision. */
   readonly #elections: PeriodicTask;
   readonly #demotions: PeriodicTask;
   readonly #rebalance: PeriodicTask;
@@ -164,7 +164,7 @@ export class Controller {
     this.#lost.hostsChanged();
   }
 
-  // The following methods are those of a listener of the metadata log.
+  // The following methods implement the metadata log's listener interface.
 
   replay(record: MetadataRecord, offset: Offset, _epoch: LeaderEpoch): void {
     this.#options.image.replay(record, offset);
@@ -185,7 +185,7 @@ export class Controller {
   }
 
   leaderChanged(_leaderId: NodeId, _epoch: LeaderEpoch): void {
-    // The log is asked for the leader when that matters.
+    // The leader is read from the log when it is needed.
   }
 
   becameLeader(epoch: LeaderEpoch): void {
@@ -297,7 +297,7 @@ export class Controller {
     });
   }
 
-  /** Null if deciding failed. That changes nothing and only costs this request, not the node. */
+  /** Returns null if the decision throws. That changes no state, so only this request fails, not the node. */
   #tryDecide(call: ApiCall, context: DecisionContext, request: never, from: RequestContext): Decision<object> | null {
     try {
       return call.decide(context, request);
@@ -368,7 +368,7 @@ export class Controller {
     return false;
   }
 
-  /** Appends a decision that no request asked for. */
+  /** Appends a decision that the controller initiates itself. */
   #appendChanges<T>(decide: (changer: PartitionChanger) => T): T {
     const changer = new PartitionChanger(this.#context(0));
     const decided = decide(changer);
@@ -398,9 +398,9 @@ export class Controller {
       if (!this.isActive) return;
       const tickMs = clock.monotonicMs();
       const hasCommittedNothing = committedOffset < endOffset && log.highWatermark() === committedOffset;
-      // Voters lose a leader whose log is stuck on its disk, so the silence of their brokers proves nothing.
+      // Voters drop a leader whose log is stalled on disk, so missing heartbeats from their brokers prove nothing.
       const isLogStuck = hasCommittedNothing && hasStallingDisk(this.#sessions, this.#options.settings.nodeId);
-      // If the thread was held up, by the last tick or by something else, messages from brokers are still unread.
+      // If the thread was stalled, by the last tick or anything else, heartbeats may still be unread.
       this.#sessions.extend(Math.max(0, tickMs - startMs - (isLogStuck ? 0 : delayMs)));
       this.#onTick(tickMs);
       if (this.isActive) this.#scheduleTick(tickMs);
@@ -411,7 +411,7 @@ export class Controller {
   #onTick(nowMs: number): void {
     const { image, log, maxIdleIntervalMs } = this.#options;
     try {
-      // One at a time, the longest silent first; each decision sees the result of the one before.
+      // Fence one broker at a time, oldest heartbeat first, so that each decision sees the previous result.
       for (;;) {
         const broker = this.#sessions.firstExpired(image.written, nowMs);
         if (broker === null) break;

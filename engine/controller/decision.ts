@@ -11,7 +11,7 @@ import type { BrokerContact, SessionView } from './broker-sessions.ts';
 import type { BrokerLayers, ConfigRules } from './config-rules.ts';
 import type { TokenSettings } from './delegation-tokens.ts';
 
-/** What a decision reads besides the request. A decision writes nothing here. */
+/** The read-only inputs of a decision, besides the request. */
 export interface DecisionContext {
   readonly image: WrittenView;
   readonly configs: ConfigRules;
@@ -20,7 +20,7 @@ export interface DecisionContext {
   readonly random: Random;
   /** Finalized level of kraft.version, which the log keeps; absent if no decision needs it. */
   readonly kraftVersion?: number;
-  /** Why kraft.version cannot have this level. Null: it can, or already has it. */
+  /** Returns why kraft.version cannot be set to this level, or null if it can be or already is. */
   readonly kraftUpgradeError?: (level: number) => string | null;
   /** Too many records are not committed yet, so no decision can be written. */
   readonly isBacklogged?: boolean;
@@ -61,8 +61,7 @@ export interface ControllerSettings {
   /** unclean.leader.election.interval.ms */
   readonly uncleanElectionIntervalMs: number;
   /**
-   * After this many changed partitions, the rest of a decision about a broker is left to another one. Default:
-   * `controllerLimits`.
+   * The maximum number of partition changes in one part of a decision about a broker. Defaults to `controllerLimits`.
    */
   readonly changesPerPart?: number;
   /** Whether `authorizer.class.name` is set. */
@@ -79,11 +78,11 @@ export interface Decision<R> {
   readonly response: R;
   /** The new level of kraft.version, which is set before the records are written. */
   readonly kraftVersion?: number;
-  /** The decision had no room to elect all leaders that are needed. */
+  /** The decision reached its size limit before all necessary elections were run. */
   readonly needsElections?: boolean;
-  /** A broker's sign of life, noted when the records are written. */
+  /** The broker's heartbeat, which updates its session when the records are written. */
   readonly contact?: BrokerContact;
-  /** A registration was refused because this one has the same broker id and a running session. */
+  /** The existing registration with a live session that caused a duplicate broker ID to be rejected. */
   readonly duplicateOf?: BrokerState;
 }
 
@@ -95,7 +94,7 @@ export function decide<R>(records: readonly MetadataRecord[], response: R): Deci
   return { records, atomic: true, response };
 }
 
-/** The dynamic configs that the rules for configs use: those of one broker (by default this node), and those of all. */
+/** The dynamic configs for validation: one broker's (by default this node's) and the cluster-wide defaults. */
 export function brokerLayers(context: DecisionContext, broker = ''): BrokerLayers {
   const { image, settings } = context;
   return {

@@ -52,7 +52,7 @@ export function preferredLeaderProblem(
     : null;
 }
 
-/** Why the configs of an existing topic cannot change so, or null. */
+/** Returns why this config change is invalid for an existing topic, or null. */
 export function delayChangeProblem(
   context: DecisionContext,
   name: string,

@@ -9,7 +9,7 @@ import { anonymous, principalText } from '../security/principal.ts';
 import type { TokenIndex } from '../security/sasl/tokens.ts';
 import type { DecisionContext } from './decision.ts';
 
-/** How this cluster makes delegation tokens. */
+/** The cluster's delegation token settings. */
 export interface TokenSettings {
   readonly index: TokenIndex;
   /** delegation.token.max.lifetime.ms */
@@ -25,7 +25,7 @@ const tokensSince = 14;
 
 /** The error code if the cluster or the client cannot have tokens, otherwise null. */
 export function tokenError({ tokens, image, requester, isForwarded }: DecisionContext): number | null {
-  // A broker has refused those of its clients that have not authenticated.
+  // Brokers reject unauthenticated clients before forwarding, so only direct requests need this check.
   const isNobody = isForwarded === false && principalText(requester) === principalText(anonymous);
   if (requester.fromToken || isNobody) return errorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
   if (tokens === undefined) return errorCode.DELEGATION_TOKEN_AUTH_DISABLED;

@@ -99,7 +99,10 @@ function reasonNotSupported(context: DecisionContext, name: string, level: numbe
   return unregisteredController(context);
 }
 
-/** Nothing is known of a configured controller that never registered; in older clusters none of them registers. */
+/**
+ * The features of a configured controller that never registered are unknown. In older clusters, controllers do not
+ * register.
+ */
 function unregisteredController({ image, settings }: DecisionContext): string | null {
   if (!hasControllerRegistration(image.featureLevel(metadataVersionFeature))) return null;
   const registered = new Set([settings.nodeId, ...[...image.controllers()].map(([id]) => id)]);

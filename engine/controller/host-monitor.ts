@@ -17,7 +17,7 @@ export interface HostMonitorOptions {
   readonly silenceMs: number;
   /** The endpoint by which nodes reach the broker; undefined if that is not known. */
   endpointOf(broker: BrokerState): Endpoint | undefined;
-  /** A host became silent, or is no longer. Gets the brokers whose hosts are silent now. */
+  /** Called with the brokers whose hosts are unreachable, whenever that set changes. */
   changed(ids: readonly NodeId[]): void;
 }
 
@@ -45,12 +45,15 @@ export class HostMonitor {
     return [...this.monitored].filter(([, { host }]) => host.isSilent).map(([id, { epoch }]) => ({ id, epoch }));
   }
 
-  /** What a heartbeat tells this controller: nothing, unless it has registered that it understands it. */
+  /**
+   * The unreachable hosts to report in a heartbeat. Empty unless the controller has registered support for such
+   * reports.
+   */
   reportableTo(controller: ControllerState | undefined): SilentHost[] {
     return controller?.features.some(({ name }) => name === silentHostsFeature.name) === true ? this.silent() : [];
   }
 
-  /** Takes the current brokers. */
+  /** Updates the monitored hosts to match the current brokers. */
   update(brokers: ReadonlyMap<NodeId, BrokerState>): void {
     if (this.isClosed) return;
     for (const [id, { epoch, host }] of this.monitored) {

@@ -39,9 +39,9 @@ export function responsiveReplicas(
 }
 
 /**
- * How a partition gets away from its full and hung replicas; null if it stays as it is. They leave the ISR only if
- * `minIsr` responsive replicas remain. Otherwise only a hung leader is replaced, because a full one still serves reads
- * and tells producers what is wrong.
+ * The change that demotes a partition's full and hung replicas, or null for no change. They leave the ISR only if
+ * `minIsr` responsive replicas remain. Otherwise only a hung leader is replaced, because a full leader still serves
+ * reads and returns a clear error to producers.
  */
 export function demotion(
   context: DecisionContext,

@@ -16,7 +16,7 @@ const partitionsPerRun = 10_000;
  */
 type Maintenance = 'preferred' | 'unclean' | 'leaderless' | 'demotion';
 
-/** Elections that no single event causes. Goes through all partitions, in many runs. */
+/** Background leader elections, which scan all partitions incrementally over many runs. */
 export class LeaderMaintenance {
   readonly #maintenance: Maintenance;
   /** The topics that existed when the first run began. */

@@ -13,10 +13,10 @@ type TargetOf = (partition: PartitionState) => Pick<PartitionTarget, 'isr' | 'un
 type TopicFilter = (image: WrittenView, topicId: TopicId) => boolean;
 
 /**
- * A broker cannot lead for now: it is removed from ISRs, and other leaders are elected where it led. A partition whose
- * only replica it has stays with it. Nothing could lead in its place, clients are not sent to a fenced broker, and it
- * will lead again with the same log, unless that lies in none of `logDirs` (empty: they are not known). Otherwise each stop and start of a broker would change all of its partitions twice,
- * and there may be millions.
+ * Removes an unavailable broker from ISRs, and elects new leaders for its partitions. It remains the leader where it
+ * hosts the only replica: there is no other candidate, clients are not sent to a fenced broker, and it will return with
+ * the same log, unless that log is in none of `logDirs` (empty if unknown). Otherwise each restart would change all of
+ * those partitions twice, and there may be millions.
  *
  * If all other brokers of a large cluster are stopping too, they leave the ISR in the same change and become eligible
  * leaders, so that each partition changes once instead of once per replica.
@@ -33,13 +33,13 @@ export function brokerLeaves(changer: PartitionChanger, id: NodeId, logDirs: rea
   changeEach(changer, { leaving: id }, targetOf, mayConcern(id, mayBeLeft));
 }
 
-/** The same for a broker that will not return: also its only replicas lose their leader. */
+/** Like `brokerLeaves`, for a broker that will not return. Its single-replica partitions lose their leader too. */
 export function brokerIsGone(changer: PartitionChanger, id: NodeId): void {
   const targetOf: TargetOf = (partition) => (concerns(partition, id) ? outOfIsr(partition, id) : null);
   changeEach(changer, { leaving: id }, targetOf, mayConcern(id));
 }
 
-/** The same for replicas in some of the broker's directories. */
+/** Removes the broker's replicas in the given directories from leadership and ISRs. */
 export function directoriesLeave(changer: PartitionChanger, id: NodeId, gone: ReadonlySet<DirectoryId>): void {
   const targetOf: TargetOf = (partition) => {
     const isGone = partition.replicas.includes(id) && gone.has(directoryOf(partition, id));
@@ -48,7 +48,7 @@ export function directoriesLeave(changer: PartitionChanger, id: NodeId, gone: Re
   changeEach(changer, { leaving: id }, targetOf, mayConcern(id));
 }
 
-/** The same for the broker's replica of one partition. */
+/** Removes the broker's replica of one partition from leadership and the ISR. */
 export function replicaLeaves(changer: PartitionChanger, id: NodeId, topicId: TopicId, index: number): void {
   const partition = changer.partition(topicId, index);
   if (partition === undefined) return;
@@ -121,7 +121,7 @@ function hasShape(image: WrittenView, topicId: TopicId, isSuch: (shape: Partitio
   return shapes === null || shapes.some(isSuch);
 }
 
-/** Topics in which the broker may lead, or be in an ISR, of a partition with such a shape. */
+/** Selects topics in which the broker may be the leader or an ISR member of a partition that matches `isSuch`. */
 function mayConcern(id: NodeId, isSuch: (shape: PartitionShape) => boolean = () => true): TopicFilter {
   return (image, topicId) => {
     const mayLead = image.mayLeadAny(topicId, id);

@@ -5,8 +5,8 @@ export const controllerLimits = {
   /** Records in one batch of a decision that need not be atomic. */
   recordsPerBatch: 2000,
   /**
-   * After this many changed partitions, the rest of a decision about a broker is left to another one, once these are
-   * committed.
+   * The maximum number of partition changes in one part of a decision about a broker. The next part follows their
+   * commit.
    */
   changesPerPart: 10_000,
   /** Requests that wait for the commit of their records, or for their codec. Beyond this limit new ones are refused. */

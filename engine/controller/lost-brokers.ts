@@ -11,11 +11,11 @@ import { cannotTell, type IsListening, ReachableBrokers } from './reachable-brok
 import { Suspects } from './suspects.ts';
 import { Witnesses } from './witnesses.ts';
 
-/** The ways to find out that a broker is gone before its session ends. */
+/** Probes that detect a broker's failure before its session expires. */
 export interface BrokerProbes {
   /** Without it, a broker that died is noticed only when its session ends. */
   readonly isListening?: IsListening;
-  /** Without it, the same holds for an unreachable host. */
+  /** Without it, an unreachable host is noticed only when its broker's session expires. */
   readonly hosts?: SilentHosts | undefined;
 }
 
@@ -56,7 +56,10 @@ export class LostBrokers {
     this.witnesses = hosts === undefined ? null : new Witnesses(nodeId, hosts.silenceMs);
   }
 
-  /** The last leader may have died as a broker too, and has no connection here whose loss would show that. */
+  /**
+   * The previous leader may have been a broker too. It had no connection to this node whose loss would reveal its
+   * failure.
+   */
   activated(): void {
     const { image, nodeId } = this.options;
     for (const [id, broker] of image.written.brokers()) {
@@ -88,7 +91,7 @@ export class LostBrokers {
     if (broker?.fenced === false) this.suspects.suspect(broker);
   }
 
-  /** A new process wants the id of this broker. */
+  /** A new process is trying to register with this broker's ID. */
   claimed(broker: BrokerState): void {
     this.predecessors.claimed(broker);
   }

@@ -12,7 +12,7 @@ interface FetchingReplica {
 export interface ControllerLog {
   /** Finalized level of the feature kraft.version. */
   readonly kraftVersion?: number;
-  /** Why kraft.version cannot have this level. Null: it can, or already has it. */
+  /** Returns why kraft.version cannot be set to this level, or null if it can be or already is. */
   kraftUpgradeError?(level: number): string | null;
   /** Sets kraft.version to the level (KIP-853). Throws like `append`. */
   upgradeKraftVersion?(epoch: LeaderEpoch, level: number): void;

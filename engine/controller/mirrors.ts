@@ -147,8 +147,9 @@ function copiedConfigProblem({ image }: DecisionContext, before: Configs, after:
 }
 
 /**
- * A mirrored topic's leader epochs must be one lead above the source's. An adopted topic rises by two leads, because
- * its promoted copy is usually one lead above it. If the source is further ahead, the mirror names its epoch.
+ * A mirrored topic's leader epochs must be `mirrorEpochLead` above the source's. An adopted topic's epochs rise by
+ * twice that, because its promoted copy is usually that far ahead already. If the source is further ahead, the mirror
+ * supplies its epoch.
  */
 export function adoptionRecords(
   { image }: DecisionContext,

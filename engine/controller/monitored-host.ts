@@ -3,7 +3,10 @@ import { type HostLine, type OpenLine, probeIntervalMs } from '../base/host-line
 import { handshakeLimits } from '../base/io-limits.ts';
 import type { Endpoint } from '../metadata/image/states.ts';
 
-/** `unknown`: there is no line, or no probe was ever acknowledged. A proxy or a firewall may drop all probes. */
+/**
+ * `unknown` means that there is no probe connection, or that no probe was ever acknowledged. A proxy or firewall may
+ * drop them all.
+ */
 export type HostState = 'unknown' | 'reachable' | 'silent';
 
 export interface MonitoredHostOptions {
@@ -17,14 +20,17 @@ export interface MonitoredHostOptions {
 
 /** By then the kernel's own probe has usually been acknowledged. */
 const lateMs = probeIntervalMs + 100;
-/** So many more probes must be lost. They are counted because a node that stood still has sent none. */
+/** How many additional probes must be lost. Probes are counted because a stalled node has sent none. */
 const probesNeeded = 5;
-/** With this probe a second line is tried, because a firewall may have forgotten the first. */
+/** At this probe a second connection is opened, because a firewall may have dropped the state of the first. */
 const spareAtProbe = 3;
-/** The pause before a line is opened again. It doubles until a probe is acknowledged. */
+/** The reconnect backoff, which doubles until a probe is acknowledged. */
 const initialBackoffMs = 50;
 const maxBackoffMs = 10_000;
-/** SSL and SASL_SSL. These listeners close a connection without a handshake, with a warning, so it is replaced before. */
+/**
+ * SSL and SASL_SSL. These listeners log a warning and close a connection that has no handshake, so the probe connection
+ * is replaced before that.
+ */
 const encryptedProtocols: ReadonlySet<number> = new Set([1, 3]);
 const renewalMs = handshakeLimits.ms - 3 * probeIntervalMs;
 
@@ -33,7 +39,7 @@ export class MonitoredHost {
   private readonly options: MonitoredHostOptions;
   private state: HostState = 'unknown';
   private line: HostLine | null = null;
-  /** A line that is being opened, and will replace the other. */
+  /** A replacement connection that is being opened. */
   private spare: HostLine | null = null;
   private openedMs = 0;
   private timer: Timer | null = null;
@@ -97,7 +103,7 @@ export class MonitoredHost {
     if (quietMs < lateMs) {
       this.lostProbes = 0;
       this.after(lateMs - quietMs, () => this.check(line));
-      // The acknowledgement that opened the line does not show that probes get through.
+      // The acknowledgement in the TCP handshake does not prove that probes get through.
       if (ageMs - quietMs < probeIntervalMs / 2) return;
       this.pauseMs = initialBackoffMs;
       this.enter('reachable');

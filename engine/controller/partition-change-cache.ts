@@ -19,7 +19,7 @@ export class PartitionChangeCache {
   /** By the identity of the ISR, which partitions of the same shape share. */
   private readonly entries = new Map<readonly NodeId[], Entry>();
 
-  /** Undefined: the change is not known, and may be added. */
+  /** Returns undefined on a cache miss. */
   find(
     topicId: TopicId,
     partition: PartitionState,

@@ -6,15 +6,12 @@ import { completedReassignment } from './reassignment.ts';
 import type { PartitionChange } from './records.ts';
 
 /**
- * Which replicas may be elected. `online`: a member of the ISR, or of the ELR while the ISR is empty; a leader that is
- * one stays. `preferred`: the first replica, if possible. `unclean`: a live replica out of sync, if there is no better
- * one.
+ * The election type. `online` elects from the ISR, or from the ELR if the ISR is empty, and keeps a valid leader.
+ * `preferred` elects the first replica if possible. `unclean` falls back to a live out-of-sync replica.
  */
 export type Election = 'online' | 'preferred' | 'unclean';
 
-/**
- * The wanted new state of a partition. Fields that are left out stay as they are, unless the change requires otherwise.
- */
+/** A partition's target state. Omitted fields are kept unless the change requires otherwise. */
 export interface PartitionTarget {
   readonly isr?: readonly NodeId[] | undefined;
   readonly replicas?: readonly NodeId[];
@@ -36,7 +33,7 @@ export interface Exceptions {
   readonly returning?: NodeId;
 }
 
-/** What the state of the cluster says about which replicas may lead. */
+/** The cluster state that determines which replicas may lead. */
 export interface PartitionRules {
   isAcceptableLeader(id: NodeId): boolean;
   /** The broker is elected only if no other replica may lead. */
@@ -177,7 +174,9 @@ function elect(partition: PartitionState, lists: Lists, election: Election, rule
   return survivor === undefined ? clean(noLeader) : { leader: survivor, isUnclean: true };
 }
 
-/** A stopped broker stays the leader of what it alone has (see `brokerLeaves`), also if something else changes. */
+/**
+ * A stopped broker remains the leader if it hosts the only replica (see `brokerLeaves`), even when other fields change.
+ */
 function isAlone({ leader }: PartitionState, { replicas, isr }: Lists): boolean {
   return replicas.length === 1 && replicas[0] === leader && isr.includes(leader);
 }

@@ -71,9 +71,7 @@ export class PartitionChanger {
     return !this.isPart;
   }
 
-  /**
-   * Makes the record, if there is anything to change. Returns the partition's new state, or null if it is unchanged.
-   */
+  /** Adds a change record if needed. Returns the partition's new state, or null if it is unchanged. */
   change(topicId: TopicId, index: number, target: PartitionTarget, exceptions: Exceptions = {}): PartitionState | null {
     const partition = this.partition(topicId, index);
     if (partition === undefined) return null;
@@ -82,7 +80,7 @@ export class PartitionChanger {
     const record = partitionChangeRecord(topicId, index, change, partitionRecordVersion(this.#metadataVersion));
     this.records.push(record);
     const after = mergePartition(partition, record.message);
-    // Records of other versions may have such a state, so only a decision that brings it about is wrong.
+    // Other releases may have written an unsafe state, so assert only that this decision does not create one.
     assert(isSafe(after) || !isSafe(partition), 'the leader must be in sync, and those in sync must be replicas');
     let changed = this.#changed.get(topicId);
     if (changed === undefined) {
@@ -160,7 +158,7 @@ export function electionOf(context: DecisionContext, topicId: TopicId): 'unclean
   return allowsUncleanElection(context, topicId) ? 'unclean' : 'online';
 }
 
-/** The value from dynamic configs: the topic's own, this node's, or that of all brokers. */
+/** Looks up a dynamic config on the topic, then on this node, then in the cluster-wide defaults. */
 function effectiveTopicConfig({ image, settings }: DecisionContext, topicId: TopicId, key: string): string | undefined {
   const name = image.topicById(topicId)?.name ?? '';
   return (

@@ -1,7 +1,4 @@
-/**
- * A task that runs once per interval while the controller is active, and again at once while it says that there is more
- * to do.
- */
+/** A task that runs periodically while the controller is active, and repeats immediately while it has more work. */
 export class PeriodicTask {
   readonly #intervalMs: number;
   readonly #run: (goesOn: boolean) => boolean;
@@ -9,8 +6,7 @@ export class PeriodicTask {
   #isMoreLeft = false;
 
   /**
-   * `intervalMs`: Infinity for never. `run` returns whether there is more to do; `goesOn` says that it is called for
-   * that reason.
+   * An `intervalMs` of Infinity means never. `run` returns whether work remains, and `goesOn` marks the continuation.
    */
   constructor(intervalMs: number, run: (goesOn: boolean) => boolean) {
     this.#intervalMs = intervalMs;
@@ -26,7 +22,7 @@ export class PeriodicTask {
     this.#isMoreLeft = false;
   }
 
-  /** Makes the task due now, from its start. */
+  /** Restarts the task from the beginning, and makes it due now. */
   startNow(nowMs: number): void {
     this.#dueMs = nowMs;
     this.#isMoreLeft = false;

@@ -27,24 +27,21 @@ export function hasOnlineDirectory(broker: BrokerState | undefined, directory: D
   return broker.logDirs.length === 0 || broker.logDirs.includes(directory);
 }
 
-/** What the placing of replicas needs to know of a broker. */
+/** The broker fields that replica placement needs. */
 type PlaceableBroker = Pick<
   BrokerState,
   'id' | 'rack' | 'fenced' | 'inControlledShutdown' | 'logDirs' | 'cordonedLogDirs'
 >;
 
-/** The metadata image is one. */
+/** Implemented by the metadata image. */
 export interface PlaceableBrokers {
   brokers(): Iterable<readonly [NodeId, PlaceableBroker]>;
 }
 
-/** Replica lists of new partitions, or why none can be made. */
+/** The replica assignments of new partitions, or the reason why placement failed. */
 export type Placement = { readonly assignments: readonly (readonly NodeId[])[] } | { readonly problem: string };
 
-/**
- * Takes turns: each item is the first in one round. Every round has another order, so that the same items do not always
- * come together.
- */
+/** A round robin that reshuffles after each cycle, so that the same items are not always paired. */
 class RoundRobin<T> {
   readonly #items: T[];
   readonly #random: Random;
@@ -60,7 +57,7 @@ class RoundRobin<T> {
     return [...this.#items.slice(first), ...this.#items.slice(0, first)];
   }
 
-  /** The same, but only the first item. */
+  /** Like `next`, but returns only the first item. */
   nextFirst(): T {
     return this.#items[this.#turn()];
   }
@@ -84,7 +81,7 @@ class RoundRobin<T> {
 
 interface Rack {
   readonly canLead: boolean;
-  /** Unfenced brokers have separate turns as leaders and as followers, so that each gets its share of both. */
+  /** Unfenced brokers rotate separately as leaders and as followers, so that both roles are spread evenly. */
   readonly leading: RoundRobin<NodeId>;
   readonly following: RoundRobin<NodeId>;
   readonly fenced: RoundRobin<NodeId>;
@@ -132,12 +129,12 @@ function placeSingle(racks: RoundRobin<Rack>, partitions: number): (readonly Nod
 }
 
 function hasRoom(broker: PlaceableBroker): boolean {
-  // A broker that is shutting down gets no new replicas. Once it is fenced it may be one that is coming back.
+  // A broker in controlled shutdown gets no new replicas. Once fenced it is usable again, because it may be restarting.
   if (broker.inControlledShutdown && !broker.fenced) return false;
   return !isCordoned(broker);
 }
 
-/** Whether every log directory of the broker takes no new replicas. */
+/** Whether all of the broker's log directories are cordoned. */
 function isCordoned({ logDirs, cordonedLogDirs }: PlaceableBroker): boolean {
   const cordoned = new Set(cordonedLogDirs);
   return logDirs.length > 0 && logDirs.every((dir) => cordoned.has(dir));
@@ -161,7 +158,7 @@ function racksOf(brokers: readonly PlaceableBroker[], random: Random): Rack[] {
 function placeOne(racks: Rack[], replicationFactor: number): NodeId[] {
   const leader = racks.findIndex(({ canLead }) => canLead);
   const [first] = racks.splice(leader, 1);
-  // Racks that get no replica keep their turn.
+  // Racks that get no replica do not advance their rotation.
   const others = racks.slice(0, replicationFactor - 1);
   const rows = [first.leading.next().concat(first.fenced.next())];
   for (const { following, fenced } of others) rows.push(following.next().concat(fenced.next()));

@@ -21,7 +21,7 @@ interface Claim {
   isAsking: boolean;
 }
 
-/** A live broker sends more than one heartbeat in this part of a session. */
+/** A live broker sends more than one heartbeat in this fraction of the session timeout. */
 const quietPart = 1 / 3;
 
 /**
@@ -38,7 +38,9 @@ export class Predecessors {
     this.#options = options;
   }
 
-  /** The new process was refused. It asks again every moment, and each time the predecessor's port is tried once. */
+  /**
+   * Called for each of the new process's frequent rejected registrations. Each call probes the predecessor's port once.
+   */
   claimed(broker: BrokerState): void {
     const { id, epoch } = broker;
     const known = this.#claims.get(id);

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { BrokerState } from '../metadata/image/states.ts';
 
-/** Whether the broker's port accepts connections: false if a connection is refused, null if that cannot be told. */
+/** Probes the broker's port. The result is false if the connection is refused, and null if it is inconclusive. */
 export type IsListening = (broker: BrokerState, onResponse: (isListening: boolean | null) => void) => void;
 
 export const cannotTell: IsListening = (_broker, onResponse) => onResponse(null);
@@ -20,7 +20,7 @@ export interface ReachableBrokersOptions {
 const initialBackoffMs = 50;
 /** Small, so that a broker is reached soon after it can be. */
 const backoffMultiplier = 1.25;
-/** These take more than two and a half minutes. */
+/** These attempts span more than two and a half minutes. */
 const maxTries = 30;
 
 interface Known {
@@ -42,7 +42,7 @@ export class ReachableBrokers {
     this.#options = options;
   }
 
-  /** Takes the current brokers, and tries to reach unfenced ones with a new registration. */
+  /** Updates the broker list, and probes newly registered, unfenced brokers. */
   update(brokers: ReadonlyMap<NodeId, BrokerState>): void {
     for (const id of this.#known.keys()) if (!brokers.has(id)) this.#forget(id);
     for (const broker of brokers.values()) {

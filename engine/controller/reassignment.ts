@@ -42,7 +42,7 @@ export function completedReassignment(
   return isComplete ? { replicas, isr } : null;
 }
 
-/** The final replicas of a reassignment: those without the ones that it removes. */
+/** The replicas that remain when the reassignment completes. */
 export function targetReplicas({ replicas, removingReplicas }: Reassignment): readonly NodeId[] {
   return replicas.filter((id) => !removingReplicas.includes(id));
 }

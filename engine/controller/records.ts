@@ -6,7 +6,7 @@ import { recordKey } from '../metadata/metadata-record.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { emptyList } from '../protocol/types.ts';
 
-/** Makes the controller's records. Fields that are left out get the schema's defaults when they are encoded. */
+/** Builders for the controller's records. Omitted fields get the schema's defaults when they are encoded. */
 
 export function topicRecord(name: string, topicId: TopicId): MetadataRecord {
   return { apiKey: recordKey.topic, version: 0, message: { name, topicId } };

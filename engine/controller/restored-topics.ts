@@ -1,4 +1,4 @@
-/** What a topic that is created for a restore or a mirror takes over from the original (docs/decisions/0047). */
+/** The state that a restored or mirrored topic inherits from the original (docs/decisions/0047). */
 import { type TopicId, zeroUuid } from '../base/brands.ts';
 import { mirrorNameKey } from '../base/mirror.ts';
 import { restoreKey } from '../base/restore.ts';
@@ -10,7 +10,7 @@ import { metadataTopicId } from '../protocol/uuid.ts';
 import { type ApiError, apiError } from './api-error.ts';
 import type { DecisionContext } from './decision.ts';
 
-/** Both leave half of their range to the cluster. */
+/** Both limits leave half of the value range for the cluster's own use. */
 const maxLeaderEpoch = 2 ** 30;
 const maxProducerId = 2n ** 62n;
 
@@ -32,8 +32,8 @@ export function restoredTopic(topic: CreatableTopic, topicCount: number): Restor
 }
 
 /**
- * The wanted id, if it is free. A broker that is away may still have the logs of a deleted topic with that id, and
- * would take them for those of the new one.
+ * Returns the requested ID if it is safe to use. An offline broker may still have the logs of a deleted topic with that
+ * ID, and would mistake them for the new topic's.
  */
 export function keptTopicId({ image }: DecisionContext, { topicId }: RestoredTopic): TopicId | null {
   if (topicId === zeroUuid || topicId === metadataTopicId || image.topicById(topicId) !== undefined) return null;

@@ -15,7 +15,7 @@ export interface SuspectsOptions {
   gone(broker: BrokerState): void;
 }
 
-/** When to try, in milliseconds after the last try: the kernel closes the sockets of a dead process one by one. */
+/** The delay before each probe, in milliseconds. The kernel closes a dead process's sockets one by one. */
 const pausesMs: readonly number[] = [0, 50, 100, 250, 500];
 /**
  * The number of consecutive refused connections that is needed, because a listener that is being reopened also refuses

@@ -41,7 +41,7 @@ export class WaitingRequests {
     }
   }
 
-  /** The position has reached `offset`, and everything up to it. */
+  /** Completes all requests that wait for an offset up to and including `offset`. */
   reached(offset: Offset): void {
     if (offset <= this.#reached) return;
     this.#reached = offset;

@@ -2,7 +2,7 @@ import type { NodeId, Offset } from '../base/brands.ts';
 import type { BrokerState } from '../metadata/image/states.ts';
 import type { SilentHost } from '../protocol/silent-hosts.ts';
 
-/** What the active controller knows by itself. */
+/** The active controller's own observations. */
 export interface OwnView {
   readonly nowMs: number;
   readonly brokers: readonly BrokerState[];
@@ -46,7 +46,7 @@ export class Witnesses {
     this.silenceMs = silenceMs;
   }
 
-  /** A heartbeat came, which replaces what the broker reported before. */
+  /** Replaces the broker's previous report with that of its latest heartbeat. */
   heard(id: NodeId, epoch: Offset, silent: readonly SilentHost[], nowMs: number): void {
     this.reports.set(id, { epoch, atMs: nowMs, silent });
   }

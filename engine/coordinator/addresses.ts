@@ -2,10 +2,7 @@ import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { choosePorts } from './chosen-ports.ts';
 import { withAdvertisedHosts, withExceptionalHosts } from './machine-name.ts';
 
-/**
- * The configuration with what name services add, and with the ports that the system chooses. Rejects with ConfigError or
- * BindError.
- */
+/** Completes the configuration with resolved host names and ephemeral ports. Rejects with ConfigError or BindError. */
 export async function withAddresses(config: BrokerConfig): ReturnType<typeof choosePorts> {
   return choosePorts(await withExceptionalHosts(await withAdvertisedHosts(config)));
 }

@@ -40,7 +40,7 @@ import { forgetRunning, markRunning } from './running-marker.ts';
 import { type ShardFacts, ShardThreads } from './shard-threads.ts';
 import { StaleCheckpoints } from './stale-checkpoints.ts';
 
-/** How long this broker waits at a stop for the controller to move its leaderships away. */
+/** How long a controlled shutdown waits for the controller to move this broker's leaderships. */
 const leaveTimeoutMs = 5000;
 
 export interface BrokerSideOptions extends ShardFacts {
@@ -62,7 +62,7 @@ export class BrokerSide {
   private publisher!: Publisher;
   private thread!: CoordinatorThread;
   private registration!: BrokerRegistration;
-  /** The controller's registration, on a node that is both. */
+  /** The controller's registration, on a combined node. */
   private controller: ControllerRegistration | undefined;
   private checkpoints: LogCheckpoints | undefined;
   private columns: SharedMetadata | undefined;
@@ -142,8 +142,8 @@ export class BrokerSide {
         warnings.imageChanged(committed);
         const metadataVersion = committed.features.get(metadataVersionFeature) ?? 0;
         const isAfter = this.registration.imageChanged(committed.brokers.get(config.nodeId), metadataVersion);
-        // When the controller registered, the metadata.version of the cluster may have been too old for registrations
-        // of controllers.
+        // At the controller's first attempt, the cluster's metadata.version may not have supported controller
+        // registration.
         if (isAfter && hasControllerRegistration(metadataVersion)) {
           this.controller?.imageChanged(committed.controllers.get(config.nodeId));
         }
@@ -176,8 +176,8 @@ export class BrokerSide {
   }
 
   /**
-   * Publishes the image to the shards once it holds this broker's registration, and so everything that was decided
-   * before. Then finds the logs, and only then lets clients in. With an older image, logs could be taken for strays.
+   * Publishes the image to the shards once it contains this broker's registration, and therefore all earlier decisions.
+   * Then locates the logs, and finally accepts clients. With an older image, logs could be mistaken for strays.
    */
   async start(): Promise<void> {
     const caughtUp = this.milestones.expect('caughtUp', 1);
@@ -257,7 +257,7 @@ export class BrokerSide {
     await this.checkpoints?.stop();
     const closedWell = this.options.directories.filter(({ disk }, index) => disk.isOnline() && !failed.has(index));
     await Promise.all(closedWell.map((directory) => markCleanShutdown(directory, this.registration.epoch)));
-    // As in Apache Kafka, the marker of the clean shutdown alone then says that the data is complete.
+    // From here on, only the clean shutdown marker shows that the data is complete, as in Apache Kafka.
     for (const directory of closedWell) forgetRunning(directory, this.options.node.logger);
   }
 
@@ -269,9 +269,9 @@ export class BrokerSide {
   }
 
   /**
-   * Other brokers lead the partitions of the failed directory. When the last directory fails, the process ends, its
-   * controller included, as in Apache Kafka: a supervisor can start it again, and a failed directory never comes back
-   * before a restart.
+   * Other brokers take over the failed directory's partitions. When the last directory fails, the whole process exits,
+   * including its controller, as in Apache Kafka. A supervisor can restart it, and only a restart brings a failed
+   * directory back.
    */
   private directoryFailed(): void {
     const { directories, node } = this.options;
@@ -318,7 +318,7 @@ export class BrokerSide {
     if (this.columns !== undefined && !this.isLeaving) this.assignmentsOf(this.columns).scanSoon(row);
   }
 
-  /** What tells the controller where replicas lie. It begins with the first call. */
+  /** Returns the reporter of directory assignments, starting it on first use. */
   private assignmentsOf(columns: SharedMetadata): DirectoryAssignments {
     if (this.assignments !== undefined) return this.assignments;
     const { metadata } = this.options;

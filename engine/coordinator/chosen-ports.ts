@@ -5,8 +5,8 @@ import { withChosenPorts } from '../metadata/config/chosen-ports.ts';
 import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
 
 /**
- * The ports that the system chose for listeners with port 0. A node registers its addresses before it opens its
- * listeners, so until then the ports are held.
+ * The ephemeral ports of listeners configured with port 0. A node registers its addresses before it opens its
+ * listeners, so the ports are reserved until then.
  */
 export class ChosenPorts {
   private readonly held: Map<string, HeldPort>;
@@ -20,12 +20,14 @@ export class ChosenPorts {
     this.held.set(listener, port);
   }
 
-  /** Whether the port of this listener is held, and so free for this node alone. */
+  /** Whether this listener's port is reserved for this node. */
   holds({ listener }: ConfiguredEndpoint): boolean {
     return this.held.has(listener);
   }
 
-  /** These listeners are open, or they are opened now by a single thread, which needs their ports to be free. */
+  /**
+   * Releases the reservations once the listeners are open, or just before a single thread binds the ports exclusively.
+   */
   release(endpoints: readonly ConfiguredEndpoint[]): void {
     for (const { listener } of endpoints) {
       this.held.get(listener)?.release();
@@ -34,7 +36,7 @@ export class ChosenPorts {
   }
 }
 
-/** Has the system choose the ports of listeners with port 0. Returns the configuration with them. Rejects with BindError. */
+/** Assigns ephemeral ports to listeners with port 0, and returns the updated configuration. Rejects with BindError. */
 export async function choosePorts(config: BrokerConfig): Promise<{ config: BrokerConfig; ports: ChosenPorts }> {
   const held = new Map<string, HeldPort>();
   const ports = new ChosenPorts(held);

@@ -19,8 +19,8 @@ export interface ClientThreadKind {
 }
 
 /**
- * Runs a thread that is a Kafka client of its own broker, and starts it again when it dies. Producers and the shards go
- * on meanwhile.
+ * Runs a thread that is a Kafka client of its own broker, and restarts it if it dies. Producers and shards are
+ * unaffected.
  */
 export class ClientThread {
   private readonly options: NodeOptions;
@@ -58,7 +58,7 @@ export class ClientThread {
     this.worker?.postMessage(message);
   }
 
-  /** Rejects if the thread's settings are wrong. What it connects to need not be reachable. */
+  /** Rejects if the thread's settings are invalid, but not if its peers are unreachable. */
   start(): Promise<void> {
     const { logger } = this.options;
     const { name, purpose, entry } = this.kind;
@@ -102,7 +102,7 @@ export class ClientThread {
   }
 }
 
-/** The name of the listener through which the thread for tiered storage is a client. Throws ConfigError. */
+/** The listener that the tiered storage thread connects to. Throws ConfigError. */
 export function tierListener(config: BrokerConfig): string {
   const key = 'remote.log.metadata.manager.listener.name';
   const listener = config.values.textOrNull(key)?.toUpperCase() ?? config.interBrokerListenerName;

@@ -10,10 +10,7 @@ interface Window {
   readonly beganMs: number;
   readonly firstTimestampMs: number;
   commits: number;
-  /**
-   * This node's time at a commit minus the controller's time in it: the difference of the clocks, plus the delay on the
-   * way.
-   */
+  /** This node's time at a commit minus the batch's timestamp, which is the clock skew plus the replication delay. */
   minMs: number;
 }
 

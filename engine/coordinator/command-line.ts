@@ -6,9 +6,9 @@ export interface CommandLine {
   /** The properties file as it was given; undefined without one. */
   readonly file: string | undefined;
   readonly overrides: ReadonlyMap<string, string>;
-  /** The port for clients, 0 for one that the system chooses; undefined: the configured one. */
+  /** The client port. 0 selects an ephemeral port, and undefined keeps the configured one. */
   readonly port: number | undefined;
-  /** Standard output gets one line of JSON when the node serves, and nothing else. */
+  /** Print only one line of JSON to standard output, when the node is ready. */
   readonly isJson: boolean;
 }
 
@@ -29,7 +29,7 @@ const options = [
   '--command-config',
 ];
 
-/** Reads the words after `millrace`. Throws UsageError. */
+/** Parses the arguments after `millrace`. Throws UsageError. */
 export function readCommandLine(words: readonly string[]): CommandLine {
   const rest = words[0] === 'start' ? words.slice(1) : [...words];
   const overrides = new Map<string, string>();

@@ -15,7 +15,7 @@ import type { MetadataSide } from './metadata-side.ts';
 import type { NodeOptions } from './node-options.ts';
 import { millraceVersion } from './version.ts';
 
-/** Makes this broker's channels to the active controller. To be called before the metadata log is started. */
+/** Creates this broker's channels to the active controller. Call this before the metadata log starts. */
 export function connectToController(node: NodeOptions, metadata: MetadataSide, logger: Logger): ToController {
   const { config, fatal, network = systemNetwork } = node;
   const { raft, random, controller } = metadata;

@@ -20,16 +20,17 @@ export interface RelayOptions {
 }
 
 /**
- * Moves connections beyond a shard's share to the shard that has the fewest, and others to the shard that their old one
- * names. They count as the new shard's from then on, so that many connections that come at once are spread too.
+ * Relays connections between shards. A shard's excess connections go to the shard with the fewest, and others to the
+ * destination that their old shard requests. They count towards the new shard immediately, so that bursts are spread
+ * too.
  *
- * The relay owns a descriptor until the new shard has duplicated it, and the TLS state of its connection until that
- * shard has taken it. Each thread closes only its own descriptors: the number of one that another thread closed may
- * stand for anything by then.
+ * The relay owns a descriptor until the new shard has duplicated it, and the connection's TLS state until that shard
+ * has taken it. Each thread closes only its own descriptors, because a number that another thread closed may have been
+ * reused.
  */
 export class ConnectionRelay {
   private readonly options: RelayOptions;
-  /** Descriptors on their way, and the shard that each goes to. */
+  /** The descriptors in transit, with their destination shards. */
   private readonly inFlight = new Map<number, { readonly to: number; readonly tlsOffer: number | undefined }>();
   private readonly tls: typeof tlsOffers;
 
@@ -44,7 +45,7 @@ export class ConnectionRelay {
     const fd = this.options.accept(offer);
     if (fd === null) return;
     const tlsOffer = moved !== undefined && usesTls(moved.peer.identity.protocol) ? offer : undefined;
-    // The counts of a shard that has ended are taken back, and its TLS state is freed.
+    // A dead shard's connection counts are reset, and its TLS state is freed.
     if (!this.options.isAlive(from) || (tlsOffer !== undefined && !this.tls.hold(tlsOffer))) {
       closeSync(fd);
       return;
@@ -56,7 +57,7 @@ export class ConnectionRelay {
     this.options.send(to, { kind: 'adopt', fd, address, listener, ...state });
   }
 
-  /** Returns the shard that gets the connection; undefined: the one that had it is dead, and its counts are gone. */
+  /** Returns the destination shard, or undefined if the source shard has died and its counts were reset. */
   choose(from: number, address: string): number | undefined {
     if (!this.options.isAlive(from)) return undefined;
     const to = this.leastBusy(from);
@@ -90,7 +91,7 @@ export class ConnectionRelay {
     if (this.inFlight.delete(fd)) closeSync(fd);
   }
 
-  /** Connections on their way to a shard that died are lost, like those that it had. */
+  /** Connections in transit to a dead shard are lost along with its existing ones. */
   died(shard: number): void {
     for (const [fd, { to }] of this.inFlight) if (to === shard) this.adopted(fd);
   }

@@ -48,7 +48,7 @@ export class CoordinatorThread {
     if (message.type !== 'forward') throw new Error(`the coordinator got a message of type ${message.type}`);
     const asker = this.mesh.link(thread);
     const onResponse = (body: Uint8Array | null): void => {
-      // The requests of the dead thread's successor have the same numbers.
+      // Drop the reply, because the dead thread's replacement reuses the same request IDs.
       if (asker.isDead) return;
       const sent = this.mesh.sendControl(thread, { type: 'forwardReply', id: message.id, body } satisfies ForwardReply);
       if (!sent)

@@ -6,11 +6,13 @@ import { watchCell } from '../base/operation-watch.ts';
 
 const mib = 1 << 20;
 const maxCheckIntervalMs = 1000;
-/** A directory is slow after this fraction of the timeout, so the controller knows in time if all replicas are. */
+/**
+ * A directory is slow after this fraction of the timeout, so the controller learns in time if all replicas are slow.
+ */
 const slowFraction = 1 / 5;
 /** Fsyncs and cold reads queue at the device, so they may take this many timeouts. */
 const otherOperationTimeouts = 6;
-/** A full directory takes writes again with this multiple of its reserve. */
+/** A full directory accepts writes again once its free space reaches this multiple of the reserve. */
 const resumeFactor = 1.25;
 /** How many timeouts a directory counts as recovering. The time doubles with each relapse. */
 const recoveryTimeouts = { first: 6, max: 192 };

@@ -7,8 +7,8 @@ import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import type { CommittedView } from '../metadata/image/image-view.ts';
 
 /**
- * Warns about dynamic configs, of this broker or of all, that do nothing here: keys without effect, unknown keys, and
- * values that are ignored. Each is logged once, until its value changes.
+ * Warns about per-broker and cluster-wide dynamic configs that have no effect, are unknown or have ignored values. Each
+ * is logged once per value.
  */
 export class DynamicConfigWarnings {
   private readonly config: BrokerConfig;

@@ -1,6 +1,4 @@
-/**
- * Decides whether a node formats its log directories itself when none is formatted, and what it says if it does not.
- */
+/** Decides whether a node with no formatted log directories formats them itself, and otherwise explains what to do. */
 import { readdirSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import type { Uuid } from '../base/brands.ts';
@@ -19,8 +17,7 @@ const namesShown = 3;
 const firstSnapshot = snapshotFileName({ offset: 0, epoch: 0 });
 
 /**
- * Names that a directory without data may hold: `lost+found`, the lock file, and what formatting leaves if it is
- * killed.
+ * The entries allowed in an empty directory: `lost+found`, the lock file and the leftovers of an interrupted format.
  */
 const namesWithoutData: ReadonlySet<string> = new Set([
   'lost+found',
@@ -101,7 +98,7 @@ function relativeHint({ logDirs, metadataLogDir }: BrokerConfig): string {
   return relative === undefined ? '' : ` The path ${relative} is relative, so it depends on the working directory.`;
 }
 
-/** A node of several gets only the command that lets it join, because a new cluster would hide the one that exists. */
+/** In a multi-node cluster, suggest only the command to join, because a new cluster would hide the existing one. */
 function formatAdvice(config: BrokerConfig, file: string): string {
   if (isAlone(config)) {
     const quorum = config.voters.length === 0 ? '--standalone ' : '';

@@ -14,8 +14,8 @@ import { millraceVersion } from './version.ts';
 type GatewayOptions = Pick<NodeOptions, 'config' | 'properties' | 'gatewayEntry'> & { readonly logger: Logger };
 
 /**
- * The thread that serves HTTP beside a broker, as its client, and reads schemas for topics that check them; undefined on
- * a node without a broker.
+ * Creates the gateway thread, which serves HTTP as a client of the broker and loads schemas for validation. Returns
+ * undefined on a controller-only node.
  */
 export function gatewayThread(
   options: GatewayOptions,
@@ -78,7 +78,7 @@ export function listenersForCallers(config: BrokerConfig): CallerPeer[] {
   }
   return withSasl.filter(needsNoCertificate).flatMap((endpoint, index) => {
     const enabled = listenerValues(effective, endpoint.listener).list('sasl.enabled.mechanisms');
-    // The gateway must not expose the brokers' passwords if people have a listener before theirs.
+    // If a client listener comes first, the gateway must not expose the inter-broker listener's password logins.
     const isInternal = index > 0 && endpoint.listener === config.interBrokerListenerName;
     const mechanisms = enabled.filter((each) => !isInternal || each === 'OAUTHBEARER');
     return mechanisms.length === 0 ? [] : [{ ...peerOf(endpoint), mechanisms }];

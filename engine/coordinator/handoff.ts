@@ -13,7 +13,7 @@ export interface HandoffsOptions {
 
 interface Handoff {
   readonly from: ThreadIndex;
-  /** The old owner itself, once the new one has died. */
+  /** The destination shard, which reverts to the old owner if the new one dies. */
   to: ThreadIndex;
   readonly slots: readonly Slot[];
   /** pausing: nothing has changed yet. releasing: slots are draining. adopting: the old owner has finished. */

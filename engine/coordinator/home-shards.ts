@@ -2,7 +2,7 @@ import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { canMoveConnections } from './can-move-connections.ts';
 import { minShards } from './planned-shards.ts';
 
-/** The number of shards that are always in use. All are if connections cannot move, and so cannot follow the load. */
+/** The number of permanently active shards. If connections cannot move to follow the load, that is all of them. */
 export function homeShards(config: BrokerConfig, maxShards: number): number {
   const wanted = minShards(config);
   return wanted < maxShards && canMoveConnections(config) ? wanted : maxShards;

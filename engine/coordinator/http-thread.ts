@@ -9,13 +9,13 @@ export interface HttpThreadOptions {
   /** The module of the thread. */
   readonly entry: URL;
   readonly logger: Logger;
-  /** Makes the task again for each start of the thread; `listeners` are those on which it is to listen this time. */
+  /** Builds the task each time the thread starts, for the listeners that it should open. */
   readonly task: (listeners: readonly ConfiguredHttpListener[]) => object;
-  /** Resolves when the thread has work even if it listens nowhere. */
+  /** Resolves when the thread is needed even without listeners. */
   readonly whenNeeded?: () => Promise<void>;
   /** The limit of the thread's heap. Beyond it the thread dies and is started again. */
   readonly heapMb: number;
-  /** How long the thread may take to end when it is told to; then it is terminated. */
+  /** The grace period for shutdown, after which the thread is terminated. */
   readonly closeMs?: number;
   /** The log line when the thread listens on these addresses. */
   readonly served: (addresses: readonly string[]) => string;
@@ -91,7 +91,7 @@ export class HttpThread {
     // The event loop must continue while `close` waits for the thread's end.
     worker.ref();
     this.send({ kind: 'close' });
-    // What the thread waits for may never come.
+    // Terminate the thread if its shutdown hangs.
     const late = setTimeout(() => void worker.terminate(), closeMs);
     await exited;
     clearTimeout(late);
@@ -119,7 +119,7 @@ export class HttpThread {
     if (this.worker === worker) this.worker = undefined;
     this.first.resolve();
     if (this.isClosing) return;
-    // The thread ended in order, because it cannot listen.
+    // The thread exited cleanly because it could not open its listeners.
     if (code === 0) {
       this.startWhenNeeded();
       return;

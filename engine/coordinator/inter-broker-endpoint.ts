@@ -4,9 +4,8 @@ import type { Endpoint } from '../metadata/image/states.ts';
 const interBrokerKeys = ['inter.broker.listener.name', 'security.inter.broker.protocol'] as const;
 
 /**
- * The endpoint by which other nodes reach a broker; its other listeners may be advertised to networks that this node is
- * not in. Undefined if the broker has several listeners and this node, which is not a broker, was not told which one is
- * for brokers.
+ * A broker's inter-broker endpoint. Its other listeners may be advertised to networks that this node cannot reach.
+ * Undefined if the broker has several listeners and this controller-only node has no inter-broker listener configured.
  */
 export function interBrokerEndpoint(config: BrokerConfig, endpoints: readonly Endpoint[]): Endpoint | undefined {
   if (endpoints.length === 1) return endpoints[0];

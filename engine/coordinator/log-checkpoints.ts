@@ -17,19 +17,19 @@ import { failDirectory, type NodeDirectory } from './log-directories.ts';
 const checkpointMaxBytes = 600 << 20;
 /** The longest time that Node's timers accept: 24 days. */
 const longestIntervalMs = 2 ** 31 - 1;
-/** How many lines are made or read at once: heartbeats and the metadata quorum run on this thread, too. */
+/** How many lines are formatted or parsed per turn, because heartbeats and the metadata quorum share this thread. */
 const linesAtOnce = 10_000;
 const rowsAtOnce = 250_000;
 
 const names = ['recoveryPoint', 'highWatermark', 'logStartOffset', 'cleanedOffset'] as const;
 export type CheckpointName = (typeof names)[number];
 
-/** The keys that say how often each file is written. */
+/** The config keys for each file's checkpoint interval. */
 const intervalKeys: Readonly<Record<CheckpointName, string>> = {
   recoveryPoint: 'log.flush.offset.checkpoint.interval.ms',
   highWatermark: 'replica.high.watermark.checkpoint.interval.ms',
   logStartOffset: 'log.flush.start.offset.checkpoint.interval.ms',
-  // This file has no key of its own. An old one only costs repeating some cleaning.
+  // This file has no config of its own. A stale checkpoint only causes some compaction to be repeated.
   cleanedOffset: 'log.flush.offset.checkpoint.interval.ms',
 };
 

@@ -45,9 +45,8 @@ export interface OpenedDirectories {
 const coordinatorDescriptors = 64;
 
 /**
- * Creates, locks and opens the log directories, before any file in them is read. A directory that cannot be used is
- * offline from the start, and the node serves those that can. Throws DirectoryLockError if one is in use, or if the
- * metadata directory cannot be used.
+ * Creates, locks and opens the log directories before any file is read. Unusable directories start offline, and the
+ * node serves the rest. Throws DirectoryLockError if a directory is in use or the metadata directory is unusable.
  */
 export async function openDirectories(config: BrokerConfig, clock: Clock, logger: Logger): Promise<OpenedDirectories> {
   const logDirs = config.logDirs.map((path) => resolve(path));
@@ -83,10 +82,7 @@ export async function openDirectories(config: BrokerConfig, clock: Clock, logger
   return { directories, metadata, locks };
 }
 
-/**
- * Locks all directories that can be locked. A directory in use ends the start; one that cannot be locked is added to
- * `unusable`.
- */
+/** Locks the directories. A directory in use aborts startup, and any other failure adds it to `unusable`. */
 async function lock(paths: readonly string[], unusable: Map<string, string>): Promise<DirectoryLock[]> {
   for (;;) {
     const usable = paths.filter((path) => !unusable.has(path));
@@ -120,14 +116,14 @@ export async function readCleanShutdown(directory: NodeDirectory): Promise<void>
 }
 
 /**
- * Removes the marker that was read: from now on, a crash leaves the directory unclean. This is done only just before
- * logs are opened, because a start that is refused, or that is given up without a quorum, must change nothing.
+ * Removes the clean shutdown marker, so that a crash leaves the directory unclean. This happens just before logs are
+ * opened, because a startup that is rejected or finds no quorum must change nothing.
  */
 export async function removeCleanShutdown({ disk, isClean }: NodeDirectory): Promise<void> {
   if (!isClean || !disk.isOnline()) return;
   try {
     await promised<void>((done) => disk.remove(cleanShutdownFileName, done));
-    // If the marker came back after a crash, logs that were not closed would be taken for closed ones.
+    // If the marker reappeared after a crash, unclean logs would be treated as cleanly closed.
     await promised<void>((done) => disk.syncDirectory('.', done));
   } catch (error) {
     failDirectory(disk, error);

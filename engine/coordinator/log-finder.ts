@@ -24,13 +24,13 @@ export interface LogFinderOptions {
   readonly checkpoints: LogCheckpoints;
   readonly logger: Logger;
   readonly randomHex: () => string;
-  /** Index of the directory in which the controller believes this node's replica to lie; -1: none of them. */
+  /** The index of the directory to which the controller has assigned this node's replica, or -1. */
   readonly assigned?: (row: PartitionRow) => number;
 }
 
-/** How many of the logs that were set aside are named in the log at each start. */
+/** How many stray logs are reported at each startup. */
 const maxStraysLogged = 10;
-/** How many logs are noted in one turn: heartbeats and the metadata quorum run on this thread, too. */
+/** How many logs are registered per turn, because heartbeats and the metadata quorum share this thread. */
 const logsAtOnce = 500;
 /** How many lines of checkpoint files, and rows of partitions, are looked at in one turn. */
 const linesAtOnce = 50_000;
@@ -46,8 +46,7 @@ interface FoundLog {
 }
 
 /**
- * Finds at start where each partition's log lies, and which logs are being moved to another directory. The shards learn
- * that from the shared runtime columns.
+ * Locates each partition's log and any future log at startup, and publishes them to the shards in the runtime columns.
  */
 export class LogFinder {
   private readonly options: LogFinderOptions;
@@ -145,7 +144,7 @@ export class LogFinder {
     return this.options.assigned?.(row) === index;
   }
 
-  /** Notes a log. Returns whether it is in use. */
+  /** Registers a log, and returns whether it is in use. */
   private async found(log: FoundLog): Promise<boolean> {
     const { runtime } = this.options.metadata;
     const row = this.rowOf(log);
@@ -155,7 +154,7 @@ export class LogFinder {
     }
     const other = this.options.directories[runtime.logDirectory(row)];
     if (other !== undefined) {
-      // The process ended while one log replaced the other: then the controller knows the directory of the new one.
+      // The process stopped while one log was replacing the other. The controller's assignment identifies the new log.
       const isTheOne = this.isAssigned(row, log.index);
       const spare = isTheOne ? { ...log, directory: other } : log;
       await this.markAsStray(spare, 'another log directory has a log of this partition; this one is marked as stray');
@@ -167,8 +166,8 @@ export class LogFinder {
   }
 
   /**
-   * Keeps the end of a log that is in no directory, so that it is found to be damaged when it is opened.
-   * After a crash the line may be that of a deleted topic; a replica that is refilled from others loses nothing by that.
+   * Records the expected end offset of a missing log, so that opening it detects the loss. After a crash the checkpoint
+   * entry may belong to a deleted topic, which is harmless for a replica that recovers from others.
    */
   private expectRecords(log: FoundLog): void {
     const { partitions, runtime } = this.options.metadata;
@@ -201,9 +200,8 @@ export class LogFinder {
   }
 
   /**
-   * A future log is continued if the current log is there, or may be in an offline directory. If not, the future log
-   * replaces it if the controller was told of it, because it had caught up by then; otherwise it is unknown which
-   * records it lacks.
+   * A move resumes if the current log exists or may be in an offline directory. Otherwise the future log is promoted,
+   * but only if it was assigned at the controller, which proves that it had caught up.
    */
   private async settleFuture(future: FoundLog): Promise<void> {
     const { metadata, directories, logger } = this.options;

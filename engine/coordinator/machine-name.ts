@@ -12,8 +12,8 @@ export async function withAdvertisedHosts(config: BrokerConfig): Promise<BrokerC
 }
 
 /**
- * The configuration with the addresses of the hosts in `max.connections.per.ip.overrides`, beside their names. Throws
- * ConfigError if the address of one is not known.
+ * Adds the resolved addresses of the hosts in `max.connections.per.ip.overrides`. Throws ConfigError for an unknown
+ * host.
  */
 export async function withExceptionalHosts(config: BrokerConfig): Promise<BrokerConfig> {
   const overrides = new Map(config.maxConnectionsPerIpOverrides);
@@ -29,14 +29,14 @@ export async function withExceptionalHosts(config: BrokerConfig): Promise<Broker
   return { ...config, maxConnectionsPerIpOverrides: overrides };
 }
 
-/** The name that other machines have for this machine's address, as Java's getCanonicalHostName finds it. */
+/** Finds this machine's name by reverse DNS, like Java's getCanonicalHostName. */
 async function canonicalHostName(): Promise<string> {
   const name = hostname();
   try {
     const { address } = await lookup(name);
     return (await lookupService(address, 0)).hostname;
   } catch {
-    // No name service knows this machine: its own name is the best there is.
+    // The lookup failed, so fall back to the local host name.
     return name;
   }
 }

@@ -22,7 +22,7 @@ import { millraceVersion } from './version.ts';
 export interface MainOptions {
   readonly settings: Settings;
   readonly signals: StopSignals;
-  /** The shards' threads, which boot meanwhile; undefined if the node is only a controller. */
+  /** The shard threads, which are already starting. Undefined on a controller-only node. */
   readonly threads: ShardRunner | undefined;
   readonly shardEntry: URL;
   readonly metricsEntry: URL;
@@ -93,7 +93,8 @@ export async function main(options: MainOptions): Promise<void> {
   } catch (error) {
     refuse(exitStatus.refused, error);
   }
-  // Must come before the log says that the node serves: a script that waits for that line may stop the node at once.
+  // Install the signal handlers before logging readiness, because a script that waits for that line may stop the node
+  // at once.
   options.signals.handOver(stopOnce(node, logger));
   logStart(node, config, nativesOf(options), logger);
   const startMs = Math.round(performance.timeOrigin + performance.now() - startedAt);
@@ -130,7 +131,7 @@ async function addressesOf(given: BrokerConfig): ReturnType<typeof choosePorts> 
   }
 }
 
-/** Prints what another program waits for, whatever the level and format of the log. */
+/** Prints the readiness message for other programs, regardless of the log level and format. */
 function printReady(message = ''): void {
   if (message !== '') process.stdout.write(`${message}\n`);
 }
@@ -140,7 +141,7 @@ function nativesOf({ isPortable, missingNatives }: MainOptions): string {
   return missingNatives.length === 0 ? 'all' : `all but ${missingNatives.length}`;
 }
 
-/** Logs what users ask first: what runs here, in which cluster, and where its data is. */
+/** Logs the startup summary: what is running, its cluster and its data directories. */
 function logStart(node: Node, config: BrokerConfig, natives: string, logger: Logger): void {
   const { clusterId, shards, directories } = node.facts;
   const version = millraceVersion();

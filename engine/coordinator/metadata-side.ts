@@ -49,7 +49,7 @@ import { type ControllerPlace, QuorumMonitor } from './quorum-monitor.ts';
 import { UnusedAcls } from './unused-acls.ts';
 import { VoterMonitor } from './voter-monitor.ts';
 
-/** How long this node waits at a stop for the other voters to elect another leader. */
+/** How long shutdown waits for the other voters to elect a new leader. */
 const handOverMs = 2000;
 
 export interface MetadataSideOptions {
@@ -84,10 +84,10 @@ function mutationQuotas({ values }: BrokerConfig): Quotas {
 export class MetadataSide {
   readonly image = new MetadataImage();
   readonly random = new SystemRandom();
-  /** Absent if every client may do everything. */
+  /** Absent if authorization is disabled. */
   readonly authorizer: Authorizer | undefined;
   storage!: LoadedStorage;
-  /** The encryption of this thread's connections. */
+  /** The TLS settings of this thread's connections. */
   tls!: ThreadTls;
   controller!: Controller;
   private quorum!: Quorum;
@@ -124,7 +124,7 @@ export class MetadataSide {
     return this.quorum.book.endpointsOf(id);
   }
 
-  /** What changes of the voters need. */
+  /** The services for adding and removing voters. */
   get voterChanges(): VoterChangeServices {
     const { raft, network } = this.quorum;
     return {
@@ -191,7 +191,7 @@ export class MetadataSide {
       committed: (changes) => {
         if (changes.brokersChanged) this.hosts?.update(this.image.committed.brokers);
         unused.imageChanged(changes);
-        // A node that lags in replaying the log would take that lag for a difference of the clocks.
+        // While the node is catching up, its replay lag would look like clock skew.
         const isCaughtUp = changes.imageOffset + 1 >= this.raft.highWatermark();
         if (isCaughtUp && !this.controller.isActive) difference.committed(this.image.committed.timestampMs);
         this.options.committed(changes);
@@ -205,7 +205,7 @@ export class MetadataSide {
     const { config, logger } = this.options.node;
     const silenceMs = config.values.number('millrace.host.silence.ms');
     if (silenceMs === 0 || openLine === null) return undefined;
-    // A report that no controller could take is due when one leads.
+    // Resend the report after an election, in case no controller was available to receive it.
     this.raft.register(new LeaderChangeListener(() => this.options.hostsChanged()));
     return new HostMonitor({
       nodeId: config.nodeId,
@@ -227,7 +227,7 @@ export class MetadataSide {
     return this.hosts?.reportableTo(this.image.committed.controllers.get(this.raft.leaderId())) ?? [];
   }
 
-  /** Takes part in the quorum from now on. */
+  /** Joins the quorum. */
   start(): Promise<void> {
     const { raft, options } = this;
     this.quorumMonitor = new QuorumMonitor({
@@ -277,7 +277,7 @@ export class MetadataSide {
     this.toController.published(offset);
   }
 
-  /** Serves the controller's listeners, if there are any. Their code is loaded only now, because they may come last. */
+  /** Opens the controller listeners, if any. Their code is loaded lazily, because they can be started last. */
   async listen(metrics: Metrics): Promise<void> {
     const { config, fatal, ports } = this.options.node;
     const { clientLog: logger } = this.options;

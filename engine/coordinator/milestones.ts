@@ -4,7 +4,7 @@ interface Expected {
   readonly reject: (error: Error) => void;
 }
 
-/** Events that a start or a stop waits for before its next step, by name. */
+/** Named events that startup and shutdown wait for. */
 export class Milestones {
   private readonly waiting = new Map<string, Expected>();
 
@@ -22,7 +22,7 @@ export class Milestones {
     expected.resolve();
   }
 
-  /** The event will never come. False: nothing waits for it. */
+  /** Rejects the wait for an event. Returns false if nothing is waiting. */
   fail(kind: string, error: Error): boolean {
     const expected = this.waiting.get(kind);
     expected?.reject(error);

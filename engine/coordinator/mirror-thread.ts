@@ -7,7 +7,7 @@ import { ClientThread } from './client-thread.ts';
 import { isMirrored, mirroredTopicIn } from './mirrored-topics.ts';
 import type { NodeOptions } from './node-options.ts';
 
-/** Changes of the metadata that follow each other closely are sent together. */
+/** Metadata changes within this window are sent as one batch. */
 const gatherMs = 10;
 
 /** Runs the mirror thread, and tells it about the mirrors and their topics. */

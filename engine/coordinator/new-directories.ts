@@ -11,10 +11,10 @@ import { failDirectory, type NodeDirectory } from './log-directories.ts';
 import type { NodeOptions } from './node-options.ts';
 
 /**
- * Makes the directories this node's, unless a directory that the metadata knows is missing: its partitions would start
- * empty, and their records would be lost. In that case it throws KraftStorageError before any file is changed.
+ * Adopts the new directories, unless a directory known to the metadata is missing: its partitions would restart empty
+ * and lose their records. In that case it throws KraftStorageError before changing any file.
  *
- * @param known the directories of this broker that the metadata names; asked only if there are new ones.
+ * @param known returns this broker's directories according to the metadata; called only if there are new ones.
  */
 export async function claimNewDirectories(
   directories: readonly NodeDirectory[],
@@ -40,7 +40,7 @@ export async function claimNewDirectories(
   }
 }
 
-/** A missing metadata directory as an error that says how to go on; other errors as they are. */
+/** Adds recovery advice to the error for a missing metadata directory. Other errors are returned unchanged. */
 export function withAdvice(error: unknown, { config, file }: Pick<NodeOptions, 'config' | 'file'>): unknown {
   if (!(error instanceof KraftStorageError) || error.clusterId === undefined) return error;
   const command = formatOthersCommand(config, error.clusterId, file);

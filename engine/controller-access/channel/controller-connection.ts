@@ -38,7 +38,7 @@ export class ControllerConnection {
     return newestOfBoth(this.#ranges?.get(key), { min: minVersion, max: maxVersion });
   }
 
-  /** Asks the controller for its versions. `done` gets false if it does not tell them. */
+  /** Sends ApiVersions to the controller. `done` gets false on failure. */
   negotiate(done: (isDone: boolean) => void): void {
     askApiVersions(this.rpc, namedSoftwareVersion, this.#softwareVersion, limits.apiVersionsMs, (response) => {
       this.#ranges = response === null ? null : servedRanges(response);

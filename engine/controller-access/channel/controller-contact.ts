@@ -1,17 +1,17 @@
 import type { Logger } from '../../base/logger.ts';
 
 /**
- * Whether a broker's heartbeats reach an active controller. The broker's copy of the metadata log cannot tell that: an
- * observer names its last leader until it hears of another one.
+ * Tracks whether a broker's heartbeats reach an active controller. The broker's metadata log cannot show that, because
+ * an observer keeps its last known leader until it learns of another.
  */
 export class ControllerContact {
   readonly #limitMs: number;
   readonly #logger: Logger;
-  /** Monotonic: when the first heartbeat of an unbroken run of failures failed. */
+  /** The monotonic time of the first of the consecutive heartbeat failures. */
   #failingSinceMs: number | null = null;
   #isLost = false;
 
-  /** Failures for less than `limitMs` are taken for an election. */
+  /** Failures that last less than `limitMs` are attributed to an election. */
   constructor(limitMs: number, logger: Logger) {
     this.#limitMs = limitMs;
     this.#logger = logger;

@@ -32,7 +32,7 @@ export function controllerRegistrationRequest({
 /** How long until a failed registration is tried again. */
 const retryMs = 100;
 
-/** A controller that is not a broker tells the active controller its address and its features (KIP-919). */
+/** Registers a controller-only node's endpoints and features with the active controller (KIP-919). */
 export class ControllerRegistration {
   readonly #options: ControllerRegistrationOptions;
   #timer: Timer | null = null;
@@ -43,10 +43,7 @@ export class ControllerRegistration {
     this.#options = options;
   }
 
-  /**
-   * The committed image changed, or what it says about this controller: registers again if that is missing or out of
-   * date.
-   */
+  /** Registers again if this controller's registration in the committed image is missing or outdated. */
   imageChanged(own: ControllerState | undefined): void {
     if (own?.incarnationId === this.#options.incarnationId) {
       this.#timer?.cancel();

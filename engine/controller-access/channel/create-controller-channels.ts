@@ -25,10 +25,7 @@ export interface ControllerChannelsOptions {
   failed(error: unknown): void;
 }
 
-/**
- * Makes a broker's channels to the active controller. Each has its own connection, which is made when it is first
- * needed.
- */
+/** Creates a broker's channels to the active controller. Each has its own connection, which is opened on first use. */
 export function createControllerChannels(options: ControllerChannelsOptions): ToController {
   const { nodeId, sessionTimeoutMs, clock, logger, own } = options;
   const channel = (purpose: string): ControllerChannel =>
@@ -45,7 +42,7 @@ export function createControllerChannels(options: ControllerChannelsOptions): To
     replication: channel('alter-partition'),
     own,
     context: { identity: ownIdentity, clientId: `broker-${nodeId}`, isOwnBroker: true },
-    // As in Apache Kafka: after that time the next heartbeat is worth more than this one.
+    // As in Apache Kafka, a heartbeat this old is abandoned in favour of the next one.
     heartbeatMs: sessionTimeoutMs / 2,
     clock,
     logger,

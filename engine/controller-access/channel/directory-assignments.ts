@@ -35,22 +35,22 @@ const version = 0;
 type Assignments = Map<DirectoryId, Map<TopicId, number[]>>;
 
 /**
- * Tells the controller in which log directory each replica is stored (AssignReplicasToDirs, KIP-858), so that it knows
- * which replicas a failed directory takes with it. As long as the image says something else, the controller is told
- * again, so this node keeps no record of what it has told.
+ * Reports each replica's log directory to the controller (AssignReplicasToDirs, KIP-858), so that it knows which
+ * replicas a directory failure affects. An assignment is resent until the image reflects it, so this node need not
+ * track what it has sent.
  *
- * A replica whose log cannot be opened, although its directory works, is reported as lost: the controller elects
- * another leader, and tools show the replica as offline. It comes back when a process has opened the log.
+ * A replica whose log cannot be opened in a working directory is reported as lost. The controller then elects another
+ * leader, and tools show the replica as offline until a process has opened the log.
  *
- * A controller elects no replica whose directory is gone. That keeps a replaced disk from leading (KAFKA-14139): while
- * the partition has no leader, the controller is not told of the empty log on the new disk, because another replica may
- * have the records.
+ * The controller never elects a replica whose directory is missing, which keeps a replaced disk from leading
+ * (KAFKA-14139). While the partition is leaderless, the empty log on the new disk is not reported, because another
+ * replica may have the records.
  */
 export class DirectoryAssignments {
   private readonly options: DirectoryAssignmentsOptions;
   private timer: Timer | null = null;
   private nextRow: PartitionRow = 0;
-  /** These rows are looked at before all others. */
+  /** These rows are scanned first. */
   private readonly urgent = new Set<PartitionRow>();
   private isClosed = false;
 
@@ -81,9 +81,7 @@ export class DirectoryAssignments {
     });
   }
 
-  /**
-   * Continues where the last look ended, and visits a limited number of rows, so that other work does not wait long.
-   */
+  /** Resumes the scan for a limited number of rows, so that it does not block other work. */
   private scan(): Assignments {
     const { partitions } = this.options.metadata;
     const found: Assignments = new Map();
@@ -112,7 +110,7 @@ export class DirectoryAssignments {
     const directory = runtime.isUnusable(row) ? directoryId.lost : this.directoryOf(row);
     if (directory === undefined) return false;
     const assigned = assignedDirectory(partitions, row, nodeId);
-    // Whether a lost log is well again is known once it was opened.
+    // A lost log is known to have recovered only once it has been opened.
     if (assigned === directoryId.lost && runtime.sizeBytes(row) === unknownSize) return false;
     if (assigned === directory) return false;
     const topicId = topics.idOf(partitions.topicRow(row));
@@ -146,7 +144,7 @@ export class DirectoryAssignments {
     const { partitions, runtime } = metadata;
     if (!areOtherReplicasLost(partitions, row, nodeId))
       return runtime.logEndOffset(row) > 0 ? this.placeOf(row) : undefined;
-    // No other replica has the records, so this one starts again with what it has.
+    // No other replica has the records, so this replica resumes with whatever data it has.
     return runtime.logDirectory(row) === -1 ? directoryIds.find((id) => id !== undefined) : this.placeOf(row);
   }
 
@@ -174,7 +172,7 @@ export class DirectoryAssignments {
   }
 }
 
-/** 0, or the reason why the request was not accepted as a whole. */
+/** Returns 0, or the request's top-level error. */
 function codeOf(body: Uint8Array | null): string | 0 {
   if (body === null) return 'no response';
   try {

@@ -55,7 +55,7 @@ export interface OpenedEnvelope {
   readonly body: Uint8Array | null;
 }
 
-/** Opens an Envelope's response. If it is broken, it is of no use to the client either. */
+/** Unwraps an Envelope response. A malformed response would be useless to the client too. */
 export function openEnvelopeResponse(bytes: Uint8Array, apiKey: number, version: number): OpenedEnvelope {
   try {
     const response = decodeEnvelopeResponse(new Reader(bytes), envelopeVersion);

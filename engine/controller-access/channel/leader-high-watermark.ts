@@ -11,7 +11,7 @@ import type { ControllerChannel } from './controller-channel.ts';
 
 const version = 1;
 
-/** Asks the quorum's leader for the high watermark of the metadata log; null if it does not tell. */
+/** Asks the quorum leader for the metadata log's high watermark. The result is null on failure. */
 export function leaderHighWatermark(
   channel: ControllerChannel,
   own: OwnController,

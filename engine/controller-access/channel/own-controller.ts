@@ -12,7 +12,7 @@ export interface OwnControllerParts {
   readonly controller: Pick<Controller, 'isActive' | 'handle'>;
   readonly quorum: Pick<MetadataLog, 'describeQuorum'>;
   readonly logger: Logger;
-  /** Absent if everyone may ask for everything. */
+  /** Absent if authorization is disabled. */
   readonly authorizer?: Authorizer | undefined;
   readonly changeVoters?: (key: number, version: number, body: Uint8Array) => Promise<Uint8Array | null>;
 }

@@ -8,7 +8,7 @@ import { type AclOperation, clusterName } from '../../security/acl-codes.ts';
 /** The first version of DescribeQuorum whose response has messages. */
 const messageSince = 2;
 
-/** What a client needs on the cluster for a request that the quorum handles itself. */
+/** The cluster ACL operation required for a request that the quorum handles itself. */
 export function quorumOperation(key: number): AclOperation {
   return key === apiKey.DescribeQuorum ? 'Describe' : 'Alter';
 }

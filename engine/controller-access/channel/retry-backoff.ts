@@ -2,10 +2,7 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import { controllerChannelLimits as limits } from '../../base/limits.ts';
 import type { Random } from '../../base/random.ts';
 
-/**
- * Waits between tries: longer each time until one succeeds, and by a random part, so that brokers do not retry
- * together.
- */
+/** A retry backoff that grows until an attempt succeeds, with jitter so that brokers do not retry in lockstep. */
 export class Backoff {
   readonly #clock: Clock;
   readonly #random: Random;
@@ -38,7 +35,7 @@ export class Backoff {
     this.#failures = 0;
   }
 
-  /** The next wait is a short one again. */
+  /** Resets the backoff to its initial delay. */
   reset(): void {
     this.#timer?.cancel();
     this.#timer = null;

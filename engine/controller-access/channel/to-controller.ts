@@ -35,8 +35,8 @@ export interface ToControllerOptions {
 }
 
 /**
- * Sends requests and responses as messages. A request may depend on the version that the controller serves. Null: no
- * response.
+ * Sends a request object and returns the decoded response, or null if there was none. The request may be a function of
+ * the negotiated version.
  */
 export type Ask = (
   apiKey: number,
@@ -193,7 +193,8 @@ export class ToController {
   }
 
   /**
-   * Responds once this broker has applied what the leader had committed, so that the client finds here what it created.
+   * Delays the response until this broker has applied what the leader had committed, so that the client sees its own
+   * changes.
    */
   #whenSeenHere(body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void {
     const { forwarding, own, failed } = this.#options;

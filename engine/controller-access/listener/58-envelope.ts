@@ -99,7 +99,7 @@ function serve(
     }
   };
   const onResponse = async (reply: Uint8Array): Promise<void> => {
-    // The response may be about very many partitions, so it is read only if need be.
+    // The response may cover very many partitions, so decode it only if necessary.
     const isMisdirected = !controller.isActive && saysNotController(await row.api.loadResponse(), request, reply);
     respond(envelope, isMisdirected ? errorCode.NOT_CONTROLLER : errorCode.NONE, isMisdirected ? null : reply);
   };
@@ -118,12 +118,12 @@ function respond(envelope: Request, code: number, responseData: Uint8Array | nul
 }
 
 function saysNotController(codec: MessageCodec, request: Request, reply: Uint8Array): boolean {
-  // The reply here lacks the four bytes of its size.
+  // This reply has no four-byte size prefix.
   const reader = new Reader(reply, request.replyHeaderBytes - 4);
   return hasErrorCode(codec.decode(reader, request.version), errorCode.NOT_CONTROLLER);
 }
 
-/** Puts the reply to an inner request into the Envelope's. */
+/** Wraps the inner request's reply in the Envelope response. */
 class InnerExchange implements ExchangePort {
   readonly bytes: Uint8Array;
   readonly chunk = -1;

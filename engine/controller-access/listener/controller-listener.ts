@@ -15,7 +15,7 @@ import { HeapIngress } from './heap-ingress.ts';
 export interface ControllerListenerOptions {
   readonly services: ControllerServices;
   readonly clock: Clock;
-  /** Runs a function after the events at hand. */
+  /** Runs a function after the pending events. */
   readonly defer: (run: () => void) => void;
   readonly fatal: (error: unknown) => void;
   /** Counters of this thread. */
@@ -76,7 +76,7 @@ export class ControllerListener {
     return this.connections.accept(transport, this.listeners.of(listenerName));
   }
 
-  /** What is due as time passes; called about once a second. */
+  /** Runs periodic work. Called about once a second. */
   tick(): void {
     this.connections.tick();
   }

@@ -16,7 +16,7 @@ import type { RaftServices } from '../../quorum/network/raft-server.ts';
 import type { VoterChangeServices } from '../../quorum/network/voter-changes.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
 
-/** What the APIs of the controller's listener use. */
+/** The services available to the controller listener's handlers. */
 export interface ControllerServices {
   readonly nodeId: NodeId;
   readonly clusterId: string;
@@ -25,7 +25,7 @@ export interface ControllerServices {
   /** This node's replica of the metadata log, for Raft requests of other nodes. */
   readonly quorum: RaftServices & { readonly voterChanges: VoterChangeServices };
   readonly image: MetadataImage;
-  /** Absent if every client may do everything. */
+  /** Absent if authorization is disabled. */
   readonly authorizer?: Authorizer | undefined;
   readonly config: BrokerConfig;
   readonly logger: Logger;

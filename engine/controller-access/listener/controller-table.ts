@@ -92,8 +92,8 @@ const changeVoters: QuorumResponse = ({ quorum }, key, version, body) =>
   changeVotersApi(quorum.voterChanges, key, version, body);
 
 /**
- * Every API of the controllers' listeners, in the finished versions of its messages. An API that is not here is neither
- * served nor named by ApiVersions.
+ * Every API of the controller listeners, in its stable versions. An API that is not listed here is neither served nor
+ * advertised.
  */
 export const controllerApis: readonly Api<ControllerServices>[] = [
   ...decidedApis.map(({ key, authorize }) => ({

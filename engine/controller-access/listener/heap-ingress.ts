@@ -4,9 +4,8 @@ import type { IngressMemory } from '../../net/ingress-memory.ts';
 const noChunk = -1;
 
 /**
- * Plain buffers for requests to the controller: they are few and small, so an arena would cost too much memory. Only
- * the landing place is kept. Every request lies in a buffer of its own, which grows as bytes arrive and counts against
- * one budget.
+ * Heap buffers for controller requests, which are too few and small to justify an arena. Only the shared receive buffer
+ * is permanent. Each request has its own buffer, which grows as bytes arrive and counts against a common budget.
  */
 export class HeapIngress implements IngressMemory {
   readonly bytes = new Uint8Array(limits.sharedLandingBytes);
@@ -24,7 +23,7 @@ export class HeapIngress implements IngressMemory {
     this.requestTurn = requestTurn;
   }
 
-  /** Bytes of requests that have come and are not handled yet. */
+  /** Bytes of received but unhandled requests. */
   get usedHeapBytes(): number {
     return this.usedBytes;
   }
@@ -75,7 +74,7 @@ export class HeapIngress implements IngressMemory {
     // Copies in the controller do not count towards the brokers' metric.
   }
 
-  /** Connections that wait for memory try again once some was given back. */
+  /** Resumes the connections that are waiting for memory, if any was freed. */
   retryWaiting(): void {
     if (!this.wasFreed || this.waiting.length === 0) return;
     this.wasFreed = false;

@@ -3,12 +3,12 @@ import type { Request } from '../../broker/request.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { principalText } from '../../security/principal.ts';
 
-/** Further principals are not named in the log. */
+/** The maximum number of principals to log. */
 const maxNamed = 100;
 
 /**
- * Logs nodes that may not take part in the quorum, each once. Until a controller has read the ACLs, it lets only super
- * users do that; so controllers whose `super.users` lacks their principal never get a leader.
+ * Logs each node that is not authorized to join the quorum, once. Until a controller has loaded the ACLs, it admits
+ * only super users, so controllers whose principal is missing from `super.users` never elect a leader.
  */
 export function refusedNodes(logger: Logger): (request: Request) => void {
   const named = new Set<string>();

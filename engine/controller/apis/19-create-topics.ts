@@ -24,7 +24,7 @@ type Result = Init<CreatableTopicResult>;
 
 const metadataTopic = '__cluster_metadata';
 
-/** CreateTopics. Results have the order of the request; names that occur twice are refused, and come last. */
+/** CreateTopics. Results are in request order, except that duplicate names are rejected and listed last. */
 export function createTopics(context: DecisionContext, request: CreateTopicsRequest): Decision<Response> {
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);

@@ -79,7 +79,7 @@ function addPartitions(
     const message = `The topic ${topic.name} currently has ${existing} partition(s); ${wanted.count} would not be an increase.`;
     return apiError(errorCode.INVALID_PARTITIONS, message);
   }
-  // The number decides where a partition's events lie, and so which records of the topic may be deleted.
+  // The partition count determines where each partition's events are stored, and so which records may be deleted.
   if (topic.name === remoteMetadataTopic) {
     return apiError(errorCode.INVALID_PARTITIONS, `The number of partitions of ${topic.name} cannot change.`);
   }

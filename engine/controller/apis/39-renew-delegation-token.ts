@@ -5,7 +5,7 @@ import type { Init } from '../../protocol/types.ts';
 import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
 import { heldToken, tokenWithExpiry } from '../delegation-tokens.ts';
 
-/** RenewDelegationToken (KIP-48): extends the life of a token, up to its longest life. */
+/** RenewDelegationToken (KIP-48): extends a token's expiry time, up to its maximum lifetime. */
 export function renewDelegationToken(
   context: DecisionContext,
   { hmac, renewPeriodMs }: RenewDelegationTokenRequest,

@@ -6,7 +6,7 @@ import type { Init } from '../../protocol/types.ts';
 import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
 import { heldToken, tokenWithExpiry } from '../delegation-tokens.ts';
 
-/** ExpireDelegationToken (KIP-48): ends a token after the given time, or at once if that is negative. */
+/** ExpireDelegationToken (KIP-48): expires a token after the given period, or immediately if that is negative. */
 export function expireDelegationToken(
   context: DecisionContext,
   { hmac, expiryTimePeriodMs }: ExpireDelegationTokenRequest,

@@ -18,10 +18,7 @@ type Response = Init<ElectLeadersResponse>;
 
 const electionTypes: readonly (Election | undefined)[] = ['preferred', 'unclean'];
 
-/**
- * ElectLeaders (KIP-183, KIP-460): the kind of election that the client asks for, for the partitions that it names or
- * for all.
- */
+/** ElectLeaders (KIP-183, KIP-460): runs the requested type of election for the given partitions, or for all. */
 export function electLeaders(context: DecisionContext, request: ElectLeadersRequest): Decision<Response> {
   const election = electionTypes[request.electionType];
   if (election === undefined)
@@ -40,14 +37,14 @@ export function electLeaders(context: DecisionContext, request: ElectLeadersRequ
   return { records, atomic: false, response };
 }
 
-/** Every partition whose leader is not the one wanted. */
+/** Runs an election for every partition that needs one. */
 function electAll({ image }: DecisionContext, elector: Elector): Init<ReplicaElectionResult>[] {
   const results: Init<ReplicaElectionResult>[] = [];
   for (const [topicId, { name }] of image.topics()) {
     const partitionResult: Init<PartitionResult>[] = [];
     const count = image.partitionCount(topicId);
     for (let i = 0; i < count; i++) {
-      // If there are more, the whole request is refused, and that is certain by now.
+      // Stop early, because the whole request will be rejected as too large.
       if (elector.changer.records.length > controllerLimits.recordsPerRequest) return results;
       const outcome = elector.elect(topicId, name, i);
       if (outcome.errorCode !== errorCode.ELECTION_NOT_NEEDED) partitionResult.push(resultOf(i, outcome));
@@ -81,7 +78,7 @@ class Elector {
     const unavailable = plainError(
       isPreferred ? errorCode.PREFERRED_LEADER_NOT_AVAILABLE : errorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE,
     );
-    // A fenced broker stays the leader of what it alone has, and nothing else can be elected.
+    // A fenced broker remains the leader if it has the only replica, so there is no other candidate.
     if (this.changer.context.image.broker(partition.leader)?.fenced === true) return unavailable;
     const isThere = isPreferred ? partition.leader === partition.replicas[0] : partition.leader !== noLeader;
     if (isThere) return plainError(errorCode.ELECTION_NOT_NEEDED);

@@ -12,7 +12,7 @@ import type { Decision, DecisionContext } from '../decision.ts';
 
 type Response = Init<IncrementalAlterConfigsResponse>;
 
-/** IncrementalAlterConfigs (KIP-339). Resources succeed and fail one by one. */
+/** IncrementalAlterConfigs (KIP-339). Resources succeed or fail independently. */
 export function incrementalAlterConfigs(
   context: DecisionContext,
   request: IncrementalAlterConfigsRequest,

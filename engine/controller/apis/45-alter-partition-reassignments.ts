@@ -112,7 +112,7 @@ function response(
   return { throttleTimeMs: 0, allowReplicationFactorChange, errorCode, errorMessage, responses };
 }
 
-/** The same, with a result for each partition. */
+/** Rejects the request with an error for each partition. */
 export function refuseEachReassignment(request: AlterPartitionReassignmentsRequest, code: number): Response {
   const refused = apiError(code, errorMessage(code));
   const responses = request.topics.map(({ name, partitions }) => ({

@@ -38,7 +38,7 @@ function alter({ image }: DecisionContext, { entity: parts, ops }: EntryData): M
   const unknown = parts.find(({ entityType, entityName: name }) => {
     return entityType === quotaEntity.ip && name !== null && !isHost(name);
   });
-  // Earlier versions of Millrace took any name: its quotas can still be removed.
+  // Earlier versions of Millrace accepted any name, so removing such quotas must still work.
   if (unknown !== undefined && ops.some(({ remove }) => !remove)) {
     return refuse(`${unknown.entityName} is not a valid IP or resolvable host.`);
   }

@@ -18,7 +18,7 @@ import { type Decision, type DecisionContext, decide } from '../decision.ts';
 /** metadata.version 3.5-IV2 is the first with SCRAM credentials. */
 const scramSince = 11;
 
-/** AlterUserScramCredentials (KIP-554). The change of each user succeeds or fails by itself. */
+/** AlterUserScramCredentials (KIP-554). Each user's change succeeds or fails independently. */
 export function alterUserScramCredentials(
   context: DecisionContext,
   { deletions, upsertions }: AlterUserScramCredentialsRequest,

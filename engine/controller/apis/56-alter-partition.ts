@@ -17,8 +17,8 @@ import { hasOnlineDirectory, isActive } from '../placement.ts';
 type Response = Init<AlterPartitionResponse>;
 
 /**
- * AlterPartition (KIP-497, KIP-704): a leader changes its ISR, or has recovered. Partitions succeed and fail one by
- * one.
+ * AlterPartition (KIP-497, KIP-704): a leader changes its ISR or reports that it has recovered. Partitions succeed or
+ * fail independently.
  */
 export function alterPartition(context: DecisionContext, request: AlterPartitionRequest): Decision<Response> {
   if (currentBroker(context, request) === undefined) {
@@ -54,7 +54,7 @@ function alterOne(
   if (addsUnwritable(changer, topicId, partition, isr)) return refuse(errorCode.INELIGIBLE_REPLICA);
   const { leaderRecoveryState } = wanted;
   const after = changer.change(topicId, partitionIndex, { isr, leaderRecoveryState, election }) ?? partition;
-  // The change may complete a reassignment, which may give the leadership to another broker than the one that asks.
+  // The change may complete a reassignment that moves leadership away from the requesting broker.
   if (after.leader !== brokerId) return refuse(errorCode.NEW_LEADER_ELECTED);
   return {
     partitionIndex,
@@ -103,8 +103,8 @@ function alterError(
 }
 
 /**
- * A replica whose broker has registered again may lack records that it had (KIP-903). One in a failed directory has none
- * at all, but its last fetch may still be on its way to the leader.
+ * A replica whose broker has re-registered may have lost records (KIP-903). A replica in a failed directory has lost
+ * all of them, but its last fetch may still be in flight.
  */
 function isEligible(context: DecisionContext, partition: PartitionState, wanted: PartitionData, id: NodeId): boolean {
   const broker = context.image.broker(id);

@@ -37,7 +37,7 @@ export function registerBroker(context: DecisionContext, request: BrokerRegistra
   if (isCleanRestart(context, request)) brokerLeaves(changer, brokerId, request.logDirs);
   else brokerWasUnclean(changer, brokerId);
   if (!changer.hasRoom()) {
-    // The broker asks again, and then the next part is done.
+    // The broker's retry triggers the next part.
     const response = { throttleTimeMs: 0, errorCode: errorCode.REQUEST_TIMED_OUT, brokerEpoch: -1n };
     return { records: changer.records, atomic: false, response };
   }
@@ -49,7 +49,7 @@ function accept(epoch: Offset, records: readonly MetadataRecord[]): Decision<Res
   return { records, atomic: records.length === 1, response };
 }
 
-/** Whether the broker's data is from its last registration, which ended with an orderly stop (KIP-966). */
+/** Whether the broker's data belongs to its last registration, which ended with a clean shutdown (KIP-966). */
 function isCleanRestart(context: DecisionContext, request: BrokerRegistrationRequest): boolean {
   const metadataVersion = context.image.featureLevel(metadataVersionFeature);
   if (!hasEligibleLeaders(metadataVersion)) return true;
@@ -111,7 +111,7 @@ function registerRecord(
     fenced: existing?.fenced ?? true,
     inControlledShutdown: existing?.inControlledShutdown ?? false,
     logDirs: version >= 3 ? request.logDirs : [],
-    // The broker's next heartbeat names them.
+    // The broker's next heartbeat reports its cordoned directories.
     cordonedLogDirs: null,
   };
   return { apiKey: recordKey.registerBroker, version, message };

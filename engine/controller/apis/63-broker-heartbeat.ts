@@ -18,10 +18,7 @@ import { PartitionChanger } from '../partition-changer.ts';
 type Response = Init<BrokerHeartbeatResponse>;
 type BrokerMode = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now';
 
-/**
- * BrokerHeartbeat (KIP-631): the broker says which state it wants, and the controller responds with the state that it
- * has.
- */
+/** BrokerHeartbeat (KIP-631): the broker requests a state, and the controller responds with its actual state. */
 export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbeatRequest): Decision<Response> {
   const broker = currentBroker(context, request);
   const { silentHosts = [], impairedLogDirs = [] } = request;
@@ -55,7 +52,7 @@ export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbe
     ...(silentHosts.length > 0 ? { silentHosts } : {}),
     ...(impairedLogDirs.length > 0 ? { impairedLogDirs } : {}),
   };
-  // If only a part was done, the broker keeps its state, and its next heartbeat causes the next part.
+  // After a partial decision the broker keeps its state, and its next heartbeat triggers the next part.
   const reached = changer.isPart ? modeOf(broker) : mode;
   const response = {
     throttleTimeMs: 0,
@@ -118,14 +115,14 @@ function nextMode(
   }
 }
 
-/** The broker asks to be fenced because a hung disk blocks a shard, but the others may be no better off. */
+/** A broker asks to be fenced when a hung disk blocks a shard. That is futile unless other brokers are healthy. */
 function isFencingFutile(context: DecisionContext, { id }: BrokerState, request: BrokerHeartbeatRequest): boolean {
   return (request.impairedLogDirs?.length ?? 0) > 0 && !areOtherDisksResponsive(context, id);
 }
 
 /**
- * All directories of the broker are offline. Apache Kafka's brokers end then. Records cannot express that no directory
- * is left, so the broker is fenced.
+ * Whether all of the broker's directories are offline, in which case Apache Kafka's brokers exit. Metadata records
+ * cannot express that state, so the broker is fenced.
  */
 function hasNoDirectory({ logDirs }: BrokerState, { offlineLogDirs }: BrokerHeartbeatRequest): boolean {
   return logDirs.length > 0 && new Set(logDirs).isSubsetOf(new Set(offlineLogDirs));
@@ -139,7 +136,7 @@ function isForgotten({ sessions, image }: DecisionContext, { id }: BrokerState):
 
 function changeMode(changer: PartitionChanger, broker: BrokerState, mode: BrokerMode): void {
   if (mode === modeOf(broker)) {
-    // The broker may still lead partitions: one decision had no room for all, or another controller took over.
+    // The broker may still lead partitions if the last decision was partial or the controller has failed over.
     const isBegun = mode === 'controlled-shutdown' && changer.context.sessions.shutdownOffset(broker.id) === -1;
     if (isBegun) brokerLeaves(changer, broker.id);
     return;
@@ -149,7 +146,7 @@ function changeMode(changer: PartitionChanger, broker: BrokerState, mode: Broker
   else fenceBroker(changer, broker);
 }
 
-/** Notes directories that went offline (KIP-858) or take no new replicas. */
+/** Records offline (KIP-858) and cordoned directories. */
 function changeDirectories(changer: PartitionChanger, broker: BrokerState, request: BrokerHeartbeatRequest): void {
   const metadataVersion = changer.context.image.featureLevel(metadataVersionFeature);
   if (!hasDirectoryAssignment(metadataVersion)) return;

@@ -22,7 +22,7 @@ export function decideUnregisterBroker(
   }
   const changer = new PartitionChanger(context);
   unregisterBroker(changer, broker);
-  // Only a part was done; the next request does the next part.
+  // After a partial decision, the client's retry triggers the next part.
   const code = changer.isPart ? errorCode.REQUEST_TIMED_OUT : 0;
   return {
     records: changer.records,

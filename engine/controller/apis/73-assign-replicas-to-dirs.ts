@@ -15,7 +15,7 @@ import { hasOnlineDirectory } from '../placement.ts';
 
 type Response = Init<AssignReplicasToDirsResponse>;
 
-/** AssignReplicasToDirs (KIP-858): a broker tells in which of its directories replicas lie. */
+/** AssignReplicasToDirs (KIP-858): a broker reports the log directories of its replicas. */
 export function assignReplicasToDirs(
   context: DecisionContext,
   request: AssignReplicasToDirsRequest,
@@ -66,7 +66,7 @@ interface AssignedTopic {
   readonly partitions: readonly { readonly partitionIndex: number; readonly errorCode: number }[];
 }
 
-/** Removes replicas from leadership and ISR that turned out to lie in an offline directory. */
+/** Removes replicas that turn out to be in an offline directory from leadership and the ISR. */
 function leaveOffline(changer: PartitionChanger, broker: BrokerState, topics: readonly AssignedTopic[]): void {
   for (const { topicId, partitions } of topics) {
     for (const { partitionIndex, errorCode } of partitions) {

@@ -2,11 +2,14 @@
  * Sends the same requests to Apache Kafka and to Millrace, from a client with the same ACLs on both. Their responses
  * must agree, as in differential-apis.test.ts.
  */
+
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { errorCode as errorCodes } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { CreateAclsResponse } from '#engine/protocol/generated/create-acls-response.js';
+import type { DescribeAclsResponse } from '#engine/protocol/generated/describe-acls-response.js';
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import { type BothBrokers, useBothBrokers } from '../support/apache/both-brokers.ts';
@@ -15,7 +18,7 @@ import { smallGroups } from '../support/apache/plain-node.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
-import { aclCases } from './acl-cases.ts';
+import { aclCases, anyAcl } from './acl-cases.ts';
 import { errorsOfApache, errorsOfMillrace } from './audited-rejections.ts';
 import type { DifferentialCase } from './differential-cases.ts';
 import { firstAcls, firstCases, lastAcls, lastCases, topics } from './permission-cases.ts';
@@ -65,11 +68,17 @@ async function populate(port: number, logDirectory: string): Promise<ComparedNod
 async function addAcls(port: number, creations: readonly object[]): Promise<void> {
   const client = await TestConnection.connect(port);
   const { results } = await client.call<CreateAclsResponse>(apiKey.CreateAcls, 3, { creations });
-  client.close();
   assert.deepEqual(
     results.map(({ errorCode }) => errorCode),
     creations.map(() => 0),
   );
+  // The controller responds before the broker has applied the ACLs. Those of the cluster forbid describing them.
+  await until(async () => {
+    const { errorCode, resources } = await client.call<DescribeAclsResponse>(apiKey.DescribeAcls, 3, anyAcl);
+    if (creations === lastAcls) return errorCode === errorCodes.CLUSTER_AUTHORIZATION_FAILED;
+    return resources.flatMap(({ acls }) => acls).length === creations.length;
+  });
+  client.close();
 }
 
 async function compare({ theirs, ours }: BothBrokers<ComparedNode>, cases: readonly DifferentialCase[]): Promise<void> {

@@ -101,6 +101,8 @@ test('after a load the counters are what the clients sent and got, to the last r
       }
     }),
   );
+  // A late scrape would also count the second topic.
+  const pagesUnderLoad = await Promise.all(pages);
   const [client] = clients;
   assert.equal((await client!.produce('two', 0, testBatch({ count: 5, timestampMs: Date.now() }))).errorCode, 0);
   const tooOld = testBatch({ count: 1, timestampMs: Date.now() });
@@ -139,8 +141,8 @@ test('after a load the counters are what the clients sent and got, to the last r
   const shards = new Set(page.samples.map(({ labels }) => labels.shard).filter((shard) => shard !== undefined));
   assert.deepEqual([...shards], ['0', '1']);
   let before = 0;
-  for (const while_ of await Promise.all(pages)) {
-    const now = while_.value(`${traffic}messagesin_total`)!;
+  for (const earlier of pagesUnderLoad) {
+    const now = earlier.value(`${traffic}messagesin_total`)!;
     assert.ok(now <= sent.records);
     before = Math.max(before, now);
   }

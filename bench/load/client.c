@@ -69,6 +69,7 @@ typedef struct {
   int64_t first_ns, last_ns;
   uint64_t histogram[SLOTS];
   int64_t max_us, turn, missing;
+  int is_draining; /* the round is over, and no further request is begun */
   int all_due; /* at a rate: nothing more comes due before the end */
 } Worker;
 
@@ -79,7 +80,7 @@ static double interval_ns; /* between two requests of a connection; 0: as much a
 static pthread_barrier_t all_open;
 static struct sockaddr_in addresses[MAX_PORTS];
 static int port_count;
-static volatile int stop;
+static volatile int stop, has_max_bytes;
 static volatile int anything_counted;
 static volatile int64_t bytes_of_all;
 
@@ -130,7 +131,7 @@ static void counted(Worker *w, uint32_t request_bytes, uint32_t response_bytes, 
   w->all_bytes_received += response_bytes;
   int64_t judged_at = interval_ns > 0 ? sent_at : now;
   if (interval_ns > 0) w->missing--;
-  if (judged_at < warm_until_ns) return;
+  if (judged_at < warm_until_ns || w->is_draining) return;
   if (judged_at > end_ns && (interval_ns > 0 || anything_counted)) return;
   anything_counted = 1;
   if (w->first_ns == 0) w->first_ns = now;
@@ -159,6 +160,7 @@ static void send_more(Connection *c, Worker *w, int64_t now) {
     size_t total = 0;
     /* A frame that was begun holds its place in flight already. */
     if (offset > 0 && responses) room++;
+    if (w->is_draining) room = offset > 0;
     int64_t owed = c->due - c->begun + (offset > 0);
     if (interval_ns > 0 && room > owed) room = (int)owed;
     while (count < gather && count < room && total < (1 << 20)) {
@@ -296,6 +298,12 @@ static void open_all(Worker *w, int epoll) {
   pthread_barrier_wait(&all_open);
 }
 
+static int has_requests_in_flight(const Worker *w) {
+  for (int i = w->index; i < connection_count; i += thread_count)
+    if (connections[i].in_flight > 0) return 1;
+  return 0;
+}
+
 static void *run(void *argument) {
   Worker *w = argument;
   int epoll = epoll_create1(0), timer = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK);
@@ -312,7 +320,11 @@ static void *run(void *argument) {
     /* At a rate in small portions: what comes due meanwhile waits for them. */
     int count = epoll_wait(epoll, events, interval_ns > 0 ? 32 : 256, more ? 0 : 20);
     int64_t now = now_ns();
-    if (is_over(w, now)) break;
+    if (is_over(w, now) || has_max_bytes) {
+      /* The requests in flight are completed, so that the totals agree with what the broker has stored. */
+      if (interval_ns > 0 || !has_requests_in_flight(w) || now >= end_ns + GRACE_NS) break;
+      w->is_draining = 1;
+    }
     for (int i = 0; i < count; i++) {
       Connection *c = events[i].data.ptr;
       if (!c || c->fd < 0) continue;
@@ -327,7 +339,7 @@ static void *run(void *argument) {
       if (c->fd >= 0 && (responses || interval_ns > 0)) send_more(c, w, now);
     }
     uint64_t moved = w->all_bytes_sent + w->all_bytes_received;
-    if (now >= warm_until_ns && __atomic_add_fetch(&bytes_of_all, (int64_t)(moved - told), __ATOMIC_RELAXED) >= max_bytes && anything_counted) stop = 1;
+    if (now >= warm_until_ns && __atomic_add_fetch(&bytes_of_all, (int64_t)(moved - told), __ATOMIC_RELAXED) >= max_bytes && anything_counted) has_max_bytes = 1;
     told = moved;
   }
   if (w->missing > 0) w->errors += (uint64_t)w->missing;

@@ -74,20 +74,14 @@ async function latestOffsets(client: TestConnection, name: string, count: number
 }
 
 /** Throws unless the end offsets of the topic's partitions add up to `expected`. */
-export async function checkRecordCount(
-  port: number,
-  topic: Topic,
-  expected: number,
-  maxUnacknowledged = 0,
-): Promise<void> {
+export async function checkRecordCount(port: number, topic: Topic, expected: number): Promise<void> {
   const client = await TestConnection.connect(port);
   try {
     const partitions = await latestOffsets(client, topic.name, topic.partitions);
     const failed = partitions.find(({ errorCode }) => errorCode !== 0);
     if (failed !== undefined) throw new Error(`listing the offsets of ${topic.name}: error ${failed.errorCode}`);
     const count = partitions.reduce((sum, { offset }) => sum + Number(offset), 0);
-    if (count < expected || count > expected + maxUnacknowledged)
-      throw new Error(`${topic.name} has ${count} records instead of ${expected}`);
+    if (count !== expected) throw new Error(`${topic.name} has ${count} records instead of ${expected}`);
   } finally {
     client.close();
   }

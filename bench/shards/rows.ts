@@ -72,7 +72,7 @@ async function saturatedRound(side: Side, { seconds }: RoundOptions): Promise<Fi
   const { usage, wakeUps, requests } = await produce(side, fullBatch, partitions, 0, seconds);
   return {
     ...cpuFigures(side, usage, 's/GB', 1e9 / (requests * requestBytes)),
-    'wake-ups per request': wakeUps / requests,
+    'threads wake-ups/request': wakeUps / requests,
   };
 }
 
@@ -104,9 +104,7 @@ function produce(side: Side, shape: BatchShape, batches: number, rate: number, s
       rate: rate / connections,
     });
     const [usage, wakeUps] = [used(), woken()];
-    // Without a rate, the client stops while requests are in flight.
-    const maxUnacknowledged = rate === 0 ? connections * inFlight * batches * batch.records : 0;
-    await checkRecordCount(side.port, topic, (partitions + allRequests * batches) * batch.records, maxUnacknowledged);
+    await checkRecordCount(side.port, topic, (partitions + allRequests * batches) * batch.records);
     return { usage, wakeUps, requests: allRequests };
   });
 }

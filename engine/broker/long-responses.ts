@@ -9,7 +9,7 @@ export type ResponseSteps<T> = Iterator<unknown, T, undefined>;
  */
 export class LongResponses {
   /** Calls `next` in a later turn. */
-  readonly later: (next: () => void) => void;
+  private readonly later: (next: () => void) => void;
   private isMaking = false;
   private readonly waiting = new Map<Peer, () => void>();
 

@@ -33,6 +33,8 @@ export interface ExchangePort {
   readonly isGone: boolean;
   respond(parts: readonly Sendable[], releases?: Releases): void;
   abort(reason: string): void;
+  /** Exempts the connection from the time limit of bulk clients. */
+  prioritize?(): void;
   /** Absent where another part of the node throttles the client. */
   throttle?(forMs: number): void;
   /** Only in test brokers: the error code with which a partition rejects the batch of this Produce request, or 0. */

@@ -57,6 +57,8 @@ export interface BrokerServices {
   readonly fetchSessions: FetchSessionCache;
   readonly shares: ShareServices;
   readonly longResponses: LongResponses;
+  /** Calls `next` in a later turn. */
+  later(next: () => void): void;
   readonly lostClients?: LostClients;
   readonly monitoring?: MonitoringServices;
   readonly mirrorThread?: MirrorThreadCalls | undefined;

@@ -232,8 +232,6 @@ export class Connections implements RequestHandler {
     }
     metrics.countRequest(exchange.privateApiKey ?? key, version);
     if (key === apiKey.Fetch) metrics.countFetchOf(exchange.isOfReplica, version);
-    // A follower copies the records of all producers, so it would fall behind with the share of one.
-    if (exchange.isOfReplica) exchange.connection.transport.prioritize?.();
     return true;
   }
 

@@ -85,6 +85,10 @@ export class Exchange {
     if (forMs > 0) this.connection.throttled(forMs);
   }
 
+  prioritize(): void {
+    this.connection.transport.prioritize?.();
+  }
+
   /** Closes the connection, because there is no sensible response to what the peer sent. */
   abort(reason: string): void {
     this.finish();

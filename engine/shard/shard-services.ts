@@ -34,7 +34,7 @@ import type { ShardEnvironment, ShardStart } from './shard-start.ts';
 /** The parts of a shard that serve its handlers. */
 export interface ServiceParts {
   readonly shard: number;
-  readonly later: LongResponses['later'];
+  readonly later: BrokerServices['later'];
   readonly start: ShardStart;
   readonly environment: ShardEnvironment;
   readonly metadata: SharedMetadata;
@@ -85,6 +85,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     fetch: parts.fetch,
     fetchSessions: parts.fetchSessions,
     shares: parts.shares,
+    later: parts.later,
     longResponses: new LongResponses(parts.later),
     lostClients: new LostClients(parts.start.knownClients),
     metrics: parts.metrics,

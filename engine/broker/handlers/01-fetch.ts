@@ -125,6 +125,8 @@ function resolveReady(request: Request, services: BrokerServices, context: Fetch
     }
   }
   const mayFetch = !exchange.isOfReplica || access.allows('ClusterAction', 'Cluster', clusterName);
+  // A follower copies the records of all producers, so it would fall behind with the share of one.
+  if (exchange.isOfReplica && mayFetch) exchange.prioritize?.();
   let failedCount = 0;
   for (const partition of session.ready()) {
     const code = mayFetch

@@ -55,7 +55,7 @@ export const handleListOffsets: HandlerOf<'ListOffsets'> = (request, context, se
     const { done: isLast, value: items } = parts.next();
     if (isLast !== true) {
       pendingParts += 1;
-      services.longResponses.later(askPart);
+      services.later(askPart);
     }
     askOwners(services, context, {
       items,

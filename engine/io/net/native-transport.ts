@@ -401,6 +401,8 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     const wanted = this.#wanted();
     if (this.#watched !== wanted) this.#watch(wanted);
     else if (this.#closesWithPeer) this.destroy();
+    // A blocked write still needs its event, and reports the error if there is one.
+    else if (this.#isBlocked) this.writable();
     else this.#watch(watchNothing);
   }
 

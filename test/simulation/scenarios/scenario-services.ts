@@ -67,6 +67,7 @@ export function scenarioServices(options: ScenarioServicesOptions): BrokerServic
     runtime: metadata.runtime,
     produce: { start: (produce: ProduceCall) => appendAll(produce, options.replicas) },
     fetch: { start: (fetch: FetchCall) => fetchAll(fetch, options) },
+    later: (next) => clock.schedule(0, next),
     longResponses: new LongResponses((next) => clock.schedule(0, next)),
     cluster: () => cluster,
     config: () => config.effective,

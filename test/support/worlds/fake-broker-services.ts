@@ -334,6 +334,7 @@ export class FakeBroker {
       ...this.recordServices(),
       fetchSessions: new FetchSessionCache(sessionLimits, new SeededRandom(1), 0, shards),
       shares: { sessions: new ShareSessions(), ask: () => {}, countEviction: () => {}, lockMsOf: () => 30_000 },
+      later: (next) => clock.schedule(0, next),
       longResponses: new LongResponses((next) => clock.schedule(0, next)),
       metrics: uncounted,
       cluster: () => this.cluster,

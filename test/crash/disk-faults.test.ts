@@ -227,7 +227,7 @@ test('without a reserve, a log directory that runs full under a producer is call
       );
       if (!isStored) break;
     }
-    const { stdout } = await node.ended;
+    const { stdout } = await node.untilEnded();
     assert.match(stdout, /append to large-0.* failed: no space left on device/);
   } finally {
     await unmount(path);
@@ -239,7 +239,7 @@ async function endWithTheMetadataLog(t: TestContext, home: string, isMounted: bo
   if (isMounted) writeFileSync(join(setting.metadata, 'ballast'), new Uint8Array(900_000));
   else await limitFiles(setting.node, 60_000);
   const made = await makeTopicsUntilTheEnd(setting.client);
-  const { code, stdout } = await setting.node.ended;
+  const { code, stdout } = await setting.node.untilEnded();
   assert.equal(code, 1, stdout);
   assert.ok(stdout.includes('; the process ends'), stdout);
   assert.ok(made.length > 0);

@@ -5,7 +5,7 @@ import type { RealFile } from './real-file.ts';
 /**
  * The open descriptors of one thread's disks, least recently used first. Beyond the budget, the oldest one without an
  * operation in flight is closed. Dirty files come last, because a failed write-back is most reliably reported on the
- * descriptor that wrote. If all have operations in flight, the budget is exceeded by what the operation queues allow.
+ * descriptor that wrote. If all have operations in flight, the budget is exceeded until one of them ends.
  */
 export class DescriptorCache {
   #maxOpen: number;
@@ -22,6 +22,11 @@ export class DescriptorCache {
   /** Closes descriptors beyond a budget that has become smaller. */
   shrinkTo(maxOpen: number): void {
     this.#maxOpen = Math.min(this.#maxOpen, Math.max(1, maxOpen));
+    this.#evictExcess(null);
+  }
+
+  /** Closes the descriptors that were kept beyond the budget because they were in use. */
+  trim(): void {
     this.#evictExcess(null);
   }
 

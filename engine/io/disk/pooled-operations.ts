@@ -1,4 +1,5 @@
 import { DiskError, type Done } from '../../base/disk.ts';
+import type { DescriptorCache } from './descriptor-cache.ts';
 import type { DirectoryState } from './directory-state.ts';
 import { toDiskError } from './errors.ts';
 import type { FileOpener } from './file-opener.ts';
@@ -12,11 +13,13 @@ export class PooledOperations {
   readonly #state: DirectoryState;
   readonly #queue: OperationQueue;
   readonly #opener: FileOpener;
+  readonly #descriptors: DescriptorCache;
 
-  constructor(state: DirectoryState, queue: OperationQueue, opener: FileOpener) {
+  constructor(state: DirectoryState, queue: OperationQueue, opener: FileOpener, descriptors: DescriptorCache) {
     this.#state = state;
     this.#queue = queue;
     this.#opener = opener;
+    this.#descriptors = descriptors;
   }
 
   /** Runs writes and truncations of a file one after the other. */
@@ -83,10 +86,12 @@ export class PooledOperations {
   settle<T>(file: RealFile, operation: string, error: DiskError | null, value: T, done: Done<T>): void {
     file.pending--;
     done(this.verdict(operation, file.path, error), value);
-    if (file.pending > 0 || file.whenIdle === null) return;
-    const whenIdle = file.whenIdle;
-    file.whenIdle = null;
-    whenIdle();
+    const { whenIdle } = file;
+    if (file.pending === 0 && whenIdle !== null) {
+      file.whenIdle = null;
+      whenIdle();
+    }
+    this.#descriptors.trim();
   }
 
   /** If the directory is offline by now, the operation counts as failed, whatever the kernel returned. */

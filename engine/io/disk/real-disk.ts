@@ -97,7 +97,7 @@ export class RealDisk implements Disk, DescriptorOwner {
       watch,
     );
     const opener = new FileOpener(options.root, this.#gate, options.descriptors);
-    this.#operations = new PooledOperations(options.state, this.#queue, opener);
+    this.#operations = new PooledOperations(options.state, this.#queue, opener, options.descriptors);
     this.#direct = new DirectTransfers({
       root: this.root,
       clock: this.#clock,

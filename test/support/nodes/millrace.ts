@@ -160,6 +160,11 @@ export class Millrace {
     return this.#process.ended;
   }
 
+  /** Waits for the process to end by itself. If it does not, it is killed, and this throws. */
+  untilEnded(): Promise<EndedNode> {
+    return this.#process.end(waitTimeoutMs);
+  }
+
   /** Resolves when the node serves; throws MillraceDidNotServe. */
   async serving(): Promise<this> {
     let timer: NodeJS.Timeout | undefined;

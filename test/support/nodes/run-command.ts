@@ -29,7 +29,8 @@ export function dieWithUs(child: ChildProcess): void {
   child.once('exit', () => children.delete(child));
   if (watching) return;
   watching = true;
-  process.on('exit', () => {
+  // Children must end before their directories are removed.
+  process.prependListener('exit', () => {
     for (const running of children) running.kill('SIGKILL');
   });
 }

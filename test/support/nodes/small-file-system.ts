@@ -14,8 +14,13 @@ export async function resize(path: string, sizeBytes: number): Promise<void> {
 
 /** Lets nothing be made or opened for writing in a directory from now on; returns what lets it again. */
 export async function makeReadOnly(path: string): Promise<() => Promise<void>> {
-  if (await mount(['--bind', path, path])) {
-    if (!(await mount(['-o', 'remount,bind,ro', path]))) throw new Error(`${path} cannot be made read-only`);
+  // A mount cannot become read-only while a file is open for writing through it, so it is prepared at another path.
+  const staging = `${path}.read-only`;
+  mkdirSync(staging, { recursive: true });
+  if (await mount(['--bind', '--make-private', path, staging])) {
+    const isMounted = (await mount(['-o', 'remount,bind,ro', staging])) && (await mount(['--bind', staging, path]));
+    await unmount(staging);
+    if (!isMounted) throw new Error(`${path} cannot be made read-only`);
     return () => unmount(path);
   }
   // Only root may mount, and everybody else is stopped by this.

@@ -26,10 +26,19 @@ export function removeTempDir(path: string): void {
   made.delete(path);
 }
 
-/** A directory for the time of one test. */
+/**
+ * A directory for the time of one test. It cannot always be removed while a node uses it, and a hook that throws skips
+ * the later hooks that stop the node. A failed removal is therefore repeated after those.
+ */
 export function tempDirFor(t: { after(run: () => void): void }, prefix = 'millrace-'): string {
   const path = makeTempDir(prefix);
-  t.after(() => removeTempDir(path));
+  t.after(() => {
+    try {
+      removeTempDir(path);
+    } catch {
+      t.after(() => removeTempDir(path));
+    }
+  });
   return path;
 }
 

@@ -15,6 +15,7 @@ import { SpeedPolicy } from '../../../../../engine/io/disk/speed-policy.ts';
 import { isCached } from '../../../../../native-bindings/descriptors.ts';
 import { isPortable } from '../../../../../native-bindings/portable.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
+import { until } from '../../../../support/nodes/until.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
 import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 import { quickDirectory } from '../../../../support/worlds/quick-directory.ts';
@@ -302,6 +303,19 @@ describe('failures', { skip: !isLinux }, () => {
 });
 
 describe('descriptors', () => {
+  it('return to the budget when the operations that exceeded it have ended', async (t) => {
+    const descriptors = new DescriptorCache(2);
+    const calls = new DiskCalls(realDisk(tempDirFor(t), { descriptors }));
+    const files = [calls.disk.file('a'), calls.disk.file('b')];
+    const writeAll = () => Promise.all(files.map((file) => calls.write(file, 0, Uint8Array.of(1))));
+    await writeAll();
+    const written = writeAll();
+    descriptors.shrinkTo(1);
+    assert.equal(descriptors.openCount, 2);
+    await written;
+    assert.equal(descriptors.openCount, 1);
+  });
+
   it('stay within the budget of the thread, over all its disks', { skip: !isLinux }, async (t) => {
     const root = tempDirFor(t);
     const descriptors = new DescriptorCache(8);
@@ -318,7 +332,8 @@ describe('descriptors', () => {
     for (const { calls, file } of files) assert.deepEqual([...(await calls.read(file, 0, 9))], [0, 1, 2]);
     await Promise.all(files.map(({ calls, file }) => calls.close(file)));
     assert.equal(descriptors.openCount, 0);
-    assert.equal(openPaths().filter(isOurs).length, 0);
+    // Nothing waits for the close of an evicted descriptor.
+    await until(() => !openPaths().some(isOurs));
   });
 });
 

@@ -32,14 +32,14 @@ export interface NodeObserverOptions {
   readonly metricsEntry: URL | undefined;
 }
 
-/** The parts of the node that are looked at a few times a second. */
+/** The components that are polled a few times a second. */
 export interface ObservedParts {
   readonly controller: Controller;
   readonly raft: RaftDriver;
   readonly image: MetadataImage;
   readonly publishedOffset: () => number;
   readonly lacksController: () => boolean;
-  /** Absent on a node that is no broker. */
+  /** Absent on a controller-only node. */
   readonly placement?: ShardPlacement | undefined;
 }
 
@@ -71,12 +71,12 @@ export class NodeObserver {
     return this.service?.port;
   }
 
-  /** Resolves when it is certain whether metrics are served; see `port`. */
+  /** Resolves once the metrics listener has opened or failed. See `port`. */
   get settled(): Promise<void> {
     return this.service?.settled ?? Promise.resolve();
   }
 
-  /** Takes the controller's reports about its work. */
+  /** The observer that records the controller's metrics. */
   get ofController(): NonNullable<ConstructorParameters<typeof Controller>[0]['observer']> {
     return {
       onResponse: (apiKey, response) => this.metrics.countErrorsIn(apiKey, response),
@@ -92,7 +92,7 @@ export class NodeObserver {
     this.timer.unref();
   }
 
-  /** The node serves clients, and from now on its metrics too. */
+  /** Marks the node as running, and starts serving metrics. */
   serve(clusterId: string, directories: readonly NodeDirectory[], metadata: () => MetadataDescription): void {
     this.state = brokerState.running;
     this.look();
@@ -147,11 +147,11 @@ export class NodeObserver {
     this.service?.send({ kind: 'segments', segments });
   }
 
-  /** The node begins to leave the cluster, or has left it and closes. */
+  /** Sets the broker state during shutdown. */
   enter(state: number): void {
     this.state = state;
     this.look();
-    // The parts that the timer looks at are being closed.
+    // The polled components are being closed.
     if (state === brokerState.shuttingDown) clearInterval(this.timer);
   }
 
@@ -159,7 +159,7 @@ export class NodeObserver {
     await this.service?.close();
   }
 
-  /** The committed image changed. Elections from before the start come with the log, too, and do not count. */
+  /** Counts unclean elections, except those replayed from before this process started. */
   committed({ uncleanElections }: ImageChanges, timestampMs: number): void {
     if (uncleanElections === 0 || timestampMs < performance.timeOrigin) return;
     this.cells.set('uncleanElections', this.cells.get('uncleanElections') + uncleanElections);
@@ -212,7 +212,7 @@ export class NodeObserver {
     this.cells.set('failedHandoffs', failedHandoffs);
   }
 
-  /** The current value for topics that have none of their own. */
+  /** The current default for topics that do not override the config. */
   private topicDefault({ committed }: MetadataImage, key: string): number {
     const { nodeId, values } = this.options.config;
     const dynamic =

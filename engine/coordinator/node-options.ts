@@ -12,7 +12,7 @@ export interface NodeOptions {
   readonly properties: ReadonlyMap<string, string>;
   /** With real ports: see `choosePorts`. */
   readonly config: BrokerConfig;
-  /** The ports among them that the system chose. */
+  /** The ephemeral ports in `config`. */
   readonly ports?: ChosenPorts;
   /** The configuration file as it was given; undefined without one. */
   readonly file?: string | undefined;
@@ -28,7 +28,7 @@ export interface NodeOptions {
   readonly shardEntry: URL;
   /** The module of the thread that serves metrics; without it none are served. */
   readonly metricsEntry?: URL;
-  /** The module of the thread that serves HTTP beside the broker. Without it there is no such thread. */
+  /** The module of the gateway thread. Without it, no gateway runs. */
   readonly gatewayEntry?: URL;
   /** The module of the thread for tiered storage; needed if that is on. */
   readonly remoteEntry?: URL;
@@ -37,7 +37,7 @@ export interface NodeOptions {
   readonly checksum: Checksum;
   readonly compression: Compression;
   readonly codec: ControlCodec;
-  /** How many deaths of shards within a minute the process survives; default two. */
+  /** How many shard crashes per minute the process tolerates. The default is two. */
   readonly shardDeathsAllowed?: number;
   /** A limit for each shard's heap, in place of V8's own. */
   readonly shardHeapMb?: number;

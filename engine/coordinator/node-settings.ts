@@ -67,7 +67,7 @@ const securityProtocolIds: Readonly<Record<ConfiguredEndpoint['securityProtocol'
   SASL_SSL: 3,
 };
 
-/** Tells which directories take no new replicas, according to the configuration in an image. */
+/** Returns a function that finds the cordoned directories according to an image's configs. */
 export function cordonedDirectories<D extends { readonly path: string }>(
   config: BrokerConfig,
   directories: readonly D[],

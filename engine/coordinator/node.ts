@@ -32,10 +32,10 @@ import { ShardFailures } from './shard-failures.ts';
 import { bootThreads, type ShardRunner } from './shard-pool.ts';
 import { TlsStores } from './tls-stores.ts';
 
-/** The third death of a shard within a minute ends the process. */
+/** The third shard crash within a minute terminates the process. */
 const defaultDeathsAllowed = 2;
 
-/** One node: its part in the quorum, its part as a broker, and the order in which they start and stop. */
+/** A node: its quorum and broker roles, and the order of their startup and shutdown. */
 export class Node {
   readonly observer: NodeObserver;
   private readonly options: NodeOptions;
@@ -93,12 +93,12 @@ export class Node {
     return { ...Metrics.total(this.failures.metrics), connectionsByShard };
   }
 
-  /** What users ask first; known once the node has started. */
+  /** The startup summary, available once the node has started. */
   get facts(): { clusterId: string; shards: number; directories: readonly NodeDirectory[] } {
     return { clusterId: this.metadata.clusterId, shards: this.shards, directories: this.directories };
   }
 
-  /** The handoffs between shards, which tests begin at will. Undefined before a broker has started. */
+  /** Lets tests trigger handoffs between shards. Undefined until the broker has started. */
   get handoffs(): Handoffs | undefined {
     return this.broker?.threads.handoffs;
   }
@@ -114,7 +114,7 @@ export class Node {
     return voter?.nodeId ?? brokers.find(({ endpoints }) => endpoints.some((each) => each.port === port))?.id;
   }
 
-  /** What each shard holds and waits for. */
+  /** Each shard's resource usage and pending work. */
   stats(): Promise<ShardStats[]> {
     return this.broker?.threads.stats() ?? Promise.resolve([]);
   }
@@ -122,7 +122,7 @@ export class Node {
   async start(): Promise<void> {
     const { options } = this;
     const threads = options.threads ?? bootThreads(options);
-    // A thread that dies without a task held nothing.
+    // A thread without a task has no state to lose.
     threads?.on('error', (error) => options.logger.warn({ err: error }, 'an idle thread died'));
     try {
       await this.startOn(threads);
@@ -203,7 +203,7 @@ export class Node {
       .catch((err: unknown) => options.logger.error({ err }, 'mirroring did not start'));
   }
 
-  /** Stops in order: closes connections, flushes and closes logs, and writes the markers of a clean shutdown. */
+  /** Shuts down cleanly: closes connections, flushes and closes logs, and writes the clean shutdown markers. */
   async stop(): Promise<void> {
     const { broker, observer } = this;
     observer.enter(brokerState.leaving);

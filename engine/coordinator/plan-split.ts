@@ -2,7 +2,7 @@ import type { ThreadIndex } from '../base/brands.ts';
 import type { Slot } from '../metadata/columns/shard-placement.ts';
 import { type Flow, noConnection, noSlot } from '../shard/handoff/handoff-messages.ts';
 
-/** What a busy shard gives to another. */
+/** The work that a busy shard hands off. */
 export interface Split {
   readonly connections: readonly number[];
   readonly slots: readonly Slot[];
@@ -19,7 +19,7 @@ interface Unit {
 
 /** A part may exceed the wanted cost by this factor. Moving more would only move the hot spot. */
 const tolerance = 1.25;
-/** Less than this part of the work is not worth a handoff. */
+/** A smaller fraction of the work is not worth a handoff. */
 const minShare = 0.1;
 
 /**

@@ -1,8 +1,8 @@
 /**
- * A process that is killed loses nothing that it wrote: the system has it, and still writes it to the disk. Only a crash
- * of the system itself does harm. So each log directory has a marker with the running process's broker epoch and the
- * system's boot. A broker that finds its last process's marker of the same boot registers as after a clean stop (KIP-966):
- * it may lead at once, and none of its partitions changes. Its logs are recovered all the same.
+ * Killing a process loses no completed writes, because the kernel still flushes them. Only a system crash can. Each log
+ * directory therefore has a marker with the running broker's epoch and the boot ID. A broker that finds a marker from
+ * the current boot registers as after a clean shutdown (KIP-966): it may lead immediately, and none of its partitions
+ * changes. Its logs are still recovered.
  */
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { failDirectory, type NodeDirectory } from './log-directories.ts';
 
 export const runningMarkerName = '.millrace_running';
 const markerMaxBytes = 1024;
-/** Linux makes a new one at each boot. Other systems have none, and there a killed process counts as unclean. */
+/** Linux generates a new ID at each boot. Other systems have none, so a kill counts as an unclean shutdown there. */
 const bootIdPath = '/proc/sys/kernel/random/boot_id';
 
 interface Marker {
@@ -34,7 +34,7 @@ export async function markRunning({ disk, path }: NodeDirectory, brokerEpoch: nu
   );
 }
 
-/** The epoch of the directory's last process if it was killed on a system that still runs, else -1. Throws DiskError. */
+/** The previous process's broker epoch if it was killed since the last boot, otherwise -1. Throws DiskError. */
 export async function epochOfKilledProcess({ disk, path }: NodeDirectory): Promise<number> {
   const place = placeOf(path);
   if (place === undefined) return -1;
@@ -48,12 +48,15 @@ export async function epochOfKilledProcess({ disk, path }: NodeDirectory): Promi
   }
 }
 
-/** The process stops, or a write failed: the system may have lost others as well, and the Disk takes no more orders. */
+/**
+ * Removes the marker at shutdown, or after a failed write, when other writes may be lost too. It bypasses the Disk,
+ * which then rejects all operations.
+ */
 export function forgetRunning({ path }: NodeDirectory, logger: Logger): void {
   try {
     rmSync(join(path, runningMarkerName), { force: true });
   } catch (error) {
-    // Something else is in the directory's place.
+    // The path is not a directory.
     if ((error as NodeJS.ErrnoException).code === 'ENOTDIR') return;
     logger.warn({ err: error, directory: path }, `${runningMarkerName} could not be removed; remove it by hand`);
   }
@@ -71,8 +74,8 @@ function markerOf(text: string): Marker | undefined {
 }
 
 /**
- * The system's boot, and which file meta.properties is: in a copy of the directory, or one restored from a backup, it is
- * another. Undefined: this system does not tell.
+ * Combines the boot ID with the file identity of meta.properties, which differs in a copied or restored directory.
+ * Undefined if the system does not provide them.
  */
 function placeOf(path: string): string | undefined {
   try {

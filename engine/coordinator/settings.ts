@@ -34,7 +34,7 @@ export function readSettings(parameters: readonly string[]): Settings {
   return { properties, config: configOf(properties), file: line.file, isJson: line.isJson };
 }
 
-/** Throws ConfigError, or UsageError for what this release does not have. */
+/** Throws ConfigError, or UsageError for unsupported settings. */
 export function configOf(properties: ReadonlyMap<string, string>): BrokerConfig {
   const config = parseBrokerConfig(properties);
   const [lacking] = unsupported(config);
@@ -42,7 +42,7 @@ export function configOf(properties: ReadonlyMap<string, string>): BrokerConfig 
   return config;
 }
 
-/** To be called before any thread starts: threads find out from the environment where they log. */
+/** Call this before any thread starts, because threads read the log destination from the environment. */
 export function chooseLogOutput({ isJson }: Settings): void {
   if (isJson) process.env.MILLRACE_LOG_OUTPUT = 'stderr';
 }
@@ -59,7 +59,7 @@ export function sizeThreadPool(config: BrokerConfig): void {
   const disks = config.logDirs.length * (plannedShards(config) + 1);
   // A cleaning has one operation in flight.
   const cleanings = Math.min(config.values.number('log.cleaner.threads'), cleanerLimits.maxThreads);
-  // A tier in a directory that hangs holds three, and an upload reads with one.
+  // A hung directory tier occupies three threads, and an upload reads with one more.
   const ofTier = config.values.boolean('remote.log.storage.system.enable') ? 4 : 0;
   process.env.UV_THREADPOOL_SIZE = String(threadPoolSize(disks, diskLimits.operationsInFlight) + cleanings + ofTier);
   const { execPath, execArgv, argv, env } = process;

@@ -26,14 +26,14 @@ export interface ShardFailuresOptions {
   readonly shards: number;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** How many deaths within a minute the process survives; with one more it ends. */
+  /** How many shard crashes per minute the process tolerates before it exits. */
   readonly deathsAllowed: number;
-  /** After this time without a sign of life a shard counts as gone. */
+  /** A shard that has not heartbeated for this long is considered stuck. */
   readonly stuckAfterMs: number;
   readonly config: ConfigValues;
 }
 
-/** The counters that shards share, corrected when a shard dies; and the check whether shards are alive. */
+/** Monitors shard liveness, and corrects the shared counters when a shard dies. */
 export class ShardFailures {
   readonly connectionCounts: SharedArrayBuffer;
   readonly clientLines = ClientLog.allocate();
@@ -79,7 +79,7 @@ export class ShardFailures {
     this.timer.unref();
   }
 
-  /** Takes the dead shard's part out of the shared counters. False: too many shards have died. */
+  /** Removes a dead shard's contribution from the shared counters. Returns false if too many shards have died. */
   died(shard: ThreadIndex): boolean {
     this.pulseMonitor.end(shard);
     this.deathCounts[shard]! += 1;

@@ -9,10 +9,10 @@ import { ConnectionRelay } from './connection-relay.ts';
 import type { NodeOptions } from './node-options.ts';
 import { minShards, plannedShards } from './planned-shards.ts';
 
-/** For a package that is loaded when threads are needed: a node for tests has none. */
+/** The thread pool package is loaded lazily, because test nodes have no shard threads. */
 const require = createRequire(import.meta.url);
 
-/** What runs the shards' resident tasks: a pool of threads, or the thread that it was made on. */
+/** Runs the shards' resident tasks, either in a thread pool or on the current thread. */
 export interface ShardRunner extends Pick<Piscina, 'threads' | 'destroy'> {
   run(task: ShardTask, options: { readonly transferList: MessagePort[] }): Promise<unknown>;
   on(event: 'error', listener: (error: unknown) => void): unknown;
@@ -26,13 +26,13 @@ export interface ShardPoolOptions {
   readonly logger: Logger;
   taskOf(shard: number): Omit<ShardTask, 'port'>;
   onReport(shard: number, report: ShardReport): void;
-  /** A shard's thread has ended, because of `error`. True: start it again. */
+  /** Called when a shard's thread has failed with `error`. Return true to restart it. */
   onDeath(shard: number, error: unknown): boolean;
 }
 
 /**
- * Starts a thread for each shard that is certainly needed, without its task. They boot while the node does its first
- * steps, which saves a third of the start. Undefined for a node that is only a controller.
+ * Pre-starts the minimum number of shard threads, without their tasks. They boot while the node initializes, which
+ * saves a third of the startup time. Returns undefined on a controller-only node.
  */
 export function bootThreads(options: Pick<NodeOptions, 'config' | 'shardEntry' | 'shardHeapMb'>): Piscina | undefined {
   const { config, shardEntry, shardHeapMb } = options;
@@ -55,7 +55,7 @@ export class ShardPool {
   private readonly options: ShardPoolOptions;
   private readonly pool: ShardRunner;
   private readonly ports: (MessagePort | undefined)[] = [];
-  /** By shard: resolves when its thread is gone, and everything that it had under way. */
+  /** For each shard, resolves when its thread has exited and has no more operations in flight. */
   private readonly exits: (Promise<void> | undefined)[] = [];
   private readonly relay: ConnectionRelay;
   private isClosing = false;
@@ -89,7 +89,7 @@ export class ShardPool {
     );
   }
 
-  /** False between a death and the next start, and for good if the shard is not started again. */
+  /** False from a shard's crash until its restart, if any. */
   isAlive(shard: number): boolean {
     return this.ports[shard] !== undefined;
   }
@@ -108,17 +108,17 @@ export class ShardPool {
     await this.pool.destroy();
   }
 
-  /** From now on a thread that ends is not started again. */
+  /** Disables restarts for shutdown. */
   expectEnds(): void {
     this.isClosing = true;
   }
 
-  /** The connection is not read from on its way, so that the shard gets all of it. */
+  /** The socket is not read in transit, so the new shard receives all of its data. */
   private pass(from: number, { socket, address, listener }: Extract<ShardReport, { kind: 'pass' }>): void {
     const to = this.relay.choose(from, address);
     const port = to === undefined ? undefined : this.ports[to];
     const command: ShardCommand = { kind: 'receive', socket, address, listener };
-    // The types of Node 24 do not know yet that sockets can be transferred.
+    // Node 24's type definitions do not list sockets as transferable.
     if (port === undefined) (socket as Socket).destroy();
     else port.postMessage(command, [socket as MessagePort]);
   }
@@ -128,10 +128,7 @@ export class ShardPool {
     this.exits[shard] = worker && new Promise((resolve) => worker.once('exit', () => resolve()));
   }
 
-  /**
-   * The task ended with an error, and its thread is about to end. Until it has, it may have writes under way, which
-   * would hit its successor's files.
-   */
+  /** The task has failed. Wait for its thread to exit, because in-flight writes could hit its successor's files. */
   private ended(shard: number, error: unknown): void {
     // The thread's last reports may still be in the port.
     if (this.isClosing && error === undefined) return;

@@ -26,7 +26,7 @@ export interface ShardScalerOptions {
 interface Sampling {
   readonly from: ThreadIndex;
   readonly to: ThreadIndex;
-  /** The part of its work that the busy shard gives away. */
+  /** The fraction of its work that the busy shard hands off. */
   readonly share: number;
   readonly flows: Map<ThreadIndex, readonly Flow[]>;
   readonly shards: number;
@@ -44,7 +44,7 @@ export class ShardScaler {
   private isStarting = false;
   /** The number of threads that the last check wanted. */
   private wantedShards = 0;
-  /** By shard: it takes part in no split before this time. */
+  /** For each shard, the earliest time at which it may take part in another split. */
   private readonly cooldownUntilMs: number[] = [];
   /** Since when the last shard in use could have been merged into another. */
   private calmSinceMs = Number.POSITIVE_INFINITY;
@@ -74,7 +74,7 @@ export class ShardScaler {
     this.tellIfStopped();
   }
 
-  /** A shard that dies has sampled nothing. */
+  /** A shard that dies reports an empty sample. */
   sampled(shard: ThreadIndex, flows: readonly Flow[]): void {
     const { state } = this;
     if (typeof state === 'string' || shard >= state.shards) return;
@@ -82,7 +82,7 @@ export class ShardScaler {
     if (state.flows.size === state.shards) this.carryOut(state);
   }
 
-  /** Begins nothing more, and calls back when nothing is under way. */
+  /** Stops scaling, and calls back when the work in progress has finished. */
   stop(stopped: () => void): void {
     this.whenStopped = stopped;
     if (typeof this.state !== 'string') this.state = 'idle';
@@ -93,7 +93,7 @@ export class ShardScaler {
     if (this.state === 'idle' && !this.isStarting) this.whenStopped?.();
   }
 
-  /** Each busy shard needs one that could take half of its work. A moderate load must last for two checks. */
+  /** Keeps a spare shard ready to take half the work of each busy one. A moderate load must last for two checks. */
   private prestart(loads: readonly number[]): void {
     const { placement, maxShards, startShard } = this.options;
     const inUse = loads.slice(0, placement.shardsInUse);
@@ -182,7 +182,7 @@ export class ShardScaler {
     });
   }
 
-  /** In parts, because metadata is not published during a handoff. */
+  /** Hands off slots in batches, because metadata is not published during a handoff. */
   private handOff(from: ThreadIndex, to: ThreadIndex, slots: readonly Slot[], done: (moved: number) => void): void {
     const { handoffs, clock } = this.options;
     this.state = 'handingOff';

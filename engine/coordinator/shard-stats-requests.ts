@@ -1,7 +1,7 @@
 import type { ShardStats } from '../shard/shard-stats.ts';
 import type { ShardCommand } from '../shard/shard-task.ts';
 
-/** Asks shards what they hold and wait for. */
+/** Collects statistics on resource usage and pending work from the shards. */
 export class ShardStatsRequests {
   private readonly send: (shard: number, command: ShardCommand) => void;
   private number = 0;

@@ -24,10 +24,10 @@ import { ShardScaler } from './shard-scaler.ts';
 import { ShardStatsRequests } from './shard-stats-requests.ts';
 
 const coordinatorArenaSlabs = 16;
-/** The time between two tries of a restarted shard to listen. */
+/** The retry interval for a restarted shard that cannot open its listeners. */
 const listenRetryMs = 250;
 
-/** What the node knows of its shards before they have their tasks. */
+/** The shard settings that are known before the tasks start. */
 export interface ShardFacts {
   readonly node: NodeOptions;
   /** The maximum number of shards of the node. */
@@ -51,7 +51,7 @@ export interface ShardThreadsOptions extends ShardFacts, Pick<HandoffsOptions, '
   /** Passes on a shard's responses to the publisher. */
   segmentsAdded(shard: number, number: number): void;
   deltaApplied(shard: number, imageOffset: number): void;
-  /** Resolves when the checkpoint files contain what the shared columns say. */
+  /** Resolves when the checkpoint files match the shared columns. */
   writeCheckpoints(which: CheckpointFiles): Promise<void>;
   /** A log cannot be opened, although its directory works. */
   logLost(row: PartitionRow): void;
@@ -59,7 +59,7 @@ export interface ShardThreadsOptions extends ShardFacts, Pick<HandoffsOptions, '
   restarted(shard: number, link: LinkDescription): void;
 }
 
-/** The shards' threads, from their start, over deaths and restarts, to their end. */
+/** Manages the lifecycle of the shard threads: startup, crashes, restarts and shutdown. */
 export class ShardThreads {
   private readonly options: ShardThreadsOptions;
   private readonly memory: ProcessMemory;
@@ -127,7 +127,7 @@ export class ShardThreads {
     this.pool.send(shard, message);
   }
 
-  /** A shard that is being added is not published to yet, but needs all memory that was made since its start. */
+  /** A starting shard gets no metadata updates yet, but needs all shared memory allocated since it started. */
   sendToStarting(message: PublisherMessage): void {
     this.pool.send(this.options.placement.runningShards, message);
   }
@@ -137,7 +137,7 @@ export class ShardThreads {
     this.pool.broadcast({ kind: 'certificates', listener, material });
   }
 
-  /** Every log's location is in the shared columns. */
+  /** Starts recovery. Every log's location must already be in the shared columns. */
   recover(): void {
     this.pool.broadcast({ kind: 'recover', directoryIds: this.options.directoryIds() });
   }
@@ -180,14 +180,14 @@ export class ShardThreads {
     await this.pool.close();
   }
 
-  /** What each shard holds and waits for. */
+  /** Each shard's resource usage and pending work. */
   stats(): Promise<ShardStats[]> {
     return this.statsRequests.ask(this.options.placement.runningShards);
   }
 
   private sendListen(shard: number): void {
     const { node, reusePort, placement } = this.options;
-    // Shards that come and go do not listen. Without SO_REUSEPORT one shard listens for all.
+    // Only home shards listen. Without SO_REUSEPORT, one shard listens for all.
     if (shard >= (reusePort ? placement.homeShards : 1)) {
       this.reported(shard, { kind: 'listening' });
       return;

@@ -6,10 +6,7 @@ import type { Node } from './node.ts';
 
 const standardOutput = 1;
 
-/**
- * What another program needs to use a node that it started, for `--json`. Names and meanings stay as they are; later
- * releases may add some.
- */
+/** The `--json` output for programs that start a node. Its fields are stable, but later releases may add more. */
 export interface StartLine {
   /** `host:port`, for a client's list of bootstrap servers. */
   readonly bootstrap: string;

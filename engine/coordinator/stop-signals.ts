@@ -3,11 +3,11 @@ import { constants } from 'node:os';
 type Stop = (signal: NodeJS.Signals) => void;
 
 /**
- * The signals that ask a node to stop. The node listens for them from the first moment: the kernel drops signals that
- * process 1 of a container does not listen for, and a node may wait for its quorum for hours.
+ * Handles shutdown signals from the very start. The kernel drops unhandled signals for PID 1 in a container, and a node
+ * may wait hours for its quorum.
  */
 export class StopSignals {
-  /** A node that does not serve yet has nothing to close: its process ends at once, as without a listener. */
+  /** A node that is not serving yet has nothing to close, so it exits immediately, as with the default handler. */
   #stop: Stop = (signal) => process.exit(128 + constants.signals[signal]);
 
   constructor() {

@@ -15,8 +15,8 @@ import { saslProblems } from '../security/sasl/sasl-listeners.ts';
 const topicBasedManager = 'org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager';
 
 /**
- * Settings that ask for something that this release does not have, and that are unsafe to ignore: for example a
- * listener that would not be encrypted, or an authorizer that would not authorize.
+ * Finds unsupported settings that are unsafe to ignore, such as those that would leave a listener unencrypted or an
+ * authorizer inactive.
  */
 export function unsupported(config: BrokerConfig): string[] {
   const found = authenticationProblems(config);

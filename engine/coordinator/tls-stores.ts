@@ -12,7 +12,7 @@ import { textsOf, tlsSettings } from '../security/tls-settings.ts';
 export interface TlsStoresOptions {
   readonly config: BrokerConfig;
   readonly logger: Logger;
-  /** Called with new certificates for a listener, which count from now on. */
+  /** Called when a listener's certificates have been renewed. */
   renewed(listener: string, material: TlsMaterial): void;
   /** The time between two checks of the files. */
   readonly checkIntervalMs?: number;

@@ -8,17 +8,17 @@ export interface VoterMonitorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly place: () => OwnPlace & { readonly leaderId: NodeId };
-  /** The node asks for a vote by itself. */
+  /** Whether the node joins the voter set automatically. */
   readonly joins: boolean;
   /** The configuration file. */
   readonly file: string | undefined;
 }
 
 const checkIntervalMs = 1000;
-/** A node that joins by itself needs the whole log first. */
+/** A node that joins automatically must first catch up with the log. */
 const checksBeforeWarning = { byCommand: 5, byItself: 60 } as const;
 
-/** Logs after the start of a controller if it has no vote, and how to give it one. */
+/** Warns after startup if this controller is not a voter, and explains how to add it. */
 export class VoterMonitor {
   private readonly options: VoterMonitorOptions;
   private timer: Timer | undefined;
@@ -39,7 +39,7 @@ export class VoterMonitor {
     this.timer?.cancel();
   }
 
-  /** A controller that has had its vote may lose it only because an administrator wants that. */
+  /** Once a controller has been a voter, only an administrator can remove it, so monitoring ends. */
   private isSettled(): boolean {
     const { logger, place, joins } = this.options;
     const seen = place();

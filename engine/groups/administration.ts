@@ -111,8 +111,7 @@ function deletionError(group: ClassicGroup | undefined): number {
 }
 
 /**
- * The group is dead from now on; replaying its tombstone removes it. If the tombstone cannot be written, the group
- * lives on (`giveUp`).
+ * Marks the group as Dead until replaying its tombstone removes it. If the write fails, `giveUp` restores the group.
  */
 export function deleteGroup(context: GroupContext, group: ClassicGroup, done: (code: number) => void): void {
   for (const id of [...group.pendingJoins.keys()]) removePendingJoin(context, group, id);

@@ -7,32 +7,29 @@ import type { GroupRecord } from './group-records.ts';
 import type { RecordedGroup } from './recorded-group.ts';
 import type { GroupContext } from './types.ts';
 
-/** As ListGroups names them; each is also the group's protocol type. */
+/** The group types as ListGroups reports them. Each is also the group's protocol type. */
 export type BatchedType = 'consumer' | 'share' | 'streams';
 
 export type OffsetCommitCall = Extract<GroupCall, { api: 'offsetCommit' }>;
 
-/** A call, or the end of a timer, that decides on records of a group. */
+/** An operation, triggered by a request or a timer, that produces records for a group. */
 export interface GroupDecision {
   /**
-   * Writes records (`BatchedGroup.write`), and returns what to do when they are committed. Null: it refused, and its
-   * records are undone. It may run again if its records could not be written together with others.
+   * Writes records with `BatchedGroup.write`, and returns the callback for their commit. Returning null rejects the
+   * decision and rolls back its records. It may run again if its batch could not be written.
    */
   run(): (() => void) | null;
-  /** The records could not be written: an error code for clients. */
+  /** Called with the client's error code if the records could not be written. */
   refuse(errorCode: number): void;
 }
 
-/**
- * A group that is not a classic one, with all state that is not recorded. Its decisions are written in batches
- * (`decisions.ts`).
- */
+/** A non-classic group with its transient state. Its decisions are written in batches (`decisions.ts`). */
 export abstract class BatchedGroup {
   abstract readonly type: BatchedType;
   abstract readonly group: RecordedGroup;
   /** Whether the group can have offsets in `__consumer_offsets`, and ends when they have expired. */
   readonly hasOffsets: boolean = true;
-  /** Whether a client of the classic protocol may take the name when the group has no members. */
+  /** Whether a classic client may take over the group ID while the group is empty. */
   readonly givesWayToClassic: boolean = false;
   /** The classic group that this one replaces, until that is committed. */
   replaces: ClassicGroup | null = null;
@@ -47,9 +44,9 @@ export abstract class BatchedGroup {
   topicsVersion = -1;
   /** Records are being written, so further decisions wait. */
   isWriting = false;
-  /** New targets are being computed by another thread. */
+  /** Set while another thread computes a new target assignment. */
   assigning: object | null = null;
-  /** The write takes too long, and no caller waits for it any more. */
+  /** The write has timed out, and its callers are no longer waiting. */
   isLate = false;
   readonly waiting: GroupDecision[] = [];
   /** How many of the next decisions are written one by one, because together their records were too large. */
@@ -58,15 +55,15 @@ export abstract class BatchedGroup {
   readonly records: GroupRecord[] = [];
   private readonly timers = new Map<string, Map<string, Deadline>>();
 
-  /** Changes the recorded state. The record is one of this kind of group. */
+  /** Applies a record of this group type to the persistent state. */
   abstract apply(record: GroupRecord): void;
-  /** The partition was read to its end. The sessions of all members begin now. */
+  /** Starts all members' sessions once the partition has loaded. */
   abstract beginSessions(context: GroupContext): void;
   /** Writes the tombstones of the group. */
   abstract writeDeletion(): void;
-  /** The error code for a commit of offsets that is refused; 0 if it is accepted. */
+  /** Validates an offset commit, and returns 0 or an error code. */
   abstract commitError(call: OffsetCommitCall): number;
-  /** The error code for a client that gets no offsets; 0 if it gets them. */
+  /** Validates an offset fetch, and returns 0 or an error code. */
   abstract fetchError(request: OffsetFetchRequestGroup): number;
 
   /** Whether the group is deleted once it has neither members nor offsets. */
@@ -87,7 +84,7 @@ export abstract class BatchedGroup {
     this.records.push(record);
   }
 
-  /** The timer with this name. It is made if it does not exist. */
+  /** Returns the named timer, creating it if necessary. */
   timer(memberId: string, name: string, fire: () => void): Deadline {
     let timers = this.timers.get(memberId);
     if (timers === undefined) this.timers.set(memberId, (timers = new Map()));

@@ -18,13 +18,13 @@ import { consumerProtocolType, subscribedTopics } from './subscribed-topics.ts';
  */
 export type GroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead';
 
-/** Sums over all groups of a machine; the groups keep them up to date. */
+/** Totals for all of a coordinator partition's groups, which the groups keep up to date. */
 export interface GroupUsage {
   /** The memory that members' data takes. */
   bytes: number;
   /** How many groups are in each state. */
   readonly groups: Record<GroupState, number>;
-  /** The same, but for groups of the consumer protocol, share groups and streams groups. */
+  /** The counts by state for consumer, share and streams groups. */
   readonly consumers: Record<ConsumerGroupState, number>;
   readonly share: Record<string, number>;
   readonly streams: Record<string, number>;
@@ -39,12 +39,11 @@ export const noGroups = (): GroupUsage => ({
 });
 
 /**
- * The result of the joins so far: members, leader, generation, protocol. The class only keeps this state: it plans no
- * timers and sends no responses.
+ * A classic group's members, leader, generation and protocol. This class only holds state: it schedules no timers and
+ * sends no responses.
  */
 export class ClassicGroup {
   readonly id: string;
-  /** The state before this one. */
   previousState: GroupState = 'Empty';
   generationId = 0;
   /** The last generation whose assignments were handed to the log. */
@@ -61,7 +60,7 @@ export class ClassicGroup {
   /** The initial rebalance delay that the group waits for, and how far it may still be extended. */
   initialDelayMs = 0;
   initialDelayLeftMs = 0;
-  /** The initial delay is over, and the group waits for members that were given an id. */
+  /** The initial delay has elapsed, and the group is waiting for pending members. */
   isAwaitingPending = false;
   /** A new member joined since the initial delay was last set. */
   newMemberAdded = false;
@@ -77,7 +76,7 @@ export class ClassicGroup {
   readonly #pendingJoins = new Map<string, Deadline>();
   readonly #usage: GroupUsage;
   readonly #staticMembers = new Map<string, string>();
-  /** The latest time in the id of a static member. The next id gets a later one, wherever the clock is set. */
+  /** The latest timestamp in a static member's ID. The next ID gets a later one, even if the clock goes back. */
   lastIssuedMs = 0;
   /** How many members support each protocol. */
   readonly #supporters = new Map<string, number>();
@@ -107,7 +106,7 @@ export class ClassicGroup {
     this.#state = state;
   }
 
-  /** Ids that were given out and with which no member has joined yet, each with its deadline. */
+  /** Pending members, which have been assigned an ID but have not joined yet, with their deadlines. */
   get pendingJoins(): ReadonlyMap<string, Deadline> {
     return this.#pendingJoins;
   }
@@ -116,7 +115,7 @@ export class ClassicGroup {
     return this.protocolType === consumerProtocolType;
   }
 
-  /** Whether all members have joined, including those that were given an id. */
+  /** Whether all members have joined, including pending ones. */
   get hasAllJoined(): boolean {
     return this.pendingJoins.size === 0 && this.#joining === this.members.size;
   }
@@ -145,18 +144,18 @@ export class ClassicGroup {
     return member;
   }
 
-  /** The member that an instance id stands for now. */
+  /** The current member ID for a group instance ID. */
   staticMemberId(instanceId: string): string | undefined {
     return this.#staticMembers.get(instanceId);
   }
 
-  /** 0, or why a client that claims to be this member is refused. */
+  /** Validates a member ID and instance ID, and returns 0 or an error code. */
   errorOf(memberId: string, instanceId: string | null): number {
     if (instanceId !== null) {
       const known = this.#staticMembers.get(instanceId);
       if (known === undefined) return errorCode.UNKNOWN_MEMBER_ID;
       if (known !== memberId) {
-        // A later id is one that an earlier coordinator gave out and never recorded. No process has replaced that one.
+        // A newer ID was issued by a previous coordinator but never persisted, so its member has not been fenced.
         const isLater =
           (issuedAtMs(memberId, instanceId) ?? 0) > (issuedAtMs(known, instanceId) ?? Number.POSITIVE_INFINITY);
         return isLater ? errorCode.UNKNOWN_MEMBER_ID : errorCode.FENCED_INSTANCE_ID;
@@ -189,7 +188,7 @@ export class ClassicGroup {
     if (this.leaderId === memberId) this.leaderId = this.members.keys().next().value ?? null;
   }
 
-  /** Removes all members and ids that were given out, because the group does not exist. */
+  /** Removes all members, including pending ones, when the group is discarded. */
   clear(): void {
     for (const id of [...this.members.keys()]) this.remove(id);
     for (const id of [...this.pendingJoins.keys()]) this.removePendingJoin(id);
@@ -269,7 +268,7 @@ export class ClassicGroup {
     this.moveTo(this.members.size === 0 ? 'Empty' : 'CompletingRebalance', wallMs);
   }
 
-  /** Reads from their metadata what the members subscribe to. */
+  /** Parses the subscriptions from the members' metadata. */
   readSubscriptions(): void {
     this.subscribed = null;
     if (!this.usesConsumerProtocol) return;
@@ -280,12 +279,12 @@ export class ClassicGroup {
     }
   }
 
-  /** If the subscriptions of consumers are not known, they may subscribe to every topic. */
+  /** If the consumers' subscriptions are unknown, assume that they include every topic. */
   isSubscribedTo(topic: string): boolean {
     return this.subscribed === null ? this.usesConsumerProtocol : this.subscribed.has(topic);
   }
 
-  /** The group in the form of its record. */
+  /** Builds the value of the group's metadata record. */
   metadata(assignments: ReadonlyMap<string, Uint8Array>): Init<GroupMetadataValue> {
     return {
       protocolType: this.protocolType ?? '',
@@ -311,7 +310,6 @@ export class ClassicGroup {
     };
   }
 
-  /** The members' assignments. */
   assignments(): Map<string, Uint8Array> {
     return new Map([...this.members.values()].map(({ id, assignment }) => [id, assignment]));
   }
@@ -345,7 +343,7 @@ export class ClassicGroup {
   }
 }
 
-/** Roughly the memory that a protocol, a member or an id that was given out takes beside its bytes. */
+/** The approximate memory overhead of a protocol, a member or a pending member. */
 const objectBytes = 256;
 
 export function bytesOf(protocols: readonly MemberProtocol[]): number {

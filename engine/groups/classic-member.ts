@@ -8,7 +8,7 @@ export interface MemberProtocol {
   readonly metadata: Uint8Array;
 }
 
-/** What a member tells about itself when it joins. */
+/** The details that a member provides when it joins. */
 export interface Membership {
   readonly instanceId: string | null;
   readonly clientId: string;
@@ -34,7 +34,7 @@ export class ClassicMember {
   syncing: Waiter | null = null;
   /** The member has not received its first JoinGroup response yet, so it cannot send heartbeats. */
   isNew = false;
-  /** When the member is removed unless it gives a sign of life. */
+  /** The session deadline, at which the member is removed unless it heartbeats. */
   readonly session: Deadline;
 
   constructor(id: string, membership: Membership, expired: (member: ClassicMember) => void) {
@@ -47,7 +47,7 @@ export class ClassicMember {
     return this.membership.instanceId !== null;
   }
 
-  /** The session of a member does not end while the member waits for others. */
+  /** A member's session does not expire while it waits for other members. */
   get isHeldByWaiting(): boolean {
     return !this.isNew && (this.joining !== null || this.syncing !== null);
   }
@@ -70,7 +70,7 @@ export class ClassicMember {
     return this.protocols.find(({ name }) => candidates.has(name))?.name;
   }
 
-  /** The member as the leader is told about it. */
+  /** The member's entry in the leader's JoinGroup response. */
   described(protocol: string | null): Init<JoinGroupResponseMember> {
     const metadata = this.metadataOf(protocol) ?? emptyBytes;
     return { memberId: this.id, groupInstanceId: this.membership.instanceId, metadata };

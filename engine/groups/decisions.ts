@@ -17,7 +17,7 @@ interface Decided {
 
 /** Runs a decision, at once or when the group's earlier records are written. */
 export function decide(context: GroupContext, served: BatchedGroup, decision: GroupDecision): void {
-  // A decision may follow on work that outlasted its group.
+  // The group may have been removed during the asynchronous work that led to this decision.
   const isGone = context.batched.get(served.group.id) !== served;
   if (isGone || served.isLate || served.waiting.length >= groupLimits.waitingDecisions) {
     decision.refuse(errorCode.COORDINATOR_NOT_AVAILABLE);

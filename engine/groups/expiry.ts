@@ -9,10 +9,9 @@ import { appendInBatches, offsetTombstones } from './tombstones.ts';
 import type { GroupContext } from './types.ts';
 
 /**
- * Offsets are kept for `offsets.retention.minutes`. The time runs from when the last member left the group; for topics
- * that a group of consumers is not subscribed to, and for clients that only store offsets, from the commit. A group
- * that has neither members nor offsets is deleted too (KIP-211). Takes groups from the end of `groupIds` until it has
- * done enough for one turn.
+ * Expires offsets after `offsets.retention.minutes`, counted from when the group became empty. For unsubscribed topics
+ * and standalone consumers, it counts from the commit. A group with neither members nor offsets is deleted too
+ * (KIP-211). Pops groups from `groupIds` until the turn's budget is used up.
  */
 export function expireOffsets(context: GroupContext, groupIds: string[]): void {
   let left: number = groupLimits.offsetsPerExpiry;
@@ -71,7 +70,7 @@ function keptSince(group: ClassicGroup | RecordedGroup, { commitTimestampMs }: R
   return isSettled ? commitTimestampMs : null;
 }
 
-/** Whether a group can be deleted. If an id was given out, a member is about to join. */
+/** Whether a group can be deleted. A pending member prevents that, because it is about to join. */
 function isLeftOver(group: ClassicGroup | RecordedGroup, offsetsLeft: number): boolean {
   const isAwaited = group instanceof ClassicGroup && group.pendingJoins.size > 0;
   return group.state === 'Empty' && !isAwaited && offsetsLeft === 0;

@@ -21,7 +21,7 @@ export type KindRecord<Kind extends KindName = KindName, ValueByPart = Record<st
   };
 }[keyof ValueByPart & string];
 
-/** The bytes of one part's records. Values have version 0, and `decode` throws ProtocolError. */
+/** The codec for one record type. Values have version 0, and `decode` throws ProtocolError. */
 export interface PartCodec<Value> {
   readonly keyType: number;
   readonly names: 'group' | 'member';
@@ -31,11 +31,11 @@ export interface PartCodec<Value> {
 
 type AnyCall = GroupCall | GroupResult;
 
-/** What the machine needs to know of a kind of group, beyond the methods of its groups. */
+/** The definition of a group type for the state machine, apart from its groups' methods. */
 export interface GroupKind {
   readonly type: KindName;
   readonly codecs: Readonly<Record<string, PartCodec<unknown>>>;
-  /** Makes a group without members. */
+  /** Creates an empty group. */
   create(context: GroupContext, groupId: string): BatchedGroup;
   readonly calls: {
     readonly [Api in AnyCall['api']]?: (

@@ -31,7 +31,7 @@ export interface RecordedOffset {
   readonly leaderEpoch: number;
   readonly metadata: string;
   readonly commitTimestampMs: number;
-  /** -1: as long as the broker keeps offsets. Only old clients set a time. */
+  /** -1 means the broker's retention. Only old clients set an expiry time. */
   readonly expireTimestampMs: number;
   /** Zero if the commit did not name it, or was written by an older release. */
   readonly topicId: TopicId;
@@ -75,7 +75,7 @@ export interface EncodedGroupRecord {
 
 const keyWriter = new Writer();
 let valueWriter = new Writer();
-/** After a larger value the writer is replaced, because it would keep its memory for good. */
+/** The writer is replaced after a larger value, because its buffer never shrinks. */
 const largestKeptBytes = 64 * 1024;
 
 function begun(writer: Writer, prefix: number): Writer {

@@ -28,7 +28,7 @@ import type { GroupContext } from './types.ts';
 
 /** From this version on a member first gets an id and then joins with it (KIP-394). */
 export const knownIdSince = 4;
-/** As long as the uuid at the end of a member's id. */
+/** A placeholder with the length of the UUID at the end of a member ID. */
 const anyUuid = '00000000-0000-0000-0000-000000000000';
 /** In version 0 the session timeout is also the rebalance timeout. */
 const rebalanceTimeoutSince = 1;
@@ -64,7 +64,7 @@ export function joinGroup(context: GroupContext, request: JoinGroupRequest, call
   recordNew(context, group);
 }
 
-/** The error code for a request that is invalid in itself; 0 if it is valid. */
+/** Validates a request independently of the group's state, and returns 0 or an error code. */
 export function joinFault(context: GroupContext, request: JoinGroupRequest, caller: GroupCaller): number {
   const { groupId, sessionTimeoutMs } = request;
   const { minSessionTimeoutMs, maxSessionTimeoutMs } = context.config();
@@ -96,7 +96,7 @@ function knownProtocols(
   return group?.members.get(id ?? '')?.protocols ?? [];
 }
 
-/** Each name counts once, as in the set in which Kafka keeps them. */
+/** Deduplicates the protocols by name, as Kafka does. */
 export function withoutRepetition({ protocols }: JoinGroupRequest): MemberProtocol[] {
   const byName = new Map<string, MemberProtocol>();
   for (const { name, metadata } of protocols) {
@@ -106,7 +106,7 @@ export function withoutRepetition({ protocols }: JoinGroupRequest): MemberProtoc
   return [...byName.values()];
 }
 
-/** A limit, so that clients that create groups and leave them cannot fill the memory. */
+/** Limits the number of groups, so that abandoned groups cannot exhaust memory. */
 export function hasRoomForGroup({ groups, batched }: GroupContext): boolean {
   return groups.size + batched.size < groupLimits.groupsPerPartition;
 }

@@ -19,8 +19,8 @@ export interface Joining {
 }
 
 /**
- * Replaces the member's data. An earlier request that still waits in its name is refused, and its client must join
- * again.
+ * Updates the member. Any earlier JoinGroup of this member that is still waiting is rejected, and its client must
+ * rejoin.
  */
 export function updateMember(
   context: GroupContext,

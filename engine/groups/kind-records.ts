@@ -12,7 +12,7 @@ export function encodeKindKey(writer: Writer, record: KindRecord): void {
   encodeKey(writer, codecOf(record).names, record);
 }
 
-/** Null: a record of another kind. `value`: the bytes after the version. Throws ProtocolError. */
+/** `value` starts after the version. Returns null for other record types. Throws ProtocolError. */
 export function decodeKindRecord(keyType: number, key: Reader, value: Reader | null): KindRecord | null {
   for (const { type: kind, codecs } of groupKinds) {
     for (const [part, codec] of Object.entries(codecs)) {

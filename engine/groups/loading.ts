@@ -6,7 +6,7 @@ import { isKindRecord } from './group-records.ts';
 import { kindNamed } from './kinds.ts';
 import type { GroupContext } from './types.ts';
 
-/** Applies a record that was read from the partition. In a compacted log, an earlier group of the name may lack its end. */
+/** Applies a record during loading. Compaction may have removed the tombstone of an earlier group with the same ID. */
 export function replayBatched(context: GroupContext, record: ConsumerGroupRecord | KindRecord): void {
   const { groupId, value } = record;
   const [type, part] = isKindRecord(record) ? [record.kind, record.part] : ['consumer' as const, record.kind];
@@ -24,7 +24,7 @@ export function replayBatched(context: GroupContext, record: ConsumerGroupRecord
   if (part === 'groupEpoch' && value === null) dropGroup(context, served);
 }
 
-/** A later record says that another group has this name. */
+/** Drops a group because a later record shows that another group has taken over its ID. */
 export function forgetBatched(context: GroupContext, groupId: string): void {
   const served = context.batched.get(groupId);
   if (served !== undefined) dropGroup(context, served);

@@ -4,14 +4,14 @@ import { errorOf, type Rejection } from './consumer/rejection.ts';
 import { hasRoomForGroup } from './join.ts';
 import type { GroupContext } from './types.ts';
 
-/** All kinds of groups share one set of names. */
+/** All group types share one namespace of IDs. */
 
 export function groupOfType<G extends BatchedGroup>(context: GroupContext, type: G['type'], id: string): G | undefined {
   const served = context.batched.get(id);
   return served?.type === type ? (served as G) : undefined;
 }
 
-/** Why there is no group of this type. */
+/** The error for a group that does not exist or has another type. */
 export function missingGroup({ groups, batched }: GroupContext, type: BatchedType | 'classic', id: string): Rejection {
   const served = batched.get(id);
   const isOther = groups.has(id) || (served?.isRecorded === true && served.type !== type);

@@ -46,17 +46,17 @@ import type {
 interface Appended {
   readonly records: readonly GroupRecord[];
   readonly outcome: AppendOutcome;
-  /** Of the transaction that the records belong to. */
+  /** The producer ID if the records are transactional. */
   readonly producerId: bigint | null;
 }
 
 interface Pending extends Appended {
-  /** Monotonic: when callers that wait for the append are told that it takes too long. */
+  /** The monotonic time at which the append times out for its callers. */
   readonly lateAtMs: number;
   readonly after: ((errorCode: number) => void)[];
 }
 
-/** The append number that stands for the tail; real appends have greater ones. */
+/** The append ID of the uncommitted log tail. Real appends have higher IDs. */
 const tailId = 0;
 
 /**
@@ -110,7 +110,7 @@ export class GroupMachine
     this.count = options.count;
   }
 
-  /** When `advance` has something to do next; Infinity for never. */
+  /** When `advance` is next due, or Infinity. */
   get nextDeadlineMs(): number {
     return this.deadlines.nextMs;
   }
@@ -155,22 +155,22 @@ export class GroupMachine
     }
   }
 
-  /** The end of a transaction was read. */
+  /** Applies a transaction marker. */
   endTransaction(producerId: bigint, isCommitted: boolean): void {
     const count = (): void => this.offsets.endTransaction(producerId, isCommitted);
     if (this.#tail === null) count();
     else this.#tail.push(count);
   }
 
-  /** How many of the records that were read are not known to be committed; -1: all are. */
+  /** How many loaded records are not known to be committed, or -1 if all are committed. */
   get tailLength(): number {
     return this.#tail?.length ?? -1;
   }
 
   /**
-   * Records from here on lie beyond the high watermark, and another leader may not have them. Groups follow them at
-   * once, because their members may know that state. Assignments and offsets are served only when they are committed,
-   * as if they had just been handed to the log.
+   * The following records are above the high watermark, so another leader may not have them. Group state is applied
+   * immediately, because members may have seen it. Assignments and offsets are served only once they commit, as with a
+   * new append.
    */
   beginTail(): void {
     this.#tail = [];
@@ -187,7 +187,7 @@ export class GroupMachine
     this.appended(tailId, 0, -1, now);
   }
 
-  /** The partition was read to its end: from now on calls are served and sessions run. */
+  /** Starts serving calls and running session timers, now that the partition has loaded. */
   loaded(now: Moment): void {
     this.now = now;
     this.isServing = true;
@@ -258,7 +258,6 @@ export class GroupMachine
     serve(this, call as never, waiter);
   }
 
-  /** Time has passed. */
   advance(now: Moment): void {
     this.now = now;
     this.deadlines.fireDue(now.monotonicMs);
@@ -268,7 +267,6 @@ export class GroupMachine
     this.deadlines.putOff(ms);
   }
 
-  /** Topics were deleted. */
   topicsDeleted(topics: readonly DeletedTopic[], now: Moment): void {
     this.now = now;
     forgetTopics(this, topics);
@@ -293,10 +291,7 @@ export class GroupMachine
     else appended.outcome.settled?.(code);
   }
 
-  /**
-   * Records that take too long may still be committed. Callers are told that the append failed, and the records count
-   * if they are committed later.
-   */
+  /** Fails the callers of timed-out appends. The records still take effect if they commit later. */
   #failTimedOutAppends(): void {
     for (const [id, pending] of this.#pending) {
       if (pending.lateAtMs > this.now.monotonicMs) {

@@ -16,7 +16,10 @@ export function memberUuid(random: Random, timeMs?: number): string {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }
 
-/** When a static member got its id. Null if the id is not of this instance or has no time, as those of Apache Kafka. */
+/**
+ * The time at which a static member's ID was issued. Null if the ID belongs to another instance or, like Apache
+ * Kafka's, has no timestamp.
+ */
 export function issuedAtMs(memberId: string, instanceId: string): number | null {
   const parts = memberId.startsWith(`${instanceId}-`) ? timedUuid.exec(memberId.slice(instanceId.length + 1)) : null;
   return parts === null ? null : Number.parseInt(parts[1]! + parts[2]!, 16);

@@ -76,8 +76,8 @@ function syncError(group: ClassicGroup, request: SyncGroupRequest): number {
  */
 function recordAssignments(context: GroupContext, group: ClassicGroup, request: SyncGroupRequest): void {
   const { generationId } = group;
-  // A leader that lost its response assigns again. The first assignment counts, since it is already being written: a
-  // second record would be the one that is read after a restart.
+  // A leader that missed its response sends another assignment. Keep the first, which is already being written, because
+  // a second record would override it after a restart.
   if (group.assignedGenerationId === generationId) return;
   group.assignedGenerationId = generationId;
   const given = new Map(request.assignments.map(({ memberId, assignment }) => [memberId, assignment]));
@@ -150,7 +150,7 @@ function leave(context: GroupContext, group: ClassicGroup, { memberId, groupInst
   return 0;
 }
 
-/** The beginning of the reason that Java's consumer gives if its program did not call `poll` in time (KIP-800). */
+/** The prefix of the reason that Java's consumer sends if the application did not call `poll` in time (KIP-800). */
 const pollTimeOut = 'consumer poll timeout has expired';
 
 /** The cause that a leaving member gives for the rebalance. Call this before the member is removed. */

@@ -146,7 +146,7 @@ export function offsetFetch(context: GroupContext, call: OffsetFetchCall, waiter
   });
 }
 
-/** A request that names the same offsets again and again gets them repeated up to a limit. */
+/** Duplicate partitions in a request are repeated in the response, up to a limit. */
 function respondWithOffsets(
   context: GroupContext,
   { requests, requireStable, repeatedBytes }: OffsetFetchCall,

@@ -40,7 +40,7 @@ export class PartitionMap<V> {
     return this.#groups.get(groupId) ?? nothing;
   }
 
-  /** What the group has for these topics; null for all topics. */
+  /** The group's entries for these topics, or for all topics if null. */
   *ofTopics(groupId: string, topics: ReadonlySet<string> | null): IterableIterator<[string, ReadonlyMap<number, V>]> {
     const known = this.ofGroup(groupId);
     for (const topic of topics ?? known.keys()) {
@@ -68,13 +68,13 @@ export type WrittenOffset = readonly [topic: string, partition: number, value: R
 
 interface Written {
   value: RecordedOffset | null;
-  /** How many records of the partition are handed to the log and not decided yet. */
+  /** The number of this partition's records whose appends are in flight. */
   inFlight: number;
 }
 
 /**
- * The offsets of a machine's groups. Clients get the committed ones. Decisions about tombstones also see offsets that
- * were handed to the log and are not committed yet.
+ * The offsets of a coordinator partition's groups. Clients see only committed records, but decisions about tombstones
+ * also see in-flight appends.
  */
 export class OffsetStore {
   readonly #committed = new PartitionMap<StoredOffset>();
@@ -102,8 +102,8 @@ export class OffsetStore {
   }
 
   /**
-   * The group's partitions, or those of these topics, that have an offset once everything handed to the log is written,
-   * each with that offset. Partitions with an offset only in open transactions are included, perhaps several times.
+   * The offsets that the group will have once all in-flight appends complete, optionally filtered by topic. Partitions
+   * with only pending transactional offsets are included, possibly more than once.
    */
   written(groupId: string, topics: ReadonlySet<string> | null = null): WrittenOffset[] {
     const found: WrittenOffset[] = [];
@@ -130,7 +130,7 @@ export class OffsetStore {
     return this.#written.ofGroup(groupId).size > 0;
   }
 
-  /** Whether a partition has an offset once everything handed to the log is written. */
+  /** Whether a partition will have an offset once all in-flight appends complete. */
   hasWritten(groupId: string, topic: string, partition: number): boolean {
     const written = this.#written.get(groupId, topic, partition);
     if (written !== undefined) return written.value !== null;
@@ -151,7 +151,7 @@ export class OffsetStore {
     return new Set(stores.flatMap((offsets) => [...offsets.groupsWith(topics)]));
   }
 
-  /** Records were handed to the log. */
+  /** Tracks records whose append has started. */
   handedOver(records: readonly GroupRecord[]): void {
     for (const record of records) {
       if (record.kind !== 'offset') continue;
@@ -192,8 +192,8 @@ export class OffsetStore {
   }
 
   /**
-   * A transaction ended. If a partition has two offsets, the one whose record was written last counts, even if its
-   * transaction ended first.
+   * Completes a transaction. If a partition has two offsets, the later record wins, even if its transaction ended
+   * first.
    */
   endTransaction(producerId: bigint, isCommitted: boolean): void {
     const offsets = this.#pending.get(producerId);

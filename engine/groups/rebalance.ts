@@ -10,7 +10,7 @@ import { ClassicMember, type Membership } from './classic-member.ts';
 import { type Cause, listed, secondsText } from './rebalances.ts';
 import type { GroupContext } from './types.ts';
 
-/** The steps of a rebalance: it has a reason, all members join again, and the next generation begins. */
+/** Starts a rebalance, or completes the join phase of the current one if all members have rejoined. */
 
 export function rebalanceOrCompleteJoin(context: GroupContext, group: ClassicGroup, cause: Cause): void {
   if (group.state !== 'PreparingRebalance') {
@@ -21,7 +21,7 @@ export function rebalanceOrCompleteJoin(context: GroupContext, group: ClassicGro
   completeJoinWhenAllJoined(context, group);
 }
 
-/** The rest of an initial delay is waited for, even if all members have joined. */
+/** The initial rebalance delay runs to its end, even if all members have joined. */
 export function completeJoinWhenAllJoined(context: GroupContext, group: ClassicGroup): void {
   if (group.state !== 'PreparingRebalance' || !group.hasAllJoined) return;
   if (group.previousState === 'Empty' && !group.isAwaitingPending) return;
@@ -46,9 +46,7 @@ export function prepareRebalance(context: GroupContext, group: ClassicGroup, cau
   else deadlines.set(group.joinEnd, now.monotonicMs + group.rebalanceTimeoutMs);
 }
 
-/**
- * The first members of a group wait for others as long as new ones come, but no longer than their rebalance timeout.
- */
+/** The initial rebalance delay is extended while new members keep joining, up to the rebalance timeout. */
 function beginInitialDelay(context: GroupContext, group: ClassicGroup): void {
   const delayMs = Math.max(context.config().initialRebalanceDelayMs, 0);
   group.initialDelayMs = delayMs;
@@ -56,7 +54,7 @@ function beginInitialDelay(context: GroupContext, group: ClassicGroup): void {
   context.deadlines.set(group.joinEnd, context.now.monotonicMs + delayMs);
 }
 
-/** The time for joining is over. */
+/** Called when the join phase times out. */
 export function joinTimeEnded(context: GroupContext, group: ClassicGroup): void {
   if (group.state !== 'PreparingRebalance') return;
   const isInitial = group.previousState === 'Empty';
@@ -83,8 +81,8 @@ function awaitPending(context: GroupContext, group: ClassicGroup): boolean {
 }
 
 /**
- * Removes members that did not join; the others form the next generation. Static members that are away keep their place
- * until their session ends.
+ * Removes members that did not rejoin, and starts the next generation. Absent static members remain until their
+ * sessions expire.
  */
 function completeJoin(context: GroupContext, group: ClassicGroup): void {
   const { deadlines, now, logger } = context;
@@ -203,7 +201,7 @@ export function keepSession(context: GroupContext, member: ClassicMember, timeou
   context.deadlines.set(member.session, context.now.monotonicMs + timeoutMs);
 }
 
-/** Makes a member, which is removed when its session ends. */
+/** Creates a member that is removed when its session expires. */
 export function makeMember(
   context: GroupContext,
   group: ClassicGroup,
@@ -213,7 +211,7 @@ export function makeMember(
   return new ClassicMember(id, membership, (member) => sessionEnded(context, group, member));
 }
 
-/** Notes an id that was given out. If no member joins with it in time, the group no longer waits for it. */
+/** Adds a pending member, which is dropped if it does not join within the timeout. */
 export function addPendingJoin(context: GroupContext, group: ClassicGroup, id: string, timeoutMs: number): void {
   const deadline = new Deadline(() => dropPendingJoin(context, group, id));
   group.addPendingJoin(id, deadline);
@@ -244,7 +242,7 @@ function sessionEnded(context: GroupContext, group: ClassicGroup, member: Classi
   });
 }
 
-/** Removes a member from its group. Requests that still wait in its name are refused. */
+/** Removes a member from its group, and rejects its waiting requests. */
 export function evictMember(context: GroupContext, group: ClassicGroup, member: ClassicMember): void {
   respondToJoin(context, group, member, {
     memberId: '',

@@ -1,7 +1,10 @@
 import { groupLimits } from '../base/coordinator-limits.ts';
 import type { NamedMembers, PastRebalance } from '../protocol/group-calls.ts';
 
-/** Members that a rebalance names as `CLIENT ID-UUID`, because ids of the consumer protocol are only random. */
+/**
+ * The membership changes of a rebalance. Members appear as `CLIENT ID-UUID`, because the consumer protocol's IDs are
+ * purely random.
+ */
 export interface MemberChanges {
   readonly joined?: readonly string[];
   readonly left?: readonly string[];
@@ -11,7 +14,7 @@ export interface MemberChanges {
 
 /** Why a group is rebalanced. */
 export interface Cause extends MemberChanges {
-  /** The reason for people: "member X did not poll for 300 s". */
+  /** A readable reason, such as "member X did not poll for 300 s". */
   readonly reason: string;
 }
 
@@ -102,7 +105,7 @@ const noMembers = (): Members => ({ count: 0, names: [] });
 
 const copyOf = ({ count, names }: NamedMembers): NamedMembers => ({ count, names: [...names] });
 
-/** Returns the memory of the names. */
+/** Returns the bytes of memory that the names use. */
 function addNames(members: Members, names: readonly string[]): number {
   members.count += names.length;
   let bytes = 0;
@@ -118,7 +121,7 @@ function shortened(text: string, length: number): string {
   return text.length <= length ? text : `${text.slice(0, length - 1)}…`;
 }
 
-/** The first members by name, for a reason. */
+/** Lists the first few members for a rebalance reason. */
 export function listed(members: readonly string[]): string {
   const more = members.length - namedInReason;
   return more > 0 ? `${members.slice(0, namedInReason).join(', ')} and ${more} more` : members.join(', ');

@@ -1,27 +1,27 @@
 /**
- * The recorded state of a group that changes with the decision, before its records are committed. Only records change
- * it, and each change can be undone until they are committed.
+ * A group's persistent state, which is updated before its records commit. Only records change it, and each change can
+ * be rolled back until then.
  */
 export abstract class RecordedGroup {
   readonly id: string;
-  /** Functions that undo changes, the last one last; null while the log is read, when nothing is undone. */
+  /** The undo log, oldest first. It is null during loading, when nothing is rolled back. */
   protected journal: (() => void)[] | null = null;
   private readonly usage: { bytes: number };
   private readonly groupsByState: Record<string, number>;
   private counted: string | null = null;
   private bytes = 0;
 
-  /** `usage` and `groupsByState`: the sums of the machine, which the group keeps up to date. */
+  /** `usage` and `groupsByState` are the state machine's totals, which the group keeps up to date. */
   constructor(id: string, usage: { bytes: number }, groupsByState: Record<string, number>) {
     this.id = id;
     this.usage = usage;
     this.groupsByState = groupsByState;
   }
 
-  /** As clients are told it. A group without members is `Empty`. */
+  /** The state reported to clients. A group without members is `Empty`. */
   abstract readonly state: string;
   abstract readonly members: ReadonlyMap<string, unknown>;
-  /** The offsets of such a topic neither expire nor can be deleted. */
+  /** The offsets of subscribed topics neither expire nor can be deleted. */
   abstract isSubscribedTo(topic: string): boolean;
 
   /** Changes can be undone from here on. */
@@ -47,7 +47,7 @@ export abstract class RecordedGroup {
     this.journal = null;
   }
 
-  /** Removes the group from the sums. */
+  /** Removes the group from the totals. */
   forget(): void {
     this.undo();
     this.journal = null;
@@ -55,7 +55,7 @@ export abstract class RecordedGroup {
     this.countAs(null);
   }
 
-  /** Sets an entry, or deletes it for undefined, so that it can be undone. */
+  /** Sets an entry, or deletes it if `value` is undefined, and adds the change to the undo log. */
   protected put<K, V>(map: Map<K, V>, key: K, value: V | undefined): void {
     const before = map.get(key);
     if (value === undefined) map.delete(key);
@@ -63,7 +63,7 @@ export abstract class RecordedGroup {
     this.journal?.push(() => this.put(map, key, before));
   }
 
-  /** The same for an entry whose memory counts. */
+  /** Like `put`, with memory accounting. */
   protected putSized<K, V>(map: Map<K, V>, key: K, value: V | undefined, bytesOf: (value?: V) => number): void {
     const before = map.get(key);
     if (value === undefined) map.delete(key);
@@ -72,13 +72,13 @@ export abstract class RecordedGroup {
     this.journal?.push(() => this.putSized(map, key, before, bytesOf));
   }
 
-  /** Adds to the group's memory, and so to the machine's sum. */
+  /** Adds to the group's memory usage and to the total. */
   protected grow(bytes: number): void {
     this.bytes += bytes;
     this.usage.bytes += bytes;
   }
 
-  /** Takes the group's memory out of the machine's sum. */
+  /** Subtracts the group's memory usage from the total. */
   protected release(): void {
     this.grow(-this.bytes);
   }

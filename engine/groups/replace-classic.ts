@@ -6,7 +6,7 @@ import { ofOtherType } from './lookup.ts';
 import { keepSession, prepareRebalance } from './rebalance.ts';
 import type { GroupContext } from './types.ts';
 
-/** A new group replaces a classic one without members, and keeps its offsets. Null if that is possible. */
+/** Replaces an empty classic group, keeping its offsets. Returns null on success. */
 export function replaceEmptyClassic(context: GroupContext, served: BatchedGroup): Rejection | null {
   const classic = context.groups.get(served.group.id);
   if (served.isRecorded || served.replaces !== null || classic === undefined) return null;

@@ -6,8 +6,8 @@ import { makeMember } from './rebalance.ts';
 import type { GroupContext } from './types.ts';
 
 /**
- * Applies a committed record, both when a partition is read after a start and when the record was decided here. In the
- * second case most of a group's state is known before, and only the assignments take effect here.
+ * Applies a committed record, either during loading or after this coordinator wrote it. In the latter case most group
+ * state is already updated, and only the assignments take effect here.
  */
 export function replay(
   context: GroupContext,
@@ -19,7 +19,7 @@ export function replay(
     replayGroup(context, record);
     return;
   }
-  // Other groups change with the decision.
+  // Non-classic groups apply their records at decision time.
   if (record.kind !== 'offset') return;
   const { groupId } = record;
   if (record.value !== null && !context.groups.has(groupId) && !context.batched.has(groupId)) {
@@ -28,7 +28,7 @@ export function replay(
   context.offsets.replay(record, recordOffset, producerId);
 }
 
-/** A record that was decided here could not be written: a group that was to be deleted continues as before. */
+/** Handles a failed write. A group whose tombstone could not be written returns to its previous state. */
 export function giveUp(context: GroupContext, record: GroupRecord): void {
   if (record.kind !== 'group' || record.value !== null) return;
   const group = context.groups.get(record.groupId);
@@ -43,7 +43,7 @@ function replayGroup(context: GroupContext, record: GroupMetadataRecord): void {
     else assign(context, known, record);
     return;
   }
-  // A group that was created after the tombstone was decided is another one.
+  // The group may have been recreated since the tombstone was issued.
   if (known?.state !== 'Dead') return;
   known.clear();
   context.groups.delete(groupId);
@@ -74,7 +74,7 @@ export function restoreGroup(context: GroupContext, { groupId, value }: GroupMet
   group.generationId = value.generation ?? 0;
   for (const stored of value.members ?? []) {
     const { memberId = '', groupInstanceId = null, clientId = '', clientHost = '' } = stored;
-    // Other programs may write records, too, with the same member twice.
+    // Records from other implementations may contain duplicate members.
     if (group.members.has(memberId)) continue;
     const protocolType = value.protocolType ?? '';
     const member = makeMember(context, group, memberId, {

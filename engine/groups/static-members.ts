@@ -36,7 +36,7 @@ export function replaceStaticMember(
   keepSession(context, member);
   updateMember(context, group, member, joining);
   if (group.state === 'Stable') {
-    // The other members need not be told, unless another protocol would be chosen now.
+    // No rebalance is needed unless the selected protocol changes.
     if (group.selectProtocol() === group.protocolName) {
       recordReplacement(context, group, replaced, member, joining, leaderBefore);
     } else rebalanceOrCompleteJoin(context, group, changeOf(replaced.id, newId, ', with other protocols'));
@@ -93,7 +93,7 @@ function recordReplacement(
         leader: leaderBefore ?? '',
         errorCode: appendErrorOf(code),
       });
-      // A late record is still written, and then the log has the new member.
+      // A timed-out record is still written, so the log will contain the new member.
       if (code === errorCode.REQUEST_TIMED_OUT) return;
       context.deadlines.cancel(member.session);
       group.replace(member, replaced);
@@ -102,7 +102,7 @@ function recordReplacement(
   });
 }
 
-/** A client that cannot be told to skip its assignment is not told that it leads, so that it does not assign. */
+/** A client that does not support SkipAssignment is not named as the leader, so that it computes no assignment. */
 function replacementReply(
   group: ClassicGroup,
   member: ClassicMember,

@@ -41,7 +41,7 @@ export function callAsClassic(
   }
 }
 
-/** The member that a client of the classic protocol claims to be, or an error code. */
+/** Looks up and validates a classic member. Returns the member or an error code. */
 function classicMember(
   served: ServedGroup,
   { memberId, groupInstanceId }: { readonly memberId: string; readonly groupInstanceId: string | null },
@@ -51,10 +51,7 @@ function classicMember(
   return member.classic === null ? errorCode.UNKNOWN_MEMBER_ID : member;
 }
 
-/**
- * Tells a member to join again when it can get new partitions, or must give some up. The member has its rebalance
- * timeout to do so.
- */
+/** Asks a member to rejoin, within its rebalance timeout, when it can get new partitions or must revoke some. */
 function classicHeartbeat(context: GroupContext, served: ServedGroup, request: HeartbeatRequest, waiter: Waiter) {
   const member = classicMember(served, request);
   const respond = (code: number): void => context.respond(waiter, 'heartbeat', { errorCode: code });

@@ -22,7 +22,7 @@ import { changeSubscription } from './subscriptions.ts';
 
 interface Joined {
   readonly member: ConsumerMember;
-  /** The group becomes a classic one with this member. */
+  /** This member's join downgrades the group to the classic protocol. */
   readonly isDowngrade: boolean;
 }
 
@@ -118,7 +118,7 @@ function join(
     keepSession(context, served, memberId);
     return { member, isDowngrade: false };
   }
-  // If new targets are due, the members of the classic group will decide on them.
+  // If the target assignment is outdated, the classic group's members will compute a new one.
   const isOutdated = change.isNew || group.assignmentEpoch < group.epoch;
   const member = isOutdated ? group.members.get(memberId)! : reconcileMember(context, served, memberId, step);
   if (isRejection(member)) return member.errorCode;

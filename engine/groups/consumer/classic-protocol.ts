@@ -15,7 +15,7 @@ const newestVersion = 3;
 
 export interface ClassicSubscription {
   readonly version: number;
-  /** Sorted, without repetition. */
+  /** Sorted and deduplicated. */
   readonly topics: readonly string[];
   readonly rackId: string | null;
   readonly owned: readonly TopicPartitions[];
@@ -63,7 +63,7 @@ export function readAssignment(bytes: Uint8Array, topics: GroupTopics): ClassicA
 
 export interface ClassicAssignment {
   readonly partitions: readonly TopicPartitions[];
-  /** Data of the assignor itself. */
+  /** Whether the assignment has assignor-specific user data. */
   readonly hasUserData: boolean;
 }
 

@@ -7,13 +7,13 @@ import type { ConsumerGroupRecord, ResolvedPattern } from './records.ts';
 
 /**
  * - Empty: no members.
- * - Assigning: the group has a newer epoch than its targets.
- * - Reconciling: some members do not have their whole target yet.
- * - Stable: all members have their whole target.
+ * - Assigning: the group epoch is ahead of the target assignment's epoch.
+ * - Reconciling: some members have not reached their target assignment.
+ * - Stable: all members have reached their target assignment.
  */
 export type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable';
 
-/** Sums over all groups of a machine. The groups keep them up to date. */
+/** Totals for all of a coordinator partition's groups, which the groups keep up to date. */
 export interface ConsumerUsage {
   /** The memory that members and their assignments take. */
   bytes: number;
@@ -30,9 +30,9 @@ const partitionBytes = 32;
 export class ConsumerGroup extends RecordedGroup {
   epoch = firstEpoch;
   metadataHash = 0n;
-  /** The epoch that the targets belong to. */
+  /** The epoch of the target assignment. */
   assignmentEpoch = firstEpoch;
-  /** Wall clock: when the targets were decided; 0 if the next ones may follow at once. */
+  /** The wall-clock time of the last target assignment, or 0 if the next may be computed immediately. */
   assignedAtMs = 0;
   /** The log still has a record of topics from a release before 4.1. */
   hasOldTopics = false;

@@ -48,7 +48,7 @@ function describeMember(group: ConsumerGroup, member: ConsumerMember, topics: Gr
     clientHost,
     subscribedTopicNames: member.topics,
     subscribedTopicRegex: member.pattern,
-    // A member still owns partitions that it has not given up yet.
+    // A member still owns partitions that are pending revocation.
     assignment: { topicPartitions: named(listOwned(united(assigned, revoking)), topics) },
     targetAssignment: { topicPartitions: named(target, topics) },
     memberType: classic === null ? memberType.consumer : memberType.classic,

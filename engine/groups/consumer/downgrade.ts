@@ -17,10 +17,7 @@ interface Downgraded {
   readonly members: readonly ConsumerMember[];
 }
 
-/**
- * Writes the change to a classic group, if only members of the classic protocol are left. False: the policy forbids it,
- * or other members are left.
- */
+/** Downgrades the group if only classic members remain. Returns false if others remain or the policy forbids it. */
 export function writeDowngrade(
   context: GroupContext,
   served: ServedGroup,

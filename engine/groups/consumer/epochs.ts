@@ -3,7 +3,7 @@ import type { GroupContext } from '../types.ts';
 import { metadataHash } from './metadata-hash.ts';
 import type { ServedGroup } from './served-group.ts';
 
-/** Begins a new epoch of the group if there is a `cause`, or if its topics have changed. */
+/** Bumps the group epoch if there is a `cause` or the group's topics have changed. */
 export function updateEpoch(context: GroupContext, served: ServedGroup, cause: Cause | null): void {
   const { topics } = context;
   const { group } = served;

@@ -1,7 +1,7 @@
 import type { TopicFacts } from './assign/types.ts';
 
 export interface GroupTopic extends TopicFacts {
-  /** The racks of the partition's replicas, as far as they have one. The same rack may come several times. */
+  /** The racks of those replicas that have one, possibly with duplicates. */
   replicaRacks(partition: number): readonly string[];
 }
 

@@ -19,7 +19,7 @@ import { keepSession, stepForward } from './steps.ts';
 import { changeSubscription } from './subscriptions.ts';
 import { writeUpgrade } from './upgrade.ts';
 
-/** ConsumerGroupHeartbeat: a member joins, stays, exchanges partitions, or leaves. */
+/** ConsumerGroupHeartbeat: a member joins, renews its session, reconciles its assignment or leaves. */
 export function consumerHeartbeat(context: GroupContext, call: ConsumerHeartbeatCall, waiter: Waiter) {
   const { groupId, memberEpoch } = call.request;
   const refuse = (refused: Init<ConsumerGroupHeartbeatResponse>): void => {
@@ -84,7 +84,7 @@ function beginGroup(context: GroupContext, served: ServedGroup): Rejection | nul
   if (classic === undefined) return null;
   served.replaces = classic;
   const refused = writeUpgrade(context, served, classic);
-  // The classic members get sessions here, because they may be gone already.
+  // Start sessions for the classic members, so that any that have already failed time out.
   if (refused === null) for (const id of served.group.members.keys()) keepSession(context, served, id);
   return refused;
 }
@@ -104,7 +104,7 @@ function fullness(
   return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
 }
 
-/** The member with the fields of the request. Fields that the request leaves out stay as they are. */
+/** Applies the request's fields to the member. Omitted fields are unchanged. */
 function requestedMetadata(
   member: ConsumerMember,
   request: ConsumerGroupHeartbeatRequest,

@@ -15,7 +15,7 @@ import { isRejection } from './rejection.ts';
 import { writeRemoval } from './removal.ts';
 import type { ServedGroup } from './served-group.ts';
 
-/** A member leaves: for good, or, if it is static, for a restart. */
+/** Handles a member that leaves permanently, or a static member that leaves temporarily to restart. */
 export function leave(context: GroupContext, request: ConsumerGroupHeartbeatRequest, waiter: Waiter): void {
   const { groupId, memberId, instanceId, memberEpoch } = request;
   const refuse = (code: number, reason: string | null): void => {
@@ -50,8 +50,8 @@ export function leave(context: GroupContext, request: ConsumerGroupHeartbeatRequ
 }
 
 /**
- * The member keeps its partitions until it comes back or its session ends. Epoch 0 of the partitions lets the new
- * process commit for them in every epoch.
+ * The member keeps its partitions until it rejoins or its session expires. Their assignment epoch becomes 0, so that
+ * the restarted process can commit offsets for them in any epoch.
  */
 function writeRestart(served: ServedGroup, member: ConsumerMember): void {
   const assigned = new Map(
@@ -86,7 +86,7 @@ export function removeMembers(
   }
   const hash = metadataHash(group.topics.keys(), (name) => context.topics.find(name));
   writeEpoch(context, served, hash, cause);
-  // An empty group has no open epoch, so its next members get partitions at once.
+  // An empty group has no pending assignment, so its next members get partitions immediately.
   if (areAll) {
     served.write({ kind: 'targetEpoch', groupId: group.id, of: '', value: { epoch: group.epoch, atMs: 0 } });
   }

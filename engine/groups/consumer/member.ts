@@ -1,10 +1,10 @@
 import { equalBytes } from '../classic-member.ts';
 import { isSameOwned, noPartitions, type OwnedPartitions } from './partition-sets.ts';
 
-/** How far a member has come towards its target assignment, as its record stores it. */
+/** The reconciliation states of a member, by their numbers in the records. */
 export const memberState = {
   stable: 0,
-  /** It must give partitions up before it gets others. */
+  /** The member must revoke partitions before it gets new ones. */
   unrevoked: 1,
   /** Some of its partitions still belong to other members. */
   unreleased: 2,
@@ -14,7 +14,7 @@ export const memberState = {
 
 export type MemberState = (typeof memberState)[keyof typeof memberState];
 
-/** Epochs with which members leave: for good, and for the restart of a static member. */
+/** The member epochs for leaving permanently, and for a static member's restart. */
 export const leavingEpoch = -1;
 export const restartingEpoch = -2;
 
@@ -30,7 +30,7 @@ export interface MemberMetadata {
   readonly rackId: string | null;
   readonly clientId: string;
   readonly clientHost: string;
-  /** Names, sorted and without repetition. */
+  /** Topic names, sorted and deduplicated. */
   readonly topics: readonly string[];
   /** A regular expression for further topics; null or empty for none. */
   readonly pattern: string | null;
@@ -44,7 +44,7 @@ export interface MemberAssignment {
   readonly previousEpoch: number;
   readonly state: MemberState;
   readonly assigned: OwnedPartitions;
-  /** Partitions that the member was told to give up. */
+  /** Partitions pending revocation. */
   readonly revoking: OwnedPartitions;
 }
 
@@ -53,7 +53,7 @@ export interface ConsumerMember extends MemberMetadata, MemberAssignment {
   readonly id: string;
 }
 
-/** The name for people, because the id alone is random. */
+/** A readable name, because the member ID alone is random. */
 export function nameOf({ id, clientId }: Pick<ConsumerMember, 'id' | 'clientId'>): string {
   return `${clientId}-${id}`;
 }

@@ -33,7 +33,7 @@ interface Roll<Member> {
   memberOfInstance(instanceId: string): Member | undefined;
 }
 
-/** The member that a client claims to be. */
+/** Looks up the member with the claimed member ID and instance ID. */
 export function claimedMember<Member extends { readonly id: string }>(
   { group }: { readonly group: Roll<Member> },
   memberId: string,
@@ -57,8 +57,8 @@ export function unreleasedInstance(memberId: string, owner: Pick<ConsumerMember,
 }
 
 /**
- * A static member joins. If another process had its place, the new one gets all of its partitions. In the consumer
- * protocol the other process must have left for a restart.
+ * Joins a static member, which inherits all partitions of the instance's previous member. In the consumer protocol,
+ * that member must first have left for a restart.
  */
 export function joinAsInstance(
   served: ServedGroup,

@@ -15,7 +15,7 @@ interface Commit {
   readonly producer?: object;
 }
 
-/** The error code for a commit that is refused; 0 if it is accepted. */
+/** Validates an offset commit, and returns 0 or an error code. */
 export function consumerCommitError({ group }: ServedGroup, { request, version, producer }: Commit): number {
   const { generationIdOrMemberEpoch: epoch, memberId, groupInstanceId } = request;
   if (epoch < 0 && group.members.size === 0) return 0;
@@ -44,7 +44,7 @@ function hadAll(member: ConsumerMember, { generationIdOrMemberEpoch: epoch, topi
   });
 }
 
-/** The error code for a member that gets no offsets; 0 if it gets them. Other clients name no member. */
+/** Validates an offset fetch, and returns 0 or an error code. Clients outside the group send no member ID. */
 export function consumerFetchError({ group }: ServedGroup, request: OffsetFetchRequestGroup): number {
   const { memberId, memberEpoch } = request;
   if (memberId === null && memberEpoch < 0) return 0;

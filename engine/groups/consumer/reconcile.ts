@@ -11,7 +11,7 @@ export interface Reconciling {
   readonly isSubscriptionNew: boolean;
   /** The partitions that the member claims to have; null if the request leaves them out. */
   readonly owned: readonly TopicPartitions[] | null;
-  /** Whether some member has the partition, or has not given it up yet. */
+  /** Whether the partition is assigned to any member or pending revocation. */
   isOwned(topicId: string, partition: number): boolean;
 }
 
@@ -19,8 +19,8 @@ export interface Reconciling {
 export const fenced = 'fenced';
 
 /**
- * The member's next step towards its target. It first gives partitions up, and gets others as soon as their owners have
- * given them up. Returns the same object if there is nothing to do.
+ * Moves a member one step towards its target assignment. It first revokes partitions, and gets new ones once their
+ * owners have released them. Returns the same object if nothing changes.
  */
 export function reconcile(member: ConsumerMember, to: Reconciling): ConsumerMember | typeof fenced {
   const { targetEpoch, isSubscriptionNew } = to;
@@ -43,7 +43,7 @@ function hasAny({ owned }: Reconciling, partitions: OwnedPartitions): boolean {
   return owned === null || holdsAny(partitions, owned);
 }
 
-/** Takes back partitions of topics that the member no longer subscribes to, before it has a new target. */
+/** Revokes the partitions of unsubscribed topics without waiting for a new target assignment. */
 function withoutUnsubscribed(member: ConsumerMember, to: Reconciling): ConsumerMember {
   const assigned = new Map<string, ReadonlyMap<number, number>>();
   const revoking = new Map(member.revoking);
@@ -68,7 +68,7 @@ function nextStep(member: ConsumerMember, epoch: number, to: Reconciling): Consu
     for (const [partition, since] of before) put(wanted.has(partition) ? kept : revoking, topicId, partition, since);
     for (const partition of wanted) {
       if (before.has(partition)) continue;
-      // A partition that the member itself was giving up can come back to it at once.
+      // A partition that this member was revoking can be reassigned to it immediately.
       const isOfOther = isOwned(topicId, partition) && member.revoking.get(topicId)?.has(partition) !== true;
       if (isOfOther) isWaiting = true;
       else added.push([topicId, partition]);

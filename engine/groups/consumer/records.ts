@@ -146,7 +146,7 @@ export function encodeConsumerKey(writer: Writer, record: ConsumerGroupRecord): 
   encodeKey(writer, codecs[record.kind].names, record);
 }
 
-/** What a key names. Keys of share groups and streams groups have the same fields. */
+/** The fields in a record's key. Share groups and streams groups use the same ones. */
 type KeyNames = Codec<never>['names'];
 
 interface Key {
@@ -160,12 +160,12 @@ export function encodeKey(writer: Writer, names: KeyNames, { groupId, of }: Key)
   else encodeConsumerGroupRegularExpressionKey(writer, { groupId, regularExpression: of }, 0);
 }
 
-/** All values have version 0, which was written before. */
+/** All values have version 0, which the caller has already written. */
 export function encodeConsumerValue<K extends Kind>(writer: Writer, kind: K, value: ValueByKind[K]): void {
   codecs[kind].encode(writer, value);
 }
 
-/** Null: a record of another kind. `value`: the bytes after the version. Throws ProtocolError. */
+/** `value` starts after the version. Returns null for other record types. Throws ProtocolError. */
 export function decodeConsumerRecord(keyType: number, key: Reader, value: Reader | null): ConsumerGroupRecord | null {
   const kind = kindOfKey.get(keyType);
   if (kind === undefined) return null;
@@ -269,7 +269,7 @@ function stateOf(number: number): MemberState {
   return Object.values(memberState).find((state) => state === number) ?? memberState.unknown;
 }
 
-/** Releases before 4.3 recorded no epochs of partitions. The member's epoch stands for them. */
+/** Releases before 4.3 recorded no assignment epochs, so the member epoch is used instead. */
 function ownedOf(recordedPartitions: readonly RecordedPartitions[], memberEpoch: number): OwnedPartitions {
   const owned = new Map<string, Map<number, number>>();
   for (const { topicId = zeroUuid, partitions, assignmentEpochs } of recordedPartitions) {

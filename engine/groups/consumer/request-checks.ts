@@ -7,7 +7,7 @@ import { errorOf, type Rejection } from './rejection.ts';
 /** From this version on members choose their ids themselves (KIP-1082). */
 const ownIdSince = 1;
 
-/** The error in a heartbeat that is invalid in itself; null if it is valid. */
+/** Validates a heartbeat independently of the group's state. Returns null if it is valid. */
 export function heartbeatFault(
   request: ConsumerGroupHeartbeatRequest,
   version: number,

@@ -8,18 +8,18 @@ import type { ConsumerGroupRecord } from './records.ts';
 import { writeTombstones } from './removal.ts';
 import { awaitRevocation, keepSession } from './steps.ts';
 
-/** Why a member is removed when a timer ends. */
+/** The timeouts that remove a member. */
 export type TimerName =
-  /** It sent no heartbeat. */
+  /** The member sent no heartbeat. */
   | 'session'
-  /** It did not give up partitions. */
+  /** The member did not revoke its partitions. */
   | 'revocation'
   /** A member of the classic protocol did not join again. */
   | 'join'
   /** A member of the classic protocol did not ask for its assignment. */
   | 'sync';
 
-/** A group of the consumer protocol, with all state that is not recorded. */
+/** A consumer group with its transient state. */
 export class ServedGroup extends BatchedGroup {
   readonly type = 'consumer';
   readonly group: ConsumerGroup;

@@ -18,7 +18,7 @@ export interface MemberStep {
   readonly owned: readonly TopicPartitions[] | null;
 }
 
-/** Decides on new targets if they are due, and takes the member one step towards its own. */
+/** Updates the target assignment if needed, and reconciles the member by one step. */
 export function stepForward(
   context: GroupContext,
   served: ServedGroup,
@@ -57,7 +57,7 @@ export function reconcileMember(
   return next;
 }
 
-/** Whether the member must give partitions up within its rebalance timeout. Before a restart it has given up all. */
+/** Whether the member must revoke partitions within its rebalance timeout. A restarting member has revoked them all. */
 function isRevoking({ state, epoch, classic }: ConsumerMember): boolean {
   return state === memberState.unrevoked && epoch !== restartingEpoch && classic === null;
 }
@@ -69,7 +69,7 @@ export function awaitRevocation(context: GroupContext, served: ServedGroup, memb
   context.deadlines.set(timer, context.now.monotonicMs + member.rebalanceTimeoutMs);
 }
 
-/** A timer that removes the member when it ends, unless a request that waits before the removal makes up for it. */
+/** A timer that fences the member, unless a request queued ahead of the removal satisfies it. */
 export function fenceTimer(
   context: GroupContext,
   served: ServedGroup,
@@ -100,7 +100,7 @@ export function fenceTimer(
   return timer;
 }
 
-/** Restarts the session of a member, which is removed if it sends nothing until the session ends. */
+/** Resets a member's session timeout. */
 export function keepSession(context: GroupContext, served: ServedGroup, memberId: string): void {
   const timer = fenceTimer(context, served, memberId, 'session', 'sent no heartbeat');
   context.deadlines.set(timer, context.now.monotonicMs + sessionTimeoutMs(context, served, memberId));
@@ -110,7 +110,7 @@ function sessionTimeoutMs({ consumerConfig }: GroupContext, { group }: ServedGro
   return group.members.get(memberId)?.classic?.sessionTimeoutMs ?? consumerConfig(group.id).sessionTimeoutMs;
 }
 
-/** Also calls off a removal that the timer has asked for, if that still waits. */
+/** Also cancels a queued removal that the timer has triggered. */
 export function cancelTimer(context: GroupContext, served: ServedGroup, memberId: string, name: TimerName): void {
   const timer = served.takeTimer(memberId, name);
   if (timer !== undefined) context.deadlines.cancel(timer);

@@ -18,7 +18,7 @@ export interface SubscriptionChange {
 /** The effects of a new regular expression on the group. */
 interface PatternChange {
   readonly isNew: boolean;
-  /** Its topics are known, so new targets are possible now. */
+  /** The expression's topics are known, so a target assignment can be computed. */
   readonly isResolved: boolean;
   /** No other member has the old expression. */
   readonly isOldUnused: boolean;

@@ -4,7 +4,7 @@ import type { GroupContext, TargetsFound } from '../types.ts';
 import type { ServedGroup } from './served-group.ts';
 import { writeTargets } from './targets.ts';
 
-/** Records targets that another thread computed. Members may have come and gone meanwhile. */
+/** Writes a target assignment computed by another thread. The membership may have changed in the meantime. */
 export function targetsFound(context: GroupContext, { groupId, job, targets }: TargetsFound): void {
   const served = groupOfType<ServedGroup>(context, 'consumer', groupId);
   if (served?.assigning !== job) return;

@@ -44,14 +44,14 @@ function areTargetsDue({ consumerConfig, now }: GroupContext, { group, assigning
 /** Whether the interval since a group's last assignment has passed. */
 export function mayAssign(assignedAtMs: number, intervalMs: number, wallMs: number): boolean {
   const isFirst = assignedAtMs === 0 || intervalMs === 0;
-  // The clock of the coordinator before may have been ahead, by hours even.
+  // The previous coordinator's clock may have been ahead, even by hours.
   const isAhead = wallMs < assignedAtMs;
   return isFirst || isAhead || wallMs >= assignedAtMs + intervalMs;
 }
 
 /**
- * Decides on new targets if the group has a new epoch. `group.consumer.assignment.interval.ms` must pass between two
- * assignments (KIP-1263), so that many members that join together cause only a few.
+ * Computes a new target assignment after an epoch bump. Assignments are at least
+ * `group.consumer.assignment.interval.ms` apart (KIP-1263), so that a burst of joins causes only a few.
  */
 export function updateTargets(context: GroupContext, served: ServedGroup): void {
   if (!areTargetsDue(context, served)) return;
@@ -67,7 +67,7 @@ export function updateTargets(context: GroupContext, served: ServedGroup): void 
   }
 }
 
-/** Records new targets of all members, for an epoch of the group. */
+/** Writes every member's target assignment for a group epoch. */
 export function writeTargets(
   context: GroupContext,
   served: ServedGroup,
@@ -85,7 +85,7 @@ export function writeTargets(
   served.write({ kind: 'targetEpoch', groupId, of: '', value: { epoch, atMs: context.now.wallMs } });
 }
 
-/** A measure for the time that assignors take. */
+/** Estimates the cost of computing an assignment. */
 function sizeOf({ members, topics }: AssignmentTask): number {
   let size = 0;
   for (const { subscribed } of members) size += 1 + subscribed.size;

@@ -17,7 +17,7 @@ import type { ServedGroup } from './served-group.ts';
  * (`group.consumer.migration.policy`). Its members keep their partitions and continue with the classic protocol.
  */
 
-/** Writes the records that replace the classic group. Returns null if that is possible. */
+/** Writes the records that replace the classic group. Returns null on success. */
 export function writeUpgrade(context: GroupContext, served: ServedGroup, classic: ClassicGroup): Rejection | null {
   const { id } = classic;
   if (classic.state === 'Empty') {

@@ -1,17 +1,17 @@
 import type { AssignedPartitions } from '../consumer/assign/types.ts';
 
-/** As `group.share.assignors` and ShareGroupDescribe name it. */
+/** The name used in `group.share.assignors` and ShareGroupDescribe. */
 export const assignorName = 'simple';
 
 export interface Sharer {
   readonly memberId: string;
   /** Topic ids. */
   readonly subscribed: readonly string[];
-  /** The target until now. */
+  /** The current target assignment. */
   readonly assignment: AssignedPartitions;
 }
 
-/** A member while its new target is made. */
+/** A member whose new target assignment is being built. */
 interface Taker {
   readonly before: AssignedPartitions;
   readonly target: Map<string, number[]>;
@@ -53,7 +53,7 @@ function spread(takers: readonly Taker[], topicIds: readonly string[], assignabl
   if (places.length === 0) return;
   const sharing = Math.ceil(takers.length / places.length);
   const min = Math.floor((sharing * places.length) / takers.length);
-  /** How many members still get one partition more than `least`. */
+  /** How many members still get one partition more than `min`. */
   let more = (sharing * places.length) % takers.length;
   const loads = new Map(takers.map((taker) => [taker, 0]));
   const give = (place: Place, taker: Taker): void => {

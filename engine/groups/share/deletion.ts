@@ -18,8 +18,8 @@ function topicIdsOf({ initializing, initialized, deleting }: StatePartitions): S
 }
 
 /**
- * Records that the state in these topics is deleted. Returns all of their partitions: a request that failed may still
- * have given one state. Topics that no longer exist are left out, because the share coordinators forget them.
+ * Marks the state of these topics as being deleted. Returns all of their partitions, because even a failed request may
+ * have initialized some. Deleted topics are omitted, because the share coordinators clean those up.
  */
 export function writeDeleting(
   { topics }: GroupContext,
@@ -51,7 +51,7 @@ export function deleteShareGroup(context: GroupContext, served: ServedShareGroup
   const { group } = served;
   const deleteGroup = (): void => {
     const { initializing, initialized } = group.head.partitions;
-    // Another request has deleted the group, and its id may be that of a new one with offsets.
+    // Another request has deleted the group, and a new group with offsets may have reused its ID.
     if (context.batched.get(group.id) !== served) done(errorCode.GROUP_ID_NOT_FOUND);
     // A member may have come and gone meanwhile, and left state behind.
     else if (initializing.size + initialized.size > 0) deleteShareGroup(context, served, done);

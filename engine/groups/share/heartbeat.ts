@@ -21,10 +21,10 @@ import { hasUnassigned, reconcile, updateTargets } from './targets.ts';
 
 type Reply = ShareGroupReplies['shareHeartbeat'];
 
-/** A member that waits for its first partitions asks again after this time, instead of a whole heartbeat interval. */
+/** The shortened heartbeat interval for a member that is waiting for its first partitions. */
 const waitingIntervalMs = 500;
 
-/** ShareGroupHeartbeat: a member joins, stays and gets its partitions, or leaves. */
+/** ShareGroupHeartbeat: a member joins, renews its session and gets its assignment, or leaves. */
 export function shareHeartbeat(context: GroupContext, call: ShareHeartbeatCall, waiter: Waiter): void {
   const { groupId, memberId, memberEpoch } = call.request;
   const respond = (reply: Reply): null => {
@@ -54,7 +54,7 @@ export function shareHeartbeat(context: GroupContext, call: ShareHeartbeatCall, 
   });
 }
 
-/** A share group replaces no group of another kind, not even an empty one. */
+/** A share group never replaces a group of another type, even an empty one. */
 export function serveShareGroup(
   context: GroupContext,
   groupId: string,
@@ -82,7 +82,7 @@ function memberError(
   return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
 }
 
-/** A member that lost its last response still has the epoch before. */
+/** A member that missed its last response still has the previous epoch. */
 function epochError({ epoch, previousEpoch }: ShareGroupMember, told: number): Rejection | null {
   if (told === epoch || (told < epoch && told === previousEpoch)) return null;
   const how = `member epoch (${told}) than the one known by the group coordinator (${epoch})`;
@@ -131,7 +131,7 @@ function beat(
   return { reply, committed };
 }
 
-/** Records the fields of the request; those that it leaves out stay. Returns a cause if the member's topics are new. */
+/** Records the request's fields, keeping any that it omits. Returns a rebalance cause if the subscription changed. */
 function writeMetadata(
   served: ServedShareGroup,
   member: ShareGroupMember,
@@ -152,17 +152,17 @@ function writeMetadata(
 }
 
 interface Progress {
-  /** The group has begun an epoch. */
+  /** The group epoch was bumped. */
   readonly isNew: boolean;
   /** Partitions are about to be assigned. */
   readonly isWaiting: boolean;
-  /** Partitions that get their state now. */
+  /** The partitions to initialize now. */
   readonly due: readonly TopicSet[];
 }
 
 const nothingNew: Progress = { isNew: false, isWaiting: false, due: [] };
 
-/** Takes the group a step further: a new epoch, new targets, and a look at the state of its partitions. */
+/** Updates the group epoch and the target assignment as needed, and checks for partitions to initialize. */
 function advance(context: GroupContext, served: ServedShareGroup, change: Cause | null): Progress {
   const { group } = served;
   const isOpen = (): boolean => group.head.epoch > group.head.assignmentEpoch;

@@ -41,8 +41,8 @@ export function dueForState(
 }
 
 /**
- * For partitions that members subscribe to. A partition that was added to a topic of the group is read from its first
- * record; in a new topic, `share.auto.offset.reset` decides. Returns what to do when the records are committed.
+ * Initializes subscribed partitions. A partition added to one of the group's topics starts at its first record, and a
+ * new topic follows `share.auto.offset.reset`. Returns the callback for the commit.
  */
 export function initializeSubscribed(
   context: GroupContext,

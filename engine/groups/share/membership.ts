@@ -7,7 +7,7 @@ import type { GroupContext } from '../types.ts';
 import type { ServedShareGroup } from './served-share-group.ts';
 import { sessionTimeoutMs } from './settings.ts';
 
-/** Begins a new epoch of the group if there is a `cause`, or if its topics have changed. Returns whether it did. */
+/** Bumps the group epoch if there is a `cause` or the group's topics have changed. Returns whether it did. */
 export function updateEpoch(context: GroupContext, served: ServedShareGroup, cause: Cause | null): boolean {
   const { topics } = context;
   const { group } = served;
@@ -40,7 +40,7 @@ function forgetUnlessMember(context: GroupContext, served: ServedShareGroup, id:
   if (!served.group.members.has(id)) cancelTimers(context, served, id);
 }
 
-/** Restarts the session of a member, which is removed if it sends nothing until the session ends. */
+/** Resets a member's session timeout. */
 export function keepSession(context: GroupContext, served: ServedShareGroup, id: string): void {
   endSessionIn(context, served, id, sessionTimeoutMs(context.settings(served.group.id)));
 }
@@ -53,7 +53,7 @@ function endSessionIn(context: GroupContext, served: ServedShareGroup, id: strin
 function fence(context: GroupContext, served: ServedShareGroup, id: string): void {
   decide(context, served, {
     run: () => {
-      // A heartbeat that waited before this decision may have begun a new session.
+      // A heartbeat queued ahead of this decision may have renewed the session.
       if (Number.isFinite(served.knownTimer(id, 'session')?.atMs)) return () => {};
       const member = served.group.members.get(id);
       if (member === undefined) return () => forgetUnlessMember(context, served, id);

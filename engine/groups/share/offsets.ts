@@ -41,7 +41,7 @@ function decideIfEmpty(
   });
 }
 
-/** AlterShareGroupOffsets: gives partitions new state that begins at an offset. It creates the group. */
+/** AlterShareGroupOffsets: reinitializes partitions at the given offsets, creating the group if necessary. */
 export function alterShareOffsets(context: GroupContext, request: AlterShareGroupOffsetsRequest, waiter: Waiter): void {
   const respond = (reply: ShareGroupReplies['alterShareOffsets']): void =>
     context.respond(waiter, 'alterShareOffsets', reply);

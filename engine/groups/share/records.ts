@@ -35,7 +35,7 @@ export interface ShareMetadata {
   readonly rackId: string | null;
   readonly clientId: string;
   readonly clientHost: string;
-  /** Names, sorted and without repetition. */
+  /** Topic names, sorted and deduplicated. */
   readonly topics: readonly string[];
 }
 
@@ -130,7 +130,7 @@ export function listOf(assigned: AssignedPartitions): TopicPartitions[] {
   return Array.from(assigned, ([topicId, partitions]) => ({ topicId, partitions }));
 }
 
-/** Apache Kafka also lists topics that a member has no partition of any more. */
+/** Apache Kafka also lists topics in which the member no longer has partitions. */
 function mapOf(listed: readonly TopicPartitions[]): AssignedPartitions {
   return new Map(listed.flatMap(({ topicId, partitions }) => (partitions.length > 0 ? [[topicId, partitions]] : [])));
 }

@@ -7,7 +7,7 @@ import { keepSession } from './membership.ts';
 import type { ShareRecord } from './records.ts';
 import { ShareGroup, type ShareHead } from './share-group.ts';
 
-/** A share group, with all state that is not recorded. */
+/** A share group with its transient state. */
 export class ServedShareGroup extends BatchedGroup {
   readonly type = 'share';
   readonly group: ShareGroup;
@@ -19,7 +19,7 @@ export class ServedShareGroup extends BatchedGroup {
   settled: ShareHead | null = null;
   /** How many requests to initialise state are under way. */
   initializations = 0;
-  /** Monotonic: from then on, partitions that are still recorded as being initialised are tried again. */
+  /** The monotonic time after which partitions that are still initializing are retried. */
   retriesFromMs = 0;
 
   constructor(id: string, usage: GroupUsage) {

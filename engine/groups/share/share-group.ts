@@ -22,9 +22,9 @@ export function newShareMember(id: string): ShareGroupMember {
 export interface ShareHead {
   readonly epoch: number;
   readonly metadataHash: bigint;
-  /** The epoch that the targets belong to. */
+  /** The epoch of the target assignment. */
   readonly assignmentEpoch: number;
-  /** Wall clock: when the targets were decided; 0 if the next ones may follow at once. */
+  /** The wall-clock time of the last target assignment, or 0 if the next may be computed immediately. */
   readonly assignedAtMs: number;
   readonly partitions: StatePartitions;
 }
@@ -50,7 +50,7 @@ export class ShareGroup extends RecordedGroup {
   head = firstHead;
   readonly members = new Map<string, ShareGroupMember>();
   readonly targets = new Map<string, AssignedPartitions>();
-  /** The topics that members name. */
+  /** The topics that members subscribe to. */
   readonly topics = new Counts();
 
   constructor(id: string, usage: GroupUsage) {

@@ -11,7 +11,7 @@ export interface StateJob {
     readonly key: ShareKey;
     readonly start?: { readonly stateEpoch: number; readonly startOffset: number };
   }[];
-  /** What the group does with the result. */
+  /** Applies the result to the group. */
   finish(failures: StateFailures): void;
 }
 
@@ -26,7 +26,7 @@ export type StateFailures = ReadonlyMap<string, ReadonlyMap<number, StateOutcome
 
 export type StartOf = (key: ShareKey) => NonNullable<StateJob['steps'][number]['start']>;
 
-/** Has the state of partitions initialised, or deleted if there is no `startOf`. */
+/** Asks the share coordinators to initialize the partitions' state, or to delete it if `startOf` is null. */
 export function changeStates(
   context: GroupContext,
   groupId: string,

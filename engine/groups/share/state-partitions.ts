@@ -3,7 +3,7 @@ import { assert } from '../../base/assert.ts';
 export interface TopicSet {
   readonly topicId: string;
   readonly topicName: string;
-  /** Without repetition. */
+  /** Contains no duplicates. */
   readonly partitions: readonly number[];
   /**
    * Identifies one initialization of the topic, so that a late result from before a deletion is ignored. Not recorded.

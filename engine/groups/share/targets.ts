@@ -20,7 +20,7 @@ function assignableOf(group: ShareGroup, topics: GroupTopics): AssignedPartition
   return assignable;
 }
 
-/** Whether partitions got their state after the targets were decided. */
+/** Whether any partitions were initialized after the target assignment was computed. */
 export function hasUnassigned(group: ShareGroup, topics: GroupTopics): boolean {
   const left = new Map(
     assignableOf(group, topics)
@@ -37,7 +37,7 @@ function subscribedIds({ topics: names }: ShareGroupMember, topics: GroupTopics)
   return names.flatMap((name) => topics.find(name)?.topicId ?? []);
 }
 
-/** Decides on new targets if the group has a new epoch, and its assignment interval has passed. */
+/** Computes a new target assignment after an epoch bump, once the assignment interval has passed. */
 export function updateTargets({ topics, now, settings }: GroupContext, served: ServedShareGroup): void {
   const { group } = served;
   const { epoch, assignmentEpoch, assignedAtMs } = group.head;

@@ -3,7 +3,7 @@ import type { GroupContext } from '../types.ts';
 import type { GroupEpoch } from './records.ts';
 import type { ServedStreams } from './served-streams.ts';
 
-/** Begins a new epoch of the group. */
+/** Bumps the group epoch. */
 export function writeEpoch(
   context: GroupContext,
   served: ServedStreams,

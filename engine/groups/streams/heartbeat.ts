@@ -25,7 +25,7 @@ import { isSameTopology, withoutUnknownFields } from './topology.ts';
 
 type Reply = StreamsReplies['streamsHeartbeat'];
 
-/** StreamsGroupHeartbeat: a member joins, stays, exchanges tasks, or leaves. */
+/** StreamsGroupHeartbeat: a member joins, renews its session, reconciles its tasks or leaves. */
 export function streamsHeartbeat(context: GroupContext, call: StreamsHeartbeatCall, waiter: Waiter) {
   const { groupId, memberEpoch } = call.request;
   const respond = (reply: Reply): void => context.respond(waiter, 'streamsHeartbeat', reply);
@@ -78,19 +78,19 @@ function beat(context: GroupContext, served: ServedStreams, call: StreamsHeartbe
   return reply;
 }
 
-/** Records what the member says about itself. Returns the cause for a new epoch, if that is one. */
+/** Records the member's metadata. Returns a cause if the change requires a new group epoch. */
 function updateMember(served: ServedStreams, before: StreamsMember, call: StreamsHeartbeatCall): Cause | null {
   const member = withRequest(before, call);
   if (isSameMetadata(before, member)) return null;
   const [name, isJoining] = [nameOf(member), !served.group.members.has(member.id)];
   served.record('member', member, member.id);
   if (isJoining) return { reason: `${name} joined`, joined: [name] };
-  // The point of a static member is that its restart moves nothing.
+  // Restarting a static member must not move any tasks.
   if (call.request.instanceId !== null && isSameToAssignors(before, member)) return null;
   return { reason: `${name} changed its settings` };
 }
 
-/** The first member brings the topology. Later ones must have the same, or one of an older epoch. */
+/** The first member supplies the topology. Later members must have the same topology or an older topology epoch. */
 function updateView(context: GroupContext, served: ServedStreams, call: StreamsHeartbeatCall): TopicView | Rejection {
   const { group } = served;
   const { topology } = call.request;
@@ -128,7 +128,7 @@ function updateEpoch(
   if (cause !== null) writeEpoch(context, served, cause, { metadataHash, validatedTopologyEpoch, configs });
 }
 
-/** A member leaves: for good, or, if it is static, for a restart. */
+/** Handles a member that leaves permanently, or a static member that leaves temporarily to restart. */
 function leave(
   context: GroupContext,
   served: ServedStreams,

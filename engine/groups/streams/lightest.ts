@@ -1,4 +1,4 @@
-/** Things by their load, the lightest first: a binary heap. The load of a thing may change only while it is taken out. */
+/** A binary min-heap ordered by load. An item's load must not change while it is in the heap. */
 export class Lightest<T extends { readonly load: number }> {
   private readonly heap: T[] = [];
 

@@ -1,15 +1,15 @@
 export const streamsLimits = {
-  /** Tasks of one group. The records that give all of them to one member fit a batch of the usual size. */
+  /** Tasks per group. Even if one member gets them all, the records fit in a batch of the usual size. */
   tasks: 50_000,
   /** The partitions of repartition topics are found in up to one round for each subtopology. */
   subtopologies: 1000,
   /** The id is part of the name of every task. Kafka Streams uses numbers. */
   subtopologyIdLength: 100,
-  /** How often a topology may name a topic. */
+  /** The maximum number of topic references in a topology. */
   topicMentions: 20_000,
   /** A description shares a record with its topology. */
   descriptionBytes: 512 * 1024,
-  /** The pause before members are asked for a description again. It doubles, up to the longest. */
+  /** The initial and maximum exponential backoff between requests for a description. */
   descriptionPauseMs: 30_000,
   longestDescriptionPauseMs: 3_600_000,
   /** A task moves without a warm replica if the lag of that replica has not shrunk for this long. */

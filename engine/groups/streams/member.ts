@@ -6,11 +6,11 @@ import { isSameMap, noTasks, type StreamsTask, type Tasks } from './tasks.ts';
  * Either step is skipped if there is nothing to do. `unknown` is only ever read from a record.
  */
 export const memberState = {
-  /** It has its whole target. */
+  /** The member has reached its target assignment. */
   stable: 1,
-  /** It must give tasks up before it gets the next epoch. */
+  /** The member must revoke tasks before it gets the next epoch. */
   unrevoked: 2,
-  /** It waits for tasks that other members still have. */
+  /** The member is waiting for other members to release tasks. */
   unreleased: 3,
   /** A newer release wrote a state that is not known here. */
   unknown: 127,
@@ -23,7 +23,7 @@ interface Endpoint {
   readonly port: number;
 }
 
-/** What a member says about itself. */
+/** The metadata that a member sends in its heartbeats. */
 export interface StreamsMemberMetadata {
   readonly instanceId: string | null;
   readonly rackId: string | null;
@@ -38,7 +38,7 @@ export interface StreamsMemberMetadata {
   readonly tags: ReadonlyMap<string, string>;
 }
 
-/** How far a member has come towards its target. */
+/** A member's current assignment and reconciliation state. */
 export interface StreamsMemberAssignment {
   readonly epoch: number;
   readonly previousEpoch: number;

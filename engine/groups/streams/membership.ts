@@ -1,4 +1,4 @@
-/** Which member sends a heartbeat, and what it says about itself. */
+/** Identifies the member behind a heartbeat, and updates its metadata. */
 import { groupLimits } from '../../base/coordinator-limits.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type {
@@ -45,7 +45,7 @@ export function findMember(
   return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
 }
 
-/** A static member comes back from a restart, and gets all that it had. */
+/** A restarted static member inherits its predecessor's state. */
 function replaceMember(served: ServedStreams, before: StreamsMember, id: string): StreamsMember | Rejection {
   if (id !== before.id && served.group.members.has(id))
     return errorOf(errorCode.INVALID_REQUEST, `Member ${id} is in the group, and cannot take the place of another.`);
@@ -72,7 +72,7 @@ function epochError({ epoch, previousEpoch, assigned }: StreamsMember, request: 
   return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
 }
 
-/** The member with the fields of the request. Fields that the request leaves out stay as they are. */
+/** Applies the request's fields to the member. Omitted fields are unchanged. */
 export function withRequest(member: StreamsMember, { request, caller }: StreamsHeartbeatCall): StreamsMember {
   const { rebalanceTimeoutMs, userEndpoint, clientTags } = request;
   const endpoint = userEndpoint === null ? null : { host: userEndpoint.host, port: userEndpoint.port };

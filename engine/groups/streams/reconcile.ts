@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { memberState, type StreamsMember } from './member.ts';
 import { eachTask, noTasks, roles, type StreamsTask, type TaskLists, type TaskRole, type Tasks } from './tasks.ts';
 
-/** The tasks that members have, or have not given up yet. */
+/** The tasks that are assigned to members or pending revocation. */
 export interface Holders {
   isActive(task: StreamsTask): boolean;
   isOnProcess(task: StreamsTask, role: TaskRole, processId: string): boolean;

@@ -32,15 +32,15 @@ import { memberState, type StreamsMemberAssignment, type StreamsMemberMetadata }
 import { compareTexts, eachTask, listsOf, type StreamsTask, type TaskIds, type Tasks, taskOf } from './tasks.ts';
 import type { Topology } from './topology.ts';
 
-/** What an epoch of the group begins with. */
+/** The value of the record that starts a group epoch. */
 export interface GroupEpoch {
   readonly epoch: number;
   readonly metadataHash: bigint;
-  /** The epoch of the topology if all its topics are there; otherwise -1. */
+  /** The topology epoch if all of its topics exist, otherwise -1. */
   readonly validatedTopologyEpoch: number;
   /** The settings that an assignment depends on. */
   readonly configs: ReadonlyMap<string, string>;
-  /** What Apache Kafka's plugin has of descriptions. These two are only passed on. */
+  /** The state of Apache Kafka's description plugin. These two fields are only preserved. */
   readonly storedDescriptionTopologyEpoch: number;
   readonly failedDescriptionTopologyEpoch: number;
 }
@@ -144,7 +144,7 @@ function decodeCurrent(reader: Reader): StreamsMemberAssignment {
   };
   const since = new Map<StreamsTask, number>();
   for (const { subtopologyId, partitions, assignmentEpochs } of [...value.activeTasks, ...revoking.activeTasks]) {
-    // Release 4.1 recorded no epochs of tasks. The member's epoch stands for them.
+    // Release 4.1 recorded no assignment epochs, so the member epoch is used instead.
     for (const [index, partition] of partitions.entries())
       since.set(taskOf(subtopologyId, partition), assignmentEpochs?.[index] ?? value.memberEpoch);
   }

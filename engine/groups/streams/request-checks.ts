@@ -15,13 +15,13 @@ export function ownedBy({ activeTasks, standbyTasks, warmupTasks }: Request): Ta
   return activeTasks && standbyTasks && warmupTasks && { activeTasks, standbyTasks, warmupTasks };
 }
 
-/** The first of these fields that is blank. A field that is left out is not. */
+/** Returns an error for the first blank field. Omitted fields are valid. */
 export function emptyFieldFault(fields: Readonly<Record<string, string | null>>): string | null {
   const name = Object.keys(fields).find((key) => fields[key]?.trim() === '');
   return name === undefined ? null : `${name} can't be empty.`;
 }
 
-/** Text that is no UTF-8 grows when it is decoded, and may then fit neither a record nor a response. */
+/** Invalid UTF-8 grows when it is decoded, and may then no longer fit in a record or a response. */
 export function lengthFault(value: unknown): string | null {
   const isTooLong = (part: unknown): boolean =>
     typeof part === 'string'
@@ -33,7 +33,7 @@ export function lengthFault(value: unknown): string | null {
   return isTooLong(value) ? 'A text is too long.' : null;
 }
 
-/** Why a heartbeat is refused whatever the state of its group; null if it is not. */
+/** Validates a heartbeat independently of the group's state. Returns null if it is valid. */
 export function heartbeatFault(request: Request, clientId: string): Rejection | null {
   const { topology } = request;
   if (topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0))

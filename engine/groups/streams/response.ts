@@ -13,13 +13,13 @@ import type { StreamsSettings } from './settings.ts';
 import { eachTask, isSameMap, listsOf } from './tasks.ts';
 import type { TopicView } from './topic-view.ts';
 
-/** What a heartbeat led to. */
+/** The result of handling a heartbeat. */
 interface Outcome {
   readonly before: StreamsMember;
   readonly member: StreamsMember;
   readonly settings: StreamsSettings;
   readonly view: TopicView;
-  /** Why new targets must wait. */
+  /** Why the next target assignment is delayed. */
   readonly delay: string | null;
   /** The heartbeat created the group. */
   readonly isNew: boolean;

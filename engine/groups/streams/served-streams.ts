@@ -13,7 +13,7 @@ import { taskOf } from './tasks.ts';
 import type { TopicView } from './topic-view.ts';
 import type { Stage } from './warm-up.ts';
 
-/** A streams group, with all state that is not recorded. */
+/** A streams group with its transient state. */
 export class ServedStreams extends BatchedGroup {
   readonly type = 'streams';
   readonly group: StreamsGroup;

@@ -4,11 +4,11 @@ import type { AssignedPartitions, AssignmentTask } from './types.ts';
 export const noOwner = -1;
 
 /**
- * The owner of each partition. Partitions are numbered over all given topics, members by their place in the task. At
- * first members own what they had before, except partitions of topics that they no longer subscribe to.
+ * The owner of each partition. Partitions are numbered across all topics, and members by their index in the task.
+ * Initially, members keep their previous partitions in the topics that they still subscribe to.
  */
 export class PartitionOwners {
-  /** For each partition, its member or `nobody`. */
+  /** Each partition's member, or `noOwner`. */
   readonly owners: Int32Array;
   /** For each topic, its first partition; the last entry is the number of partitions. */
   readonly starts: Int32Array;
@@ -68,7 +68,7 @@ export class PartitionOwners {
     );
   }
 
-  /** Records of other programs may name a partition twice, or one that does not exist. The first member keeps it. */
+  /** Records from other implementations may contain nonexistent or duplicate partitions. The first owner wins. */
   private takeOver(topicNumbers: ReadonlyMap<string, number>): void {
     for (const [member, { subscribed, assignment }] of this.task.members.entries()) {
       for (const [topicId, partitions] of assignment) {

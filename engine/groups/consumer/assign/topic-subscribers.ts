@@ -69,7 +69,7 @@ export class TopicSubscribers {
       const member = this.order[at]!;
       this.highNext -= 1;
       if (canGive(member)) return member;
-      // This member has none to give. The last member of its level takes its place.
+      // This member has no partition of the topic, so swap it with the last member at its load level.
       this.highEnd -= 1;
       this.order[at] = this.order[this.highEnd]!;
       this.order[this.highEnd] = member;

@@ -7,7 +7,7 @@ export interface AssignedMember {
   readonly rackId: string | null;
   /** Topic ids. */
   readonly subscribed: ReadonlySet<string>;
-  /** The target until now. */
+  /** The current target assignment. */
   readonly assignment: AssignedPartitions;
 }
 

@@ -3,9 +3,7 @@ import { noOwner, PartitionOwners } from './partition-owners.ts';
 import { TopicSubscribers } from './topic-subscribers.ts';
 import type { AssignedPartitions, AssignmentTask } from './types.ts';
 
-/**
- * With overlapping subscriptions, it may take many rounds until nothing moves. Each round about halves the differences.
- */
+/** Overlapping subscriptions may take many rounds to converge. Each round roughly halves the imbalance. */
 const maxRounds = 16;
 
 interface Topic {
@@ -58,7 +56,7 @@ function scarcestFirst(a: Topic, b: Topic): number {
   return a.subscribers.length - b.subscribers.length || compareIds(a.topicId, b.topicId);
 }
 
-/** Compares as Java does with uuids, by two signed numbers. */
+/** Compares like Java's UUID, as two signed longs. */
 function compareIds(a: string, b: string): number {
   const [one, other] = [a, b].map((id) => {
     const bytes = new Uint8Array(16);

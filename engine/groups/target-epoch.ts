@@ -2,10 +2,10 @@ import type { Reader } from '../protocol/reader.ts';
 import type { Writer } from '../protocol/writer.ts';
 import type { PartCodec } from './group-kind.ts';
 
-/** The epoch that a group's targets belong to. */
+/** The epoch of a group's target assignment. */
 export interface TargetEpoch {
   readonly epoch: number;
-  /** Wall clock: when the targets were decided; 0 if the next ones may follow at once. */
+  /** The wall-clock time of the last target assignment, or 0 if the next may be computed immediately. */
   readonly atMs: number;
 }
 
@@ -14,7 +14,7 @@ interface TargetEpochValue {
   readonly assignmentTimestamp: bigint;
 }
 
-/** Each kind of group has a record of its own for it, with the same fields. */
+/** Each group type has its own record type for the target epoch, with identical fields. */
 export function targetEpochCodec(
   keyType: number,
   encode: (writer: Writer, value: TargetEpochValue, version: number) => void,

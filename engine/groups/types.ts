@@ -13,7 +13,7 @@ import type { Rebalances } from './rebalances.ts';
 import type { StateJob, StateJobDone } from './share/state-jobs.ts';
 import type { AssignTasks, TasksAssigned } from './streams/targets.ts';
 
-/** The broker's settings that a machine uses. */
+/** The broker settings that the group coordinator uses. */
 export interface GroupConfig {
   /** group.min.session.timeout.ms */
   readonly minSessionTimeoutMs: number;
@@ -53,7 +53,7 @@ export interface ConsumerGroupConfig {
   readonly patternRefreshMs: number;
 }
 
-/** What the settings of a share group or a streams group are made of. */
+/** The sources of a share or streams group's settings. */
 export interface GroupConfigSources {
   /** The group's own configs, if it has any. */
   readonly own: ReadonlyMap<string, string> | undefined;
@@ -73,7 +73,7 @@ export type GroupMessage =
     }
   | { readonly kind: 'assign'; readonly groupId: string; readonly job: AssignmentJob };
 
-/** New targets that take long to compute. */
+/** An expensive target assignment, which another thread computes. */
 export interface AssignmentJob {
   readonly assignor: string;
   readonly task: AssignmentTask;
@@ -104,7 +104,7 @@ export interface PatternsResolved {
   readonly found: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Gets the result of an append: called once, and after a success only when its records were replayed. */
+/** Receives the result of an append exactly once. Success is reported after the records have been replayed. */
 export interface AppendOutcome {
   committed(): void;
   /**
@@ -131,7 +131,7 @@ export interface GroupMachineOptions {
   readonly topics: GroupTopics;
   /** Read again with every event that needs it, because some keys change while the broker runs. */
   readonly config: () => GroupConfig;
-  /** A uuid as text, for members' ids: random, or one that tells `timeMs`. */
+  /** Generates a UUID for a member ID. It encodes `timeMs` if given, and is otherwise random. */
   readonly newUuid: (timeMs?: number) => string;
   /** An id for a member of the consumer protocol. */
   readonly newMemberId: () => string;
@@ -141,7 +141,7 @@ export interface GroupMachineOptions {
   readonly count: (event: GroupEvent, times: number) => void;
 }
 
-/** What the parts of a machine share. */
+/** The state shared by all parts of the group state machine. */
 export interface GroupContext extends GroupMachineOptions {
   /** Classic groups. */
   readonly groups: Map<string, ClassicGroup>;
@@ -155,7 +155,7 @@ export interface GroupContext extends GroupMachineOptions {
   readonly rebalances: Rebalances;
   /** The time of the event that is being handled. */
   readonly now: Moment;
-  /** The partition was read to its end, so groups also have state that is not recorded. */
+  /** The partition has loaded, so groups also have transient state. */
   readonly isServing: boolean;
   respond<A extends GroupApi>(waiter: Waiter, api: A, reply: GroupReplies[A]): void;
   append(records: readonly GroupRecord[], outcome: AppendOutcome, producer?: MachineProducer): void;

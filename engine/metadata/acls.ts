@@ -1,6 +1,6 @@
 import type { Uuid } from '../base/brands.ts';
 
-/** What an access control entry ("ACL") says. Its codes are in engine/security/acl-codes.ts. */
+/** The contents of an access control entry (ACL). Its codes are in engine/security/acl-codes.ts. */
 export interface AclContent {
   readonly resourceType: number;
   readonly resourceName: string;
@@ -26,7 +26,7 @@ export interface AclChange {
   readonly removed: readonly Uuid[];
 }
 
-/** The same text for ACLs with the same content, whatever their ids. */
+/** A key that is equal for ACLs with the same content, regardless of their IDs. */
 export function contentOf(acl: AclContent): string {
   const { resourceType, patternType, operation, permissionType, resourceName, principal, host } = acl;
   return JSON.stringify([resourceType, patternType, operation, permissionType, resourceName, principal, host]);

@@ -1,10 +1,10 @@
-/** The quotas of clients (KIP-546), as their metadata records have them. */
+/** Client quotas (KIP-546), as stored in metadata records. */
 
-/** Null: the default of all entities of the type. */
+/** A null name means the default for the entity type. */
 export type QuotaEntity = readonly (readonly [type: string, name: string | null])[];
 
 export interface ClientQuota {
-  /** In the order of their types. */
+  /** Sorted by entity type. */
   readonly entity: QuotaEntity;
   readonly key: string;
   readonly value: number;

@@ -6,39 +6,36 @@ import type { QuotaChange } from './client-quotas.ts';
 import type { SegmentMessage } from './columns/shared-metadata.ts';
 
 /**
- * What the coordinator tells a shard when the committed image changes. Plain data: numbers, strings, arrays and
- * objects, for msgpackr or structured clone. The rows that it names are written before it is sent. The shard
- * acknowledges it by its image offset when it has applied it.
+ * The update that the coordinator sends a shard when the committed image changes. It is plain data, for msgpackr or
+ * structured clone. The rows that it refers to are written before it is sent. After applying it, the shard acknowledges
+ * its image offset.
  */
 export interface ShardDelta {
   /** Offset of the last record that the image contains. */
   readonly imageOffset: Offset;
   readonly imageEpoch: number;
-  /** True for a shard's first delta, which names everything. */
+  /** True for a shard's first delta, which contains the full state. */
   readonly full: boolean;
-  /** Rows of the shard's partitions that this node leads, if that or the leader epoch is new. */
+  /** The shard's partitions for which this node has become the leader or has a new leader epoch. */
   readonly lead: readonly PartitionRow[];
   /** Rows that this node still leads in the same epoch, but with other changes: ISR, replicas, partition epoch. */
   readonly altered: readonly PartitionRow[];
-  /**
-   * Rows of the shard's partitions that this node has a replica of but does not lead (any more), if anything in them is
-   * new.
-   */
+  /** The shard's changed partitions for which this node is a follower. */
   readonly follow: readonly PartitionRow[];
   /**
-   * Partitions of the shard that this node no longer has: their logs are deleted. They are named because their rows are
-   * already free.
+   * The shard's partitions whose logs must be deleted from this node. They are identified by name, because their rows
+   * are already free.
    */
   readonly remove: readonly RemovedPartition[];
   /** Deleted topics, including those without partitions on this shard. */
   readonly removedTopics: readonly DeletedTopic[];
   /** Topics were created, on any shard. */
   readonly hasNewTopics: boolean;
-  /** Topics whose overrides changed (also to none); the overrides are in the row. */
+  /** Topics whose overrides were changed or removed. The overrides are in the row. */
   readonly topicConfigs: readonly TopicRow[];
   /** Null where unchanged. */
   readonly brokerConfigs: BrokerConfigs | null;
-  /** Configs of groups and client metrics subscriptions that changed; null values where they are gone. */
+  /** Changed configs of groups and client metrics subscriptions. Deleted values are null. */
   readonly resourceConfigs: readonly ChangedResource[];
   /** SCRAM credentials and delegation tokens that changed. */
   readonly credentials: readonly CredentialChange[];
@@ -74,7 +71,7 @@ export interface RemovedPartition {
 
 /** Dynamic configs of brokers: [key, value] pairs. */
 export interface BrokerConfigs {
-  /** Configs of the default for all brokers. */
+  /** The cluster-wide defaults. */
   readonly cluster: readonly ConfigPair[];
   /** Configs of this broker. */
   readonly broker: readonly ConfigPair[];
@@ -91,7 +88,7 @@ export interface ChangedResource {
 /** The cluster as clients see it. It is small, and sent whole when it changes. */
 export interface ClusterView {
   readonly clusterId: string;
-  /** Where admin requests go as far as clients know: in KRaft any live broker. */
+  /** In KRaft, clients may send admin requests to any live broker. */
   readonly brokers: readonly BrokerView[];
   /** Finalized levels, by name, level 0 left out. */
   readonly features: readonly FeatureView[];
@@ -107,7 +104,7 @@ export interface BrokerView {
   readonly rack: string | null;
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
-  /** Those that are online; empty where the broker does not say. */
+  /** The online directories. Empty if the broker does not report them. */
   readonly logDirs: readonly DirectoryId[];
   readonly endpoints: readonly EndpointView[];
 }
@@ -126,7 +123,7 @@ export interface FeatureView {
   readonly level: number;
 }
 
-/** All that the publisher sends to a shard, in one order. */
+/** The messages from the publisher to a shard, which form one ordered stream. */
 export type PublisherMessage =
   /** To be added to the shared columns, then acknowledged by number. */
   | { readonly kind: 'segments'; readonly number: number; readonly segments: readonly SegmentMessage[] }

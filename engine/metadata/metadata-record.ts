@@ -1,4 +1,4 @@
-/** Api keys of the metadata records (a number space of their own). */
+/** The API keys of metadata records, which are separate from those of requests. */
 export const recordKey = {
   registerBroker: 0,
   unregisterBroker: 1,

@@ -1,7 +1,10 @@
 import { Reader } from '../protocol/reader.ts';
 import { Writer } from '../protocol/writer.ts';
 
-/** A topic's overrides as they lie in shared memory: count, then key and value, as compact strings. Never on disk. */
+/**
+ * Encodes a topic's overrides for shared memory: a count, then keys and values as compact strings. This is never
+ * persisted.
+ */
 export function encodeTopicConfig(values: ReadonlyMap<string, string>): Uint8Array {
   if (values.size === 0) return empty;
   const writer = new Writer();

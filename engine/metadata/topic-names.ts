@@ -1,6 +1,6 @@
 import { tableLimits } from '../base/limits.ts';
 
-/** What is wrong with a topic's name, in Kafka's words, or null. */
+/** Returns Kafka's error message for an invalid topic name, or null. */
 export function topicNameProblem(name: string): string | null {
   if (name === '') return 'the empty string is not allowed';
   if (name === '.') return "'.' is not allowed";

@@ -13,11 +13,10 @@ export interface MetricDefinition {
 /**
  * Every metric that is served:
  *
- *   name | type | labels | what it says
+ *     name | type | labels | help text
  *
- * Kafka's own metrics have the names that its users know: those that the Prometheus JMX exporter makes of the names of
- * Apache Kafka's MBeans, and for lag those of kafka_exporter and Burrow.
- * Metrics about parts of Apache Kafka that Millrace does not have are left out.
+ * Kafka's metrics have their familiar names: those that the Prometheus JMX exporter derives from Apache Kafka's MBeans,
+ * and for lag those of kafka_exporter and Burrow. Metrics for components that Millrace lacks are omitted.
  */
 const table = `
 kafka_server_brokertopicmetrics_messagesin_total | counter | topic | Records appended. The sample without a topic is the total.

@@ -1,14 +1,14 @@
 import type { ClientPush } from '../protocol/client-push.ts';
 import type { Label, MetricFamily } from './exposition.ts';
 
-/** One number of a push, with the attributes of its resource and its own. */
+/** One data point of a push, with its own and its resource's attributes. */
 export interface PushedPoint {
   readonly name: string;
   readonly attributes: readonly Label[];
   readonly value: number;
-  /** A sum that only grows. */
+  /** Whether the point is a monotonic sum. */
   readonly isCounter: boolean;
-  /** The change since the last push. */
+  /** Whether the value is the change since the last push. */
   readonly isDelta: boolean;
 }
 
@@ -17,7 +17,7 @@ export const clientMetricLimits = {
   points: 2000,
   /** Further attributes of a point are left out. */
   attributes: 16,
-  /** A series whose name and labels are longer together is left out. */
+  /** A series is dropped if the combined length of its name and labels exceeds this. */
   seriesLength: 1200,
   /** A client's metrics stay for three of its intervals, and at least this long. */
   keptMs: 60_000,
@@ -37,12 +37,12 @@ interface KnownClient {
 }
 
 const help = 'Pushed by a client (KIP-714).';
-/** Prometheus gives these a meaning of its own. */
+/** Labels with a special meaning in Prometheus. */
 const reservedLabels: ReadonlySet<string> = new Set(['le', 'quantile', 'job', 'instance']);
 
-/** The metrics that clients have pushed: the last push of each, with its changes added up. */
+/** The latest metrics pushed by each client, with deltas accumulated. */
 export class ClientMetrics {
-  /** `partial`: some of its metrics found no room. */
+  /** A push is `partial` if limits caused some of its metrics to be dropped. */
   readonly pushes = { accepted: 0, partial: 0, unreadable: 0 };
   private readonly maxSeries: number;
   private readonly read: (bytes: Uint8Array) => readonly PushedPoint[] | null;
@@ -51,7 +51,7 @@ export class ClientMetrics {
   private readonly seriesOfUser = new Map<string, number>();
   private expiredAtMs = Number.NEGATIVE_INFINITY;
 
-  /** `read` gives null for bytes that are no metrics. */
+  /** `read` returns null for a malformed payload. */
   constructor(maxSeries: number, read: (bytes: Uint8Array) => readonly PushedPoint[] | null) {
     this.maxSeries = maxSeries;
     this.read = read;
@@ -86,7 +86,7 @@ export class ClientMetrics {
     this.count(push.user, series.size);
   }
 
-  /** If clients give one name to a counter and to a gauge, the first one counts: a page has one type for a name. */
+  /** A metric name can have only one type, so the first wins if clients use it for both a counter and a gauge. */
   families(nowMs: number): MetricFamily[] {
     this.expire(nowMs);
     const families = new Map<string, MetricFamily>();
@@ -119,7 +119,7 @@ export class ClientMetrics {
     this.seriesCount += added;
   }
 
-  /** In a full table, the oldest pushes of users above an equal share give way to a user below it. */
+  /** If the table is full, evicts the oldest pushes of users above their fair share for a user below it. */
   private makeRoom(user: string, wanted: number): void {
     const share = this.maxSeries / (this.seriesOfUser.size + (this.seriesOfUser.has(user) ? 0 : 1));
     const entitled = Math.min(wanted, Math.floor(share) - (this.seriesOfUser.get(user) ?? 0));

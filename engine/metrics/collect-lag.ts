@@ -13,8 +13,8 @@ interface Line {
 type Lines = Readonly<Record<'groups' | 'topics' | 'partitions', readonly Line[]>>;
 
 /**
- * Writes the consumer lag of groups. Partitions, and topics of groups, get samples up to a limit: those with the
- * highest lag. Sums are of all partitions.
+ * Writes consumer lag. The number of per-partition and per-topic samples is limited, keeping those with the highest
+ * lag. Totals cover all partitions.
  */
 export function collectLag(out: Exposition, source: MetricsSource, { groups, leftOut }: LagReport): void {
   const { maxPartitions, lagNames, clusterId } = source;

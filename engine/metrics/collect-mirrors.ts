@@ -13,7 +13,7 @@ const states = [
   ['FAILED', 'failed'],
 ] as const;
 
-/** What the mirror thread last reported. */
+/** Writes the metrics from the mirror thread's latest reports. */
 export function collectMirrors(out: Exposition, source: MetricsSource): void {
   const reports = source.mirrors?.() ?? [];
   if (reports.length === 0) return;

@@ -52,7 +52,7 @@ function collectRaft(out: Exposition, { node, recent }: MetricsSource, sums: Sum
   out.single(`${raft}commit_latency_max`, longestMs(lately));
 }
 
-/** The end of the last bucket in which something was counted. */
+/** The upper bound of the highest non-empty bucket. */
 function longestMs(times: Float64Array): number {
   for (let bucket = bucketCount - 1; bucket >= 0; bucket--) {
     if (times[bucket]! > 0) return lowerBoundUs(bucket + 1) / 1000;

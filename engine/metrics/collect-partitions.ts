@@ -82,12 +82,12 @@ function add(totals: PartitionTotals, facts: PartitionFacts, { nodeId, node, rea
   const { leader, replicas, inSync } = facts;
   totals.all += 1;
   if (facts.isReplica) totals.replicas += 1;
-  // A fenced broker stays the leader of what it alone has.
+  // A fenced broker remains the leader if it hosts the only replica.
   if (leader < 0 || node.isFencedBroker(leader)) totals.leaderless += 1;
   if (!facts.isPreferred) totals.imbalanced += 1;
   if (leader !== nodeId) return;
   totals.led += 1;
-  // A replica that is being added is not a missing one (KIP-352).
+  // A replica that is being added does not make the partition under-replicated (KIP-352).
   if (inSync < replicas - facts.adding) totals.underReplicated += 1;
   const wanted = reader.topic(facts.topicRow)?.minInsyncReplicas ?? node.get('minInsyncReplicas');
   const minIsr = Math.min(wanted, replicas);

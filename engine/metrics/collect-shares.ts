@@ -11,7 +11,7 @@ const ackTypes = [
   ['Renew', 'shareRenewals'],
 ] as const;
 
-/** What the leaders of share partitions count. */
+/** Writes the counters of share partition leaders. */
 export function collectShares(out: Exposition, source: MetricsSource): void {
   out.begin('kafka_server_sharegroupmetrics_recordacknowledgements_total');
   for (const [type, counter] of ackTypes) out.sample(sumScalar(source, counter), type);

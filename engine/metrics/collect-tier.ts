@@ -22,7 +22,7 @@ const names: Readonly<Record<keyof TierFigures, string>> = {
   unlistedOffsets: 'millrace_tier_unlisted_offsets',
 };
 
-/** What the thread for tiered storage last reported. */
+/** Writes the metrics from the tiered storage thread's latest report. */
 export function collectTier(out: Exposition, source: MetricsSource): void {
   const report = source.tier?.();
   if (report === undefined) return;

@@ -1,4 +1,4 @@
-// Not the table of APIs, which would bring every codec into the thread for metrics.
+// Avoid importing the API table, which would load every codec in the metrics thread.
 
 import { errorName } from '../protocol/errors.ts';
 import { apiRows } from '../protocol/generated/api-rows.js';
@@ -94,7 +94,7 @@ export function collectRequests(out: Exposition, source: MetricsSource, sums: Su
   }
 }
 
-/** Visits the values that are not 0 in a table with `each` cells for each API, added up over the threads. */
+/** Visits the non-zero values, summed over all threads, of a table with `each` cells per API. */
 function eachApi(
   { threads }: MetricsSource,
   start: number,
@@ -124,7 +124,7 @@ function summaries(
   }
 }
 
-/** Quantiles of recent times; sum and count of all times. */
+/** Writes a summary whose quantiles cover the recent window, and whose sum and count are cumulative. */
 export function summary(
   out: Exposition,
   { recent }: MetricsSource,

@@ -22,7 +22,7 @@ export interface Sample {
   readonly value: number;
 }
 
-/** A metric with its samples. A histogram or a summary has its parts in a row, with `_count` last. */
+/** A metric with its samples. The parts of a histogram or summary are consecutive, with `_count` last. */
 export interface MetricFamily extends Omit<MetricDefinition, 'labels'> {
   readonly samples: Sample[];
 }
@@ -37,7 +37,7 @@ export class Exposition {
     return [...this.byName.values()].filter(({ samples }) => samples.length > 0);
   }
 
-  /** Begins a metric of the catalog. To be called once for each. */
+  /** Starts a metric from the catalog. Call this only once per metric. */
   begin(name: string): this {
     const { labels, ...definition } = metricDefinition(name);
     assert(!this.byName.has(name), `${name} is written twice`);
@@ -84,7 +84,7 @@ export function pageOf(families: readonly MetricFamily[], format: ExpositionForm
   return `${lines.join('')}${isOpen ? '# EOF\n' : ''}`;
 }
 
-/** OpenMetrics names the family, and samples add endings to it; the older format names the samples. */
+/** OpenMetrics headers use the family name without the samples' suffixes. The older format uses the sample name. */
 function headOf({ name, type, help }: MetricFamily, isOpen: boolean): string {
   const head = (shown: string, text: string, kind: string) => `# HELP ${shown} ${text}\n# TYPE ${shown} ${kind}\n`;
   if (isOpen) return head(type === 'counter' ? name.replace(/_total$/, '') : name, escapeLabel(help), type);

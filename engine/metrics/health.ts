@@ -4,9 +4,9 @@ import { brokerState } from './node-cells.ts';
 
 export interface Health {
   readonly status: 'ok' | 'unavailable';
-  /** Why clients cannot be served, in words. */
+  /** The reasons why clients cannot be served. */
   readonly reasons: readonly string[];
-  /** What needs an administrator, though clients are served. */
+  /** Problems that need an administrator but do not stop the node from serving. */
   readonly warnings: readonly string[];
   readonly nodeId: number;
   readonly clusterId: string;

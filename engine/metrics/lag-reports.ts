@@ -3,7 +3,7 @@ import { type LagReport, wholeGroups } from './lag.ts';
 
 /** How long a scrape waits for shards. After that it takes their last reports. */
 export const shardWaitMs = 2000;
-/** An older report says nothing about the present. */
+/** Older reports are discarded as stale. */
 export const oldestReportMs = 150_000;
 
 /** Asks shards for the lag of their groups, and keeps the last report of each. */
@@ -18,7 +18,7 @@ export class LagReports {
     this.ask = ask;
   }
 
-  /** Resolves when the shards have responded, or are late. Scrapes that come meanwhile wait for the same responses. */
+  /** Resolves when the shards have responded or timed out. Concurrent scrapes share the same responses. */
   refresh(shards: readonly number[]): Promise<void> {
     if (this.round !== undefined || shards.length === 0) return this.round?.ended ?? Promise.resolve();
     const { promise: ended, resolve } = Promise.withResolvers<void>();
@@ -39,7 +39,7 @@ export class LagReports {
     if (round?.left.delete(shard) === true && round.left.size === 0) round.end();
   }
 
-  /** The reports as one. */
+  /** Merges the shards' reports. */
   all(nowMs: number): LagReport {
     const reports = [...this.reports.values()].filter(({ atMs }) => nowMs - atMs <= oldestReportMs);
     return {

@@ -2,7 +2,7 @@ import type { GroupTotals } from '../protocol/load-report.ts';
 import { type ReadPosition, type Unread, unreadTime } from '../protocol/unread-times.ts';
 
 export interface GroupPosition extends ReadPosition {
-  /** Of a share group: records from `offset` on that are finished already. */
+  /** For a share group, the number of completed records at or after `offset`. */
   readonly finished?: number;
 }
 
@@ -10,7 +10,7 @@ export interface GroupPosition extends ReadPosition {
 export interface GroupPositions<Position = GroupPosition> {
   readonly group: string;
   readonly isShare: boolean;
-  /** Null: another broker knows them. */
+  /** Null if only another broker knows the member count. */
   readonly members: number | null;
   readonly partitions: readonly Position[];
 }
@@ -27,7 +27,7 @@ export type GroupLag = GroupPositions<PartitionLag>;
 /** The lag of the groups of one shard, or of all. */
 export interface LagReport {
   readonly groups: readonly GroupLag[];
-  /** Positions that were not looked at, because there are too many. */
+  /** The number of positions skipped because of the limit. */
   readonly leftOut: number;
 }
 
@@ -41,7 +41,7 @@ export function lagAt(position: GroupPosition, unread: Unread | undefined, wallM
   return { topic, partition, offset, records, seconds };
 }
 
-/** The sum of the records and the greatest of the ages, as far as they are known. */
+/** The total lag in records and the maximum lag in seconds, over the known values. */
 export function lagOfAll(partitions: readonly PartitionLag[]): Pick<PartitionLag, 'records' | 'seconds'> {
   let records: number | null = null;
   let seconds: number | null = null;

@@ -1,7 +1,7 @@
 /**
- * The buckets of a histogram of times: exact up to 16 µs, then eight for each doubling, up to two minutes. A bucket's
- * width is at most an eighth of its lower bound, which limits the error of a quantile. Buckets end at whole doublings,
- * so that coarser histograms are exact sums of these.
+ * Latency histogram buckets: linear up to 16 µs, then eight per power of two, up to two minutes. A bucket's width is at
+ * most an eighth of its lower bound, which limits the error of a quantile. Powers of two are bucket boundaries, so
+ * coarser histograms can be derived exactly.
  */
 const linear = 16;
 const linearBits = 4;
@@ -28,10 +28,7 @@ export function lowerBoundUs(bucket: number): number {
   return 2 ** (doubling + linearBits) + part * 2 ** (doubling + linearBits - perDoublingBits);
 }
 
-/**
- * The time in milliseconds below which the share `quantile` (0 to 1) of the counted times lies, as the middle of its
- * bucket. NaN: nothing was counted.
- */
+/** Estimates a quantile (0 to 1) in milliseconds as the midpoint of its bucket. Returns NaN for an empty histogram. */
 export function quantileMs(counts: Float64Array, quantile: number): number {
   let total = 0;
   for (let bucket = 0; bucket < bucketCount; bucket++) total += counts[bucket]!;

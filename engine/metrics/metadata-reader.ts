@@ -18,21 +18,21 @@ export interface PartitionFacts {
   partition: number;
   leader: NodeId;
   replicas: number;
-  /** Those of `replicas` that a reassignment is adding. */
+  /** How many of the replicas are being added by a reassignment. */
   adding: number;
   inSync: number;
   isReplica: boolean;
   isPreferred: boolean;
 }
 
-/** No partition has more replicas. A row that is being reused may seem to have any number. */
+/** An upper bound on the replica count, because a row that is being reused may show any value. */
 const maxReplicas = 1024;
 const tries = 3;
 
 /**
- * Reads the shared columns on a thread that the publisher does not wait for. When a row changes, its bytes may be given
- * to another row, and a row may name memory that this thread does not have yet. So what was read counts only if the row
- * is the same afterwards.
+ * Reads the shared columns from a thread that the publisher does not wait for. A row's bytes may be reused at any time,
+ * or be in a segment that this thread does not have yet. A read is therefore valid only if the row is unchanged
+ * afterwards.
  */
 export class MetadataReader {
   private readonly metadata: SharedMetadata;
@@ -71,7 +71,7 @@ export class MetadataReader {
     return undefined;
   }
 
-  /** Visits the live partitions; `facts` hold during the call. */
+  /** Visits the live partitions. `facts` is valid only during the callback. */
   forEachPartition(visit: (row: PartitionRow, facts: PartitionFacts) => void): void {
     this.metadata.partitions.forEachRow((row) => {
       for (let attempt = 0; attempt < tries; attempt++) {

@@ -10,7 +10,7 @@ import type { NodeCells } from './node-cells.ts';
 import type { Recent } from './recent.ts';
 import type { ShareMetrics } from './share-activity.ts';
 
-/** The data for all metrics. It is in shared memory, except for what was read from there before. */
+/** The inputs of all metrics: shared memory, and earlier readings of it. */
 export interface MetricsSource {
   readonly nodeId: NodeId;
   readonly clusterId: string;
@@ -29,12 +29,12 @@ export interface MetricsSource {
   readonly directories: readonly DirectorySource[];
   /** How many partitions get metrics of their own. */
   readonly maxPartitions: number;
-  /** The programs whose names the metrics of lag have. */
+  /** The exporters whose names are used for the lag metrics. */
   readonly lagNames: readonly string[];
   lag(sharedMs: number): LagReport;
-  /** Absent where nothing asks the shards. */
+  /** Absent if the shards are not queried. */
   shares?(sharedMs: number): ShareMetrics;
-  /** Absent unless the node takes the metrics of clients. */
+  /** Absent unless client telemetry is enabled. */
   readonly clients: ClientMetrics | undefined;
   /** The latest report of the remote thread; there is none unless tiered storage is on. */
   readonly tier?: () => TierReport | undefined;
@@ -59,7 +59,7 @@ export interface DirectorySource {
   isOnline(): boolean;
   logs(): number;
   readonly health?: DirectoryHealth | undefined;
-  /** Of the file system that holds it. Undefined if that is not known, as for a directory that is offline. */
+  /** The space on the directory's file system. Undefined if unknown, as for an offline directory. */
   space(): { readonly totalBytes: number; readonly usableBytes: number } | undefined;
 }
 

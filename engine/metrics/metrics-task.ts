@@ -17,7 +17,7 @@ export interface MetricsTask {
   readonly maxPartitions: number;
   readonly measuresLag: boolean;
   readonly lagNames: readonly string[];
-  /** Null: the node takes no metrics of clients. */
+  /** Null if client telemetry is disabled. */
   readonly maxClientSeries: number | null;
   /** When the process started, in milliseconds since 1970. */
   readonly startedAtMs: number;

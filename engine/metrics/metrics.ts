@@ -78,7 +78,7 @@ export class Metrics {
     cells[cellStart.requests + apiKey * countedVersions + version]! += 1;
   }
 
-  /** Counts a Fetch a second time, as one of a consumer or of a replica. */
+  /** Additionally counts a Fetch as a consumer fetch or a follower fetch. */
   countFetchOf(isReplica: boolean, version: number): void {
     if (version >= countedVersions) return;
     const key = isReplica ? fetchFollowerKey : fetchConsumerKey;
@@ -98,10 +98,7 @@ export class Metrics {
     eachErrorCode(response, (code) => this.countError(apiKey, code));
   }
 
-  /**
-   * Counts how long a request took from its last byte until its response was handed to the socket, and until it was
-   * begun.
-   */
+  /** Records a request's total time, from its last byte to the response's write, and its queue time. */
   countTimes(apiKey: number, totalMs: number, queueMs: number): void {
     if (apiKey < 0 || apiKey >= countedApis) return;
     this.time(cellStart.totalTimes + apiKey * histogramCell.each, totalMs);
@@ -172,7 +169,7 @@ export class Metrics {
     this.countListener(listener, listenerCells.closed);
   }
 
-  /** The thread died and its connections with it: it holds nothing any more. */
+  /** Resets the gauges of a dead thread, and counts its connections as closed. */
   died(): void {
     this.add('closedConnections', this.cells[scalarCell.openConnections]!);
     this.cells[scalarCell.openConnections] = 0;

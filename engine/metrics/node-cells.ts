@@ -27,7 +27,7 @@ const nodeFields = [
   'lacksController',
   /** Since this process started. */
   'uncleanElections',
-  /** The values for topics that have none of their own. */
+  /** The defaults for topics without overrides. */
   'minInsyncReplicas',
   'retentionBytes',
   /** Shards that the node may have, but has not needed so far. */
@@ -54,16 +54,16 @@ const raftRoles: readonly string[] = [
   'observer',
 ];
 
-/** How many fenced brokers are known by their ids; partitions that further ones lead do not count as offline. */
+/** How many fenced broker IDs are stored. Partitions led by further fenced brokers are not counted as offline. */
 const fencedIdsKept = 256;
 
 /**
- * What the coordinator knows of the node and its shards. It writes that here a few times a second, so that a scrape
- * interrupts no other thread.
+ * The state of the node and its shards. The coordinator updates it a few times a second, so that scrapes interrupt no
+ * other thread.
  */
 export class NodeCells {
   private readonly cells: Float64Array;
-  /** The end of the cells: the ids of fenced brokers, as many as `fencedBrokers` says. */
+  /** The last cells, which hold `fencedBrokers` broker IDs. */
   private readonly fencedIds: Float64Array;
 
   constructor(buffer: SharedArrayBuffer) {
@@ -83,7 +83,6 @@ export class NodeCells {
     this.cells[nodeFields.indexOf(field)] = Number(value);
   }
 
-  /** Says which brokers are fenced. */
   setFenced(ids: readonly NodeId[]): void {
     this.set('fencedBrokers', ids.length);
     for (const [index, id] of ids.slice(0, fencedIdsKept).entries()) this.fencedIds[index] = id;

@@ -1,22 +1,22 @@
-/** How far back quantiles and shares look, and how often the sums are recorded. */
+/** The window for quantiles and ratios, and the interval between snapshots of the sums. */
 const windowMs = 300_000;
 export const noteIntervalMs = 30_000;
 
-/** Sums that only grow, each with its own number: the buckets of a histogram, or times. */
+/** Monotonic sums by key: histogram buckets or durations. */
 export type Sums = ReadonlyMap<number, Float64Array>;
 
-/** Tells what was added to sums within the last five minutes, or since the start if that is less. */
+/** Computes the increase of sums over the last five minutes, or since startup if that is shorter. */
 export class Recent {
   private notes: { readonly atMs: number; readonly sums: Sums }[] = [];
 
   /** To be called every `noteIntervalMs`; `sums` must not change afterwards. */
   note(atMs: number, sums: Sums): void {
-    // The newest note that is older than the window stays, as the start of the window.
+    // Keep the newest snapshot from before the window as its baseline.
     while (this.notes.length > 1 && this.notes[1]!.atMs <= atMs - windowMs) this.notes.shift();
     this.notes.push({ atMs, sums });
   }
 
-  /** What was added to one of the sums. */
+  /** The increase of one sum within the window. */
   since(key: number, now: Float64Array): Float64Array {
     const before = this.notes[0]?.sums.get(key);
     return before === undefined ? now : now.map((value, index) => value - before[index]!);

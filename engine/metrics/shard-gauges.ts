@@ -26,7 +26,7 @@ type OwnGauges = Pick<
   | CleanerGauge
 >;
 
-/** Records what a shard holds now. Called with its signs of life, not with its work. */
+/** Records a shard's current resource usage. It runs on the shard's heartbeat, outside the request path. */
 export function recordShardGauges(metrics: Metrics, mesh: Mesh, own: OwnGauges): void {
   const { slabs, freeSlabs, liveChunks, usedBytesByClass } = mesh.arena.stats();
   metrics.set('ingressBytes', usedBytesByClass[arenaClass.ingress]!);

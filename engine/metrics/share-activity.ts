@@ -1,4 +1,4 @@
-/** What share groups do in each of their partitions. The leaders count it, and the metrics thread adds it up. */
+/** Per-partition activity of share groups, which the leaders count and the metrics thread aggregates. */
 import { oldestReportMs } from './lag-reports.ts';
 
 /** Records that were acknowledged with each type, whose locks expired, and that became dead letters. */

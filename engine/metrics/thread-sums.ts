@@ -1,7 +1,7 @@
 import { cellStart, countedApis, histogramCell, scalarCell } from './cell-layout.ts';
 import type { Sums } from './recent.ts';
 
-/** Numbers of the sums over all threads, for `Recent`: the histograms of each API, then sums that exist once. */
+/** The keys of the cross-thread sums in `Recent`: the per-API histograms, followed by the global sums. */
 export const sumKey = {
   totalTimes: (apiKey: number): number => apiKey,
   queueTimes: (apiKey: number): number => countedApis + apiKey,

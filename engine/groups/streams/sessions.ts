@@ -1,4 +1,4 @@
-/** How members end: they leave, send no heartbeat, or do not give tasks up in time. */
+/** Removes members that leave, stop heartbeating or do not revoke their tasks in time. */
 import { groupLimits } from '../../base/coordinator-limits.ts';
 import { nameOf, restartingEpoch } from '../consumer/member.ts';
 import { cancelTimers, decide } from '../decisions.ts';
@@ -9,7 +9,7 @@ import { memberState, type StreamsMember } from './member.ts';
 import type { ServedStreams } from './served-streams.ts';
 import { type StreamsSettings, settingsOf } from './settings.ts';
 
-/** Restarts the session of a member, which is removed if it sends nothing until the session ends. */
+/** Resets a member's session timeout. */
 export function keepSession(context: GroupContext, served: ServedStreams, id: string, settings: StreamsSettings): void {
   const timer = served.timer(id, 'session', () => {
     const fault = `sent no heartbeat for ${secondsText(settingsOf(context, served.group.id).sessionTimeoutMs)}`;
@@ -19,13 +19,13 @@ export function keepSession(context: GroupContext, served: ServedStreams, id: st
   context.deadlines.set(timer, context.now.monotonicMs + settings.sessionTimeoutMs);
 }
 
-/** Before a restart a static member has given up all tasks. */
+/** A restarting static member has already revoked all of its tasks. */
 const isRevoking = ({ state, epoch }: StreamsMember): boolean =>
   state === memberState.unrevoked && epoch !== restartingEpoch;
 
 /**
- * Gives a member its rebalance timeout to give tasks up. The timer is never cancelled, because the record of the
- * member's next state may fail.
+ * Starts a member's rebalance timeout for revoking tasks. The timer is never cancelled, because writing the member's
+ * next state may fail.
  */
 export function awaitRevocation(context: GroupContext, served: ServedStreams, member: StreamsMember): void {
   if (!isRevoking(member)) return;
@@ -40,7 +40,7 @@ export function awaitRevocation(context: GroupContext, served: ServedStreams, me
   context.deadlines.set(timer, context.now.monotonicMs + member.rebalanceTimeoutMs);
 }
 
-/** Removes a member if it still has a fault when the decision has its turn. */
+/** Fences a member if `faultOf` still reports a reason when the decision runs. */
 function fence(
   context: GroupContext,
   served: ServedStreams,
@@ -69,7 +69,7 @@ export function removeMember(context: GroupContext, served: ServedStreams, id: s
   const { group } = served;
   served.recordRemoval(id);
   writeEpoch(context, served, cause);
-  // An empty group has no open epoch, so its next members do not wait for the assignment interval.
+  // An empty group has no pending assignment, so its next members skip the assignment interval.
   if (group.members.size === 0) served.record('targetEpoch', { epoch: group.head.epoch, atMs: 0 });
   return () => forget(context, served, id);
 }

@@ -37,7 +37,7 @@ export function stepForward(
   return next;
 }
 
-/** Begins the next stage if it is due. It keeps the targets, and gives them a new epoch. */
+/** Starts the next stage if it is due, by giving the unchanged target assignment a new epoch. */
 function currentStage(context: GroupContext, served: ServedStreams, member: StreamsMember, facts: StageFacts): Stage {
   const { group } = served;
   if (served.stage?.targetEpoch !== group.targetEpoch) served.stage = new Stage(group, facts, served.stage);

@@ -1,6 +1,6 @@
 /**
- * The assignor `sticky`. A task stays where it is, or goes where its state is, as far as every member gets its even
- * share. The other tasks go to the processes with the least load. Equal loads are decided by the order of ids.
+ * The `sticky` assignor. Within each member's even share, a task stays with its owner or moves to a member that has its
+ * state. The remaining tasks go to the least loaded processes. Ties are broken by ID.
  */
 import { assert } from '../../base/assert.ts';
 import type { TaskRange } from './layout.ts';
@@ -156,7 +156,7 @@ class Placement {
     }
   }
 
-  /** A worse state replica is chosen only if both its process and its thread have less to do. */
+  /** A less caught-up replica is chosen only if both its process and its thread have a lower load. */
   private bestCopy(task: StreamsTask): Thread | undefined {
     let best: Thread | undefined;
     for (const thread of this.copies.get(task) ?? []) {
@@ -171,7 +171,7 @@ class Placement {
     thread.process.byLoad = null;
   }
 
-  /** Gives a task to the lightest process that does not have it. False: all have it. */
+  /** Assigns a task to the least loaded process that lacks it. Returns false if every process has it. */
   private spread(byLoad: Lightest<Process>, task: StreamsTask, role: TaskRole): boolean {
     const passed: Process[] = [];
     let process = byLoad.take();

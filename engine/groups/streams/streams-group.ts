@@ -11,11 +11,11 @@ import { inputsOf, type Topology, topologyBytes } from './topology.ts';
 
 type StreamsGroupState = 'Empty' | 'NotReady' | 'Assigning' | 'Reconciling' | 'Stable';
 
-/** What a member last said about its state, as sums of changelog offsets. It is not recorded. */
+/** A member's last reported task offsets, as sums of changelog offsets. They are not persisted. */
 export interface OffsetReport {
   readonly offsets: ReadonlyMap<StreamsTask, bigint>;
   readonly endOffsets: ReadonlyMap<StreamsTask, bigint>;
-  /** Clients before Kafka 4.4 do not say how far a warm-up task has come. */
+  /** Clients before Kafka 4.4 do not report the progress of warm-up tasks. */
   readonly canWarmUp: boolean;
 }
 

@@ -9,7 +9,7 @@ import { type StreamsSettings, settingsOf } from './settings.ts';
 import { assignTasks, type TaskAssignment } from './sticky.ts';
 import { isSameMap, noTasks, type Tasks } from './tasks.ts';
 
-/** New targets that take long to compute. */
+/** An expensive target assignment, which another thread computes. */
 export interface TasksJob {
   readonly input: TaskAssignment;
   /** The group's epoch that the targets are for. */
@@ -40,7 +40,7 @@ function isInInitialDelay(served: ServedStreams): boolean {
   return (served.knownTimer(...initialDelay)?.index ?? -1) !== -1;
 }
 
-/** The first member of an empty group waits for others, so that tasks do not move right after they began. */
+/** The first member of an empty group waits for others, so that tasks do not move right after they start. */
 export function beginInitialDelay(context: GroupContext, served: ServedStreams, delayMs: number): void {
   if (delayMs === 0 || isInInitialDelay(served)) return;
   const timer = served.timer(...initialDelay, () =>
@@ -49,14 +49,14 @@ export function beginInitialDelay(context: GroupContext, served: ServedStreams, 
         if (served.group.members.size > 0) updateTargets(context, served, settingsOf(context, served.group.id));
         return () => {};
       },
-      // The next heartbeat decides on targets.
+      // The next heartbeat computes the target assignment.
       refuse: () => {},
     }),
   );
   context.deadlines.set(timer, context.now.monotonicMs + delayMs);
 }
 
-/** Decides on new targets if the group has a new epoch. Returns why they must wait, or null. */
+/** Computes a new target assignment after an epoch bump. Returns the reason if that is delayed, or null. */
 export function updateTargets(context: GroupContext, served: ServedStreams, settings: StreamsSettings): string | null {
   const { group, view } = served;
   if (isInInitialDelay(served)) return 'Assignment delayed due to the configured initial rebalance delay.';
@@ -81,7 +81,7 @@ export function updateTargets(context: GroupContext, served: ServedStreams, sett
   return null;
 }
 
-/** A measure for the time that the assignor takes. A task costs more than a partition of a consumer group. */
+/** Estimates the cost of computing an assignment. A task costs more than a consumer group's partition. */
 function sizeOf({ members, tasks, standbyReplicas }: TaskAssignment): number {
   let size = 0;
   for (const { offsets } of members) size += 1 + offsets.size;
@@ -104,7 +104,7 @@ function writeTargets(
   served.record('targetEpoch', { epoch, atMs: context.now.wallMs });
 }
 
-/** Records targets that another thread computed. Members may have come and gone meanwhile. */
+/** Writes a target assignment computed by another thread. The membership may have changed in the meantime. */
 export function tasksAssigned(context: GroupContext, { groupId, job, targets }: TasksAssigned): void {
   const served = groupOfType<ServedStreams>(context, 'streams', groupId);
   if (served?.assigning !== job) return;

@@ -7,17 +7,17 @@ import type { StreamsMember } from './member.ts';
 import { listed, type StreamsTask } from './tasks.ts';
 import { inputsOf, requiredTopics, type Topology } from './topology.ts';
 
-/** A topology with the cluster's topics as they are now. */
+/** A topology resolved against the cluster's current topics. */
 export class TopicView {
   readonly hash: bigint;
   readonly layout: Layout;
   private readonly topology: Topology;
   private version: number;
-  /** The topics that each subtopology reads, as far as they exist. */
+  /** The existing input topics of each subtopology. */
   private readonly inputs = new Map<string, { readonly name: string; readonly partitions: number }[]>();
   private readonly endpoints = new WeakMap<StreamsMember, Init<EndpointToPartitions>>();
 
-  /** `last` itself, unless the topology or one of its topics has changed. */
+  /** Returns `last` unless the topology or one of its topics has changed. */
   static of(topology: Topology, topics: GroupTopics, last: TopicView | null): TopicView {
     const known = last?.topology === topology ? last : null;
     if (known?.version === topics.version) return known;

@@ -4,11 +4,11 @@ import { compareTexts } from './tasks.ts';
 
 export type { Subtopology, TopicInfo };
 
-/** What an application reads, and which topics it needs between its parts and for its stores. */
+/** An application's source, repartition and changelog topics. */
 export interface Topology {
   readonly epoch: number;
   readonly subtopologies: readonly Subtopology[];
-  /** Its processors and stores, for people (KIP-1331), as `descriptions.ts` encodes them. */
+  /** A readable description of its processors and stores (KIP-1331), encoded by `descriptions.ts`. */
   readonly description: Uint8Array | null;
 }
 
@@ -24,7 +24,7 @@ export function requiredTopics({ subtopologies }: Topology): Set<string> {
   return new Set(subtopologies.flatMap((part) => [...inputsOf(part), ...part.stateChangelogTopics.map(nameOf)]));
 }
 
-/** Kafka Streams numbers subtopologies from the sources on. */
+/** Kafka Streams numbers subtopologies starting from the sources. */
 export function inOrder(subtopologies: readonly Subtopology[]): Subtopology[] {
   return subtopologies.toSorted(({ subtopologyId: one }, { subtopologyId: other }) => {
     return one.length - other.length || compareTexts(one, other);
@@ -35,7 +35,7 @@ export function isSameTopology(one: Topology, other: Topology): boolean {
   return one.epoch === other.epoch && textOf(one) === textOf(other);
 }
 
-/** The fields that count, in one order whichever message they come from. */
+/** The significant fields, in a canonical order for all message types. */
 const fields = [
   ...['subtopologyId', 'sourceTopics', 'sourceTopicRegex', 'stateChangelogTopics', 'repartitionSinkTopics'],
   ...['repartitionSourceTopics', 'copartitionGroups', 'name', 'partitions', 'replicationFactor', 'topicConfigs'],
@@ -63,7 +63,7 @@ function mentions({ subtopologies }: Topology): number {
   return count;
 }
 
-/** What is wrong with a topology whichever topics exist; null if nothing is. */
+/** Validates a topology independently of the cluster's topics. Returns null if it is valid. */
 export function topologyFault(topology: Topology): string | null {
   const { epoch, subtopologies } = topology;
   if (epoch < 0) return 'Topology epoch must be non-negative.';
@@ -101,7 +101,7 @@ function subtopologyFault(part: Subtopology): string | null {
     : null;
 }
 
-/** The topics of a group, which names them by their places in the subtopology's lists. */
+/** The topics of a copartition group, which refers to them by index into the subtopology's lists. */
 export function copartitioned(
   part: Subtopology,
   group: Subtopology['copartitionGroups'][number],

@@ -1,7 +1,7 @@
 /**
- * A task with much state does not move at once. It stays active where it is, while its next owner restores the state as
- * a warm-up task. So members reach their targets in stages. Each stage has an epoch of its own, and follows from the
- * records and from what members report, so a new coordinator finds it again.
+ * A task with large state does not move immediately. It stays active on its current owner while the next owner restores
+ * the state as a warm-up task, so members reach their targets in stages. Each stage has its own epoch and is derived
+ * from the records and the members' reports, so a new coordinator can recompute it.
  */
 import { restartingEpoch } from '../consumer/member.ts';
 import type { TargetEpoch } from '../target-epoch.ts';
@@ -14,7 +14,7 @@ import type { StreamsTask, TaskRole, Tasks } from './tasks.ts';
 /** What a stage depends on besides the group. */
 export interface StageFacts {
   readonly settings: Pick<StreamsSettings, 'warmupReplicas' | 'acceptableRecoveryLag' | 'taskOffsetIntervalMs'>;
-  /** Whether it takes long to build the task's state from nothing. */
+  /** Whether restoring the task's state from scratch would take long. */
   isLarge(task: StreamsTask): boolean;
   /** Monotonic. */
   readonly nowMs: number;

@@ -14,7 +14,7 @@ export function assignedDirectory(
   return index < 0 ? undefined : partitions.directory(row, index);
 }
 
-/** The same as an index into the node's directories, given their ids; -1 if it is none of them. */
+/** The index of the assigned directory in `ids`, or -1. */
 export function assignedDirectoryIndex(
   partitions: PartitionTable,
   row: PartitionRow,
@@ -26,15 +26,15 @@ export function assignedDirectoryIndex(
 }
 
 /**
- * Whether `isDirectoryGone` holds for any partition. Equal lists of replicas and directories are checked only once. This
- * is work for `Slices`.
+ * Whether `isDirectoryGone` holds for any partition. Identical replica and directory lists are checked only once. Run
+ * this with `Slices`.
  */
 export function* isAnyDirectoryGone(
   partitions: PartitionTable,
   node: NodeId,
   ids: readonly (DirectoryId | undefined)[],
 ): Generator<void, boolean> {
-  /** For each list of directories, the list of replicas that came with it last. */
+  /** Maps each directory list to the replica list last seen with it. */
   const seen = new Map<number, number>();
   for (let row = 0; row < partitions.rowCount; row++) {
     yield;
@@ -47,9 +47,7 @@ export function* isAnyDirectoryGone(
   return false;
 }
 
-/**
- * Whether the controller knows the node's replica in a directory that is not in `ids`: its disk was replaced, or broke.
- */
+/** Whether the node's replica is assigned to a directory outside `ids`, because its disk was replaced or has failed. */
 export function isDirectoryGone(
   partitions: PartitionTable,
   row: PartitionRow,

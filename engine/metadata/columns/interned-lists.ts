@@ -4,14 +4,14 @@ import { noBytes, type SharedBytesWriter } from '../../ring/shared-bytes.ts';
 interface Entry {
   readonly text: string;
   readonly ref: number;
-  /** How many rows name the list. */
+  /** The number of rows that refer to the list. */
   count: number;
 }
 
 /**
- * Lists in shared bytes, each stored once however many rows name it: most partitions of a cluster share a few replica
- * lists, and a partition's ISR usually equals its replicas. A list must not change after `take`. The image also has
- * most lists only once, and equal objects are recognised at once.
+ * Reference-counted lists in shared bytes, each stored once. Most partitions share a few replica lists, and an ISR
+ * usually equals its replica list. A list must not change after `take`. The image interns most lists too, so they are
+ * found quickly by identity.
  */
 export class InternedLists<T extends number | string> {
   private readonly bytes: SharedBytesWriter;
@@ -29,7 +29,7 @@ export class InternedLists<T extends number | string> {
     return this.byRef.size;
   }
 
-  /** Returns the list's ref, and counts `rows` more rows that use it, unless it is the ref `held` by those rows. */
+  /** Returns the list's ref and adds `rows` references to it, unless those rows already hold it as `held`. */
   take(list: readonly T[], rows = 1, held: number = noBytes): number {
     if (list.length === 0) return noBytes;
     let entry = this.known.get(list);
@@ -49,7 +49,7 @@ export class InternedLists<T extends number | string> {
     return entry;
   }
 
-  /** The image at `offset` made a row stop naming the list. */
+  /** Releases one row's reference to the list, as of the image at `offset`. */
   give(ref: number, offset: number): void {
     if (ref === noBytes) return;
     const entry = this.byRef.get(ref);

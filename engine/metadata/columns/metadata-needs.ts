@@ -7,13 +7,13 @@ const bytesPerNode = 4;
 const bytesPerDirectory = 16;
 
 /**
- * What an image adds to the shared columns, at most: rows exactly, bytes as if no list were shared with another row.
- * Added up before the image is written, because its segments must be in every shard's hands by then.
+ * An upper bound on what an image adds to the shared columns. Row counts are exact, and byte counts assume that no list
+ * is shared. It is computed first, because every shard must have the new segments before the image is written.
  */
 export class MetadataNeeds {
   topics = 0;
   partitions = 0;
-  /** Lengths of byte strings as they lie in shared bytes. */
+  /** The stored lengths of the entries in shared bytes. */
   readonly entries: number[] = [];
   private readonly counted = new Set<PartitionShape>();
 
@@ -24,7 +24,7 @@ export class MetadataNeeds {
     this.addPartitions(partitions.length, partitions);
   }
 
-  /** CreatePartitions: `total` counts the partitions that the topic then has. */
+  /** For CreatePartitions. `total` is the topic's new partition count. */
   addPartitions(total: number, added: readonly PartitionState[]): void {
     this.partitions += added.length;
     this.entries.push(entryBytes(total * bytesPerRun));

@@ -1,14 +1,14 @@
 import type { PartitionRow } from '../../base/brands.ts';
 
-/** Which rows a topic's partitions have: pairs (first partition, first row), rising, flat. */
+/** Maps a topic's partitions to rows, as a flat, ascending list of (first partition, first row) pairs. */
 export type PartitionRuns = readonly number[];
 
 /**
- * Hands out partition rows in runs as long as can be, so that most topics are one run. Rows given back are used first,
- * latest first.
+ * Allocates partition rows in the longest possible runs, so that most topics need only one. Freed rows are reused
+ * first, in LIFO order.
  */
 export class PartitionRowAllocator {
-  /** Rows ever handed out. */
+  /** The number of rows allocated so far, including freed ones. */
   rows = 0;
   private readonly freeStarts: number[] = [];
   private readonly freeCounts: number[] = [];
@@ -63,7 +63,7 @@ export class PartitionRowAllocator {
   }
 }
 
-/** Adds a run, joining it to the one before where rows follow on. */
+/** Appends a run, merging it with the previous one if their rows are contiguous. */
 export function appendRun(runs: number[], partition: number, row: PartitionRow): void {
   const last = runs.length - 2;
   if (last >= 0 && runs[last + 1] + partition - runs[last] === row) return;

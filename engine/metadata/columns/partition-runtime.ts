@@ -2,7 +2,7 @@ import type { Offset, PartitionRow, TimestampMs } from '../../base/brands.ts';
 import { SharedTable, type TableDescription } from '../../ring/shared-columns.ts';
 import { runtimeColumn } from './layout.ts';
 
-/** In the place of a log's size: the log was found, and not opened yet. */
+/** The size of a log that was found on disk but has not been opened yet. */
 export const unknownSize = -1;
 
 /** The future log of a replica that is moving to another log directory (KIP-113). */
@@ -24,8 +24,8 @@ export const noFutureLog: FutureLogState = {
 };
 
 /**
- * What the shard that owns a partition publishes about it for all threads; only that shard writes. Each column
- * can always be read, but two columns may be from different moments.
+ * The runtime state that a partition's owning shard publishes to all threads. Only that shard writes it. Each column is
+ * always safe to read, but different columns may be inconsistent with each other.
  */
 export class PartitionRuntime {
   private readonly table: SharedTable;
@@ -99,9 +99,9 @@ export class PartitionRuntime {
     return this.table.readInt32(row, runtimeColumn.isUnusable) !== 0;
   }
 
-  // --- the owner
+  // --- called by the owning shard
 
-  /** After an append: what readers see of the log's end. */
+  /** Publishes the log's end after an append. */
   setEnd(row: PartitionRow, logEndOffset: Offset, highWatermark: Offset, sizeBytes: number): void {
     const table = this.table;
     table.setInt64(row, runtimeColumn.logEndOffset, logEndOffset);
@@ -128,7 +128,7 @@ export class PartitionRuntime {
     this.table.setInt64(row, runtimeColumn.cleanedOffset, cleanedOffset);
   }
 
-  /** The log was opened, or (-1) is gone. */
+  /** Sets the directory when the log is opened, or -1 when it is removed. */
   setLogDirectory(row: PartitionRow, index: number): void {
     this.table.setInt32(row, runtimeColumn.logDirectory, ~index);
   }
@@ -137,7 +137,7 @@ export class PartitionRuntime {
     this.table.setInt32(row, runtimeColumn.isUnusable, isUnusable ? 1 : 0);
   }
 
-  /** Everything at once, when a log is opened. */
+  /** Publishes all columns when a log is opened. */
   open(
     row: PartitionRow,
     log: {
@@ -159,7 +159,7 @@ export class PartitionRuntime {
     table.setInt32(row, runtimeColumn.isUnusable, 0);
   }
 
-  /** What a future log holds by now; directory -1: there is none any more. */
+  /** Publishes a future log's progress. Directory -1 means that there is no future log. */
   setFuture(row: PartitionRow, future: FutureLogState): void {
     const table = this.table;
     table.setInt32(row, runtimeColumn.futureDirectory, ~future.directory);
@@ -170,7 +170,7 @@ export class PartitionRuntime {
   }
 }
 
-/** The coordinator's part: memory for rows, and clean rows for new tenants before they are named. */
+/** The coordinator thread's side, which allocates rows and clears reused ones before they are published. */
 export class PartitionRuntimeRows {
   private readonly table: SharedTable;
   private readonly onSegment: (index: number, buffer: SharedArrayBuffer) => void;
@@ -187,7 +187,7 @@ export class PartitionRuntimeRows {
     }
   }
 
-  /** A partition without a log, as in new memory. */
+  /** Zeroes the row, which represents a partition without a log. */
   clear(row: PartitionRow): void {
     for (let i = 1; i < this.table.rowWords; i++) this.table.setInt32(row, i, 0);
   }

@@ -4,7 +4,7 @@ import type { SharedBytes } from '../../ring/shared-bytes.ts';
 import { SharedTable, type TableDescription } from '../../ring/shared-columns.ts';
 import { headWord, partitionColumn, rowWords } from './layout.ts';
 
-/** The values of a partition's state that must belong together. */
+/** The partition fields that must be read together consistently. */
 export interface PartitionLeaderAndIsr {
   /** -1: no leader. */
   readonly leader: NodeId;
@@ -15,9 +15,9 @@ export interface PartitionLeaderAndIsr {
 }
 
 /**
- * Partition state as the last committed image has it, as every thread reads it. Single columns can't be torn; what must
- * agree (leader and its epoch, the lists) is read with `read`, `wordsOf` or `leaderAndIsrOf`. Whatever outlives the turn carries
- * topic generation or id, and leader epoch.
+ * Every thread's view of the partition state in the last committed image. Single columns cannot be torn. Read related
+ * fields (leader and epoch, the lists) with `read`, `wordsOf` or `leaderAndIsrOf`. Any reference that outlives the turn
+ * must carry the topic generation or ID, and the leader epoch.
  */
 export class PartitionTable {
   protected readonly table: SharedTable;
@@ -31,7 +31,7 @@ export class PartitionTable {
     this.bytes = bytes;
   }
 
-  /** Handed over by the writer, before a row in it is named. */
+  /** Adds a segment from the writer, before any of its rows is referenced. */
   addSegment(index: number, buffer: SharedArrayBuffer): void {
     this.table.addSegment(index, buffer);
   }
@@ -71,12 +71,12 @@ export class PartitionTable {
     return this.table.readInt32(row, partitionColumn.leaderRecoveryState);
   }
 
-  /** Copies the row's words (see layout.ts) as they were at one moment; lists are refs for `listAt`. */
+  /** Copies a consistent snapshot of the row (see layout.ts). Lists are refs for `listAt`. */
   read(row: PartitionRow, into: Int32Array): Int32Array {
     return this.table.readWhole(row, into);
   }
 
-  /** The same, until the next call. */
+  /** Like `read`, into a scratch buffer that is valid until the next call. */
   wordsOf(row: PartitionRow): Int32Array {
     return this.read(row, this.moment);
   }
@@ -171,7 +171,7 @@ export class PartitionTable {
     return list;
   }
 
-  /** Rows at or beyond are not in use. */
+  /** An exclusive upper bound on the rows in use. */
   get rowCount(): number {
     return Math.min(Atomics.load(this.heads, headWord.partitionRows), this.table.capacity);
   }

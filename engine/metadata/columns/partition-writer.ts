@@ -22,7 +22,10 @@ const listColumns = [
 /** The words of a row without lists. */
 const noLists = new Int32Array(rowWords).fill(noBytes);
 
-/** The one writer of partition state: the coordinator. Offsets are those of the image that makes a change. */
+/**
+ * The only writer of partition state, on the coordinator thread. Each `offset` identifies the image that makes the
+ * change.
+ */
 export class PartitionTableWriter extends PartitionTable {
   private readonly lists: InternedLists<NodeId>;
   private readonly directoryLists: InternedLists<DirectoryId>;
@@ -44,12 +47,12 @@ export class PartitionTableWriter extends PartitionTable {
     this.onSegment = onSegment;
   }
 
-  /** Rows ever handed out. */
+  /** The number of rows allocated so far, including freed ones. */
   get rows(): number {
     return this.allocator.rows;
   }
 
-  /** Makes memory for `count` more partitions. Returns how many rows there must be in all. */
+  /** Reserves memory for `count` more partitions, and returns the total number of rows needed. */
   reserve(count: number): number {
     const rows = this.allocator.rows + this.allocator.fresh(count);
     while (rows > this.table.capacity) {
@@ -59,7 +62,10 @@ export class PartitionTableWriter extends PartitionTable {
     return rows;
   }
 
-  /** Rows for partitions `firstPartition` … of a topic; each must be written before the topic row names it. */
+  /**
+   * Allocates rows for a topic's partitions from `firstPartition`. Each must be written before the topic row refers to
+   * it.
+   */
   allocate(firstPartition: number, count: number): number[] {
     this.reserve(count);
     const runs = this.allocator.take(firstPartition, count);
@@ -96,7 +102,7 @@ export class PartitionTableWriter extends PartitionTable {
     if (last !== null && repeats > 0) this.fill(last, repeats);
   }
 
-  /** Another state of the same partition. */
+  /** Updates an existing partition's state. */
   update(row: PartitionRow, state: PartitionState, offset: number): void {
     const { words, before, table } = this;
     this.copy(row);
@@ -109,7 +115,7 @@ export class PartitionTableWriter extends PartitionTable {
     this.dropLists(offset, words);
   }
 
-  /** The topic is gone. Rows are readable until `reclaim`. */
+  /** Removes a deleted topic's rows, which stay readable until `reclaim`. */
   remove(runs: PartitionRuns, count: number, offset: number): void {
     forEachRow(runs, count, (_partition, row) => {
       this.copy(row);
@@ -134,7 +140,7 @@ export class PartitionTableWriter extends PartitionTable {
     return this.table.describe();
   }
 
-  /** Puts the state into `words`, and counts its lists for `rows` rows, except those that `held` already names. */
+  /** Writes the state into `words`, and adds `rows` references to each of its lists that is not already in `held`. */
   private fill(state: PartitionState, rows = 1, held: Int32Array = noLists): void {
     const words = this.words;
     words[partitionColumn.leader] = state.leader;
@@ -162,12 +168,12 @@ export class PartitionTableWriter extends PartitionTable {
     );
   }
 
-  /** What the row names before a change. Its lists go only after it names others. */
+  /** Saves the row before a change. Its old lists are released only after it refers to the new ones. */
   private copy(row: PartitionRow): void {
     for (let i = 1; i < rowWords; i++) this.before[i] = this.table.readInt32(row, i);
   }
 
-  /** Gives back the lists that the row named before, except those that `kept` still names. */
+  /** Releases the row's previous lists, except those still in `kept`. */
   private dropLists(offset: number, kept: Int32Array): void {
     const { before } = this;
     for (const column of listColumns) if (before[column] !== kept[column]) this.lists.give(before[column], offset);
@@ -176,7 +182,7 @@ export class PartitionTableWriter extends PartitionTable {
   }
 }
 
-/** 16 bytes a directory, as int32 in this machine's order, so that they lie as bytes in shared memory. */
+/** Packs 16 bytes per directory into native-endian int32s, which preserves the byte order in shared memory. */
 function directoryWords(directories: readonly DirectoryId[]): Int32Array {
   const bytes = new Uint8Array(16 * directories.length);
   for (let i = 0; i < directories.length; i++) uuidToBytes(directories[i], bytes, 16 * i);

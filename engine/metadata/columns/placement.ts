@@ -1,8 +1,8 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 
 /**
- * MurmurHash3 (32 bit, seed 0) of a topic name's bytes, as a signed int32. It is in shared rows and decides placement,
- * but lives no longer than the process: nothing on disk or on the wire depends on it.
+ * The MurmurHash3 (32-bit, seed 0) of a topic name, as a signed int32. It is stored in shared rows and determines shard
+ * placement, but nothing on disk or on the wire depends on it.
  */
 export function topicNameHash(bytes: Uint8Array, at: number, length: number): number {
   let hash = 0;
@@ -15,7 +15,7 @@ export function topicNameHash(bytes: Uint8Array, at: number, length: number): nu
   return finish(hash, rest, length);
 }
 
-/** The same for a name of ASCII characters, which every legal topic name is. */
+/** Like `topicNameHash`, for an ASCII string. All valid topic names are ASCII. */
 export function topicNameHashOfString(name: string): number {
   const length = name.length;
   let hash = 0;

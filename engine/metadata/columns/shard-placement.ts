@@ -5,7 +5,7 @@ import type { PartitionTable } from './partition-table.ts';
 import { shardOf } from './placement.ts';
 import type { TopicDirectory } from './topic-directory.ts';
 
-/** Partitions are handed off by slot, so a topic that is created again is on the shard that deletes its predecessor. */
+/** Partitions are handed off by slot, so a recreated topic is on the same shard that deletes its predecessor. */
 export type Slot = number;
 
 /**
@@ -81,7 +81,7 @@ export class ShardPlacement {
     return Atomics.load(this.words, word.handoffs);
   }
 
-  /** How many times a slot has stayed with its owner although it was to be handed off. */
+  /** How many slot handoffs have failed. */
   get failedHandoffs(): number {
     return Atomics.load(this.words, word.failedHandoffs);
   }
@@ -100,7 +100,7 @@ export class ShardPlacement {
     return shardOf(nameHash, partition, this.slotCount);
   }
 
-  /** Any shard can say that a partition no longer exists, so such a row counts as the first slot's. */
+  /** Any shard can report that a partition no longer exists, so such a row maps to slot 0. */
   slotOfRow(row: PartitionRow): Slot {
     const { topics, partitions } = this;
     if (!partitions.isLive(row)) return 0;
@@ -139,7 +139,7 @@ export class ShardPlacement {
     Atomics.store(this.words, word.slots + slot, ((shard + 1) << stateBits) | state);
   }
 
-  /** The slots that a shard has got from others. */
+  /** The slots that other shards have handed off to this one. */
   slotsHandedTo(shard: ThreadIndex): Slot[] {
     const slots: Slot[] = [];
     for (let slot = 0; slot < this.slotCount; slot++) {

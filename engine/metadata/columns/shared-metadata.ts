@@ -24,7 +24,7 @@ export interface MetadataDescription {
   readonly bytes: BytesDescription;
 }
 
-/** A segment that was made, to be handed to every shard and acknowledged before anything in it is named. */
+/** A new segment, which every shard must acknowledge before anything in it is referenced. */
 export interface SegmentMessage {
   readonly table: 'topics' | 'partitions' | 'runtime' | 'bytes';
   readonly index: number;
@@ -37,7 +37,7 @@ export interface MetadataSizes {
   readonly topicBuckets: number;
 }
 
-/** What a thread reads; and, by `runtime`, what the owner of a partition writes. */
+/** A thread's view of the shared metadata. Only `runtime` is writable, by each partition's owner. */
 export class SharedMetadata {
   readonly topics: TopicDirectory;
   readonly partitions: PartitionTable;
@@ -53,17 +53,20 @@ export class SharedMetadata {
     this.placement = new ShardPlacement(description.placement, this.topics, this.partitions);
   }
 
-  /** Acknowledge it afterwards. A segment that came with the description already is no error. */
+  /** The caller must acknowledge the segment afterwards. It may already have been part of the description. */
   addSegment(message: SegmentMessage): void {
     this[message.table].addSegment(message.index, message.buffer);
   }
 }
 
 /**
- * The coordinator's side. To publish an image: add up what it needs, `reserve` it, hand the returned segments to every
- * shard and wait for their acknowledgement; write; send the delta with the image's offset; when all shards have
- * acknowledged that offset, `reclaim` it. Once there are readers, writing what was not reserved is a broken invariant:
- * a reader without a segment would miss what follows it in a chain.
+ * The coordinator thread's writer. To publish an image:
+ * 1. `reserve` the memory that it needs, and wait for every shard to acknowledge the returned segments.
+ * 2. Write the rows, and send the delta with the image's offset.
+ * 3. `reclaim` that offset once all shards have acknowledged it.
+ *
+ * Once there are readers, writing to unreserved memory violates an invariant: a reader that lacks a segment would miss
+ * the rest of a hash chain.
  */
 export class SharedMetadataWriter {
   readonly topics: TopicDirectoryWriter;
@@ -93,7 +96,7 @@ export class SharedMetadataWriter {
     this.reserve(new MetadataNeeds());
   }
 
-  /** For threads that start now: they have every segment made so far. */
+  /** Describes all existing segments for a new thread. */
   describe(): MetadataDescription {
     this.hasReaders = true;
     return {
@@ -107,8 +110,7 @@ export class SharedMetadataWriter {
   }
 
   /**
-   * Makes memory for what an image needs. The returned segments must have been acknowledged by every shard before the
-   * image is written.
+   * Reserves the memory for an image. Every shard must acknowledge the returned segments before the image is written.
    */
   reserve(needs: MetadataNeeds): readonly SegmentMessage[] {
     this.reserving = true;
@@ -153,7 +155,7 @@ export class SharedMetadataWriter {
     this.partitions.remove(runs, count, offset);
   }
 
-  /** Every shard has acknowledged the image at `acknowledged`: what it dropped may be used again. */
+  /** Frees what the image at `acknowledged` removed, once every shard has acknowledged it. */
   reclaim(acknowledged: number): void {
     this.topics.reclaim(acknowledged);
     this.partitions.reclaim(acknowledged);

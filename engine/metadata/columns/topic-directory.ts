@@ -19,7 +19,7 @@ export class TopicDirectory {
   protected readonly bytes: SharedBytes;
   protected readonly bucketMask: number;
   private readonly idWords = new Int32Array(4);
-  /** The text of `idWords`: work on many partitions asks for the same topic again and again. */
+  /** Caches `idWords` as text, because work on many partitions looks up the same topic repeatedly. */
   private lastId: TopicId | undefined;
 
   constructor(table: TableDescription, heads: SharedArrayBuffer, bytes: SharedBytes) {
@@ -29,7 +29,7 @@ export class TopicDirectory {
     this.bucketMask = (this.heads.length - headWord.chains) / 2 - 1;
   }
 
-  /** Handed over by the writer, before a row in it is named. */
+  /** Adds a segment from the writer, before any of its rows is referenced. */
   addSegment(index: number, buffer: SharedArrayBuffer): void {
     this.table.addSegment(index, buffer);
   }
@@ -47,7 +47,7 @@ export class TopicDirectory {
     return -1;
   }
 
-  /** The same for a string. A name that no topic can have (not ASCII) is not found. */
+  /** Like `findByName`, for a string. A non-ASCII name is never found. */
   findByNameString(name: string): TopicRow {
     const hash = topicNameHashOfString(name);
     let row = Atomics.load(this.heads, this.nameBucket(hash)) - 1;
@@ -79,7 +79,7 @@ export class TopicDirectory {
     return -1;
   }
 
-  /** Throws for text that is no uuid. */
+  /** Throws if `id` is not a valid UUID. */
   findByIdUuid(id: TopicId): TopicRow {
     return this.findById(bytesOfUuid(id), 0);
   }
@@ -111,7 +111,7 @@ export class TopicDirectory {
     return this.lastId;
   }
 
-  /** The topic's overrides as the writer encoded them, for this turn. */
+  /** The topic's encoded config overrides, valid for this turn only. */
   configOf(row: TopicRow): Uint8Array {
     return this.bytes.view(this.table.readInt32(row, topicColumn.config));
   }
@@ -136,12 +136,12 @@ export class TopicDirectory {
     return first >= 0 ? first + partition : this.rowInRuns(~first, partition);
   }
 
-  /** Copies the row's words (see layout.ts) as they were at one moment. */
+  /** Copies a consistent snapshot of the row (see layout.ts). */
   read(row: TopicRow, into: Int32Array): Int32Array {
     return this.table.readWhole(row, into);
   }
 
-  /** Rows at or beyond are not in use. */
+  /** An exclusive upper bound on the rows in use. */
   get rowCount(): number {
     return Math.min(Atomics.load(this.heads, headWord.topicRows), this.table.capacity);
   }
@@ -164,7 +164,7 @@ export class TopicDirectory {
     return headWord.chains + this.bucketMask + 1 + (hash & this.bucketMask);
   }
 
-  /** Runs are pairs (first partition, first row), rising. */
+  /** Runs are ascending (first partition, first row) pairs. */
   private rowInRuns(ref: number, partition: number): number {
     let low = 0;
     let high = this.bytes.int32Count(ref) / 2 - 1;
@@ -177,7 +177,7 @@ export class TopicDirectory {
   }
 }
 
-/** The buffer that counts rows and heads the chains; `buckets` is a power of two. */
+/** Creates the buffer for the row counts and the hash chain heads. `buckets` must be a power of two. */
 export function createHeads(buckets: number): SharedArrayBuffer {
   assert((buckets & (buckets - 1)) === 0, 'topic directory: buckets must be a power of two');
   return new SharedArrayBuffer((headWord.chains + 2 * buckets) * 4);

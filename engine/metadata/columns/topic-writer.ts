@@ -18,7 +18,9 @@ export interface TopicRowState {
   readonly config: Uint8Array;
 }
 
-/** The one writer of topic rows: the coordinator. Offsets are those of the image that makes a change. */
+/**
+ * The only writer of topic rows, on the coordinator thread. Each `offset` identifies the image that makes the change.
+ */
 export class TopicDirectoryWriter extends TopicDirectory {
   private readonly store: SharedBytesWriter;
   private readonly onSegment: (index: number, buffer: SharedArrayBuffer) => void;
@@ -38,7 +40,7 @@ export class TopicDirectoryWriter extends TopicDirectory {
     this.reserve(1);
   }
 
-  /** Makes memory for `count` more topics, so that its segments can be handed over before any is named. */
+  /** Reserves memory for `count` more topics, so that shards get the segments before any row is referenced. */
   reserve(count: number): void {
     while (this.rows + count - this.freeRows.length > this.table.capacity) {
       const { index, buffer } = this.table.grow();
@@ -46,12 +48,12 @@ export class TopicDirectoryWriter extends TopicDirectory {
     }
   }
 
-  /** The row that the next `create` takes: partition rows name their topic and are written first. */
+  /** The row that the next `create` will use. Partition rows refer to it and are written first. */
   nextRow(): TopicRow {
     return this.freeRows.at(-1) ?? this.rows;
   }
 
-  /** Generation that the next tenant of a row has. */
+  /** The generation of the next topic to use this row. */
   nextGeneration(row: TopicRow): number {
     return this.table.has(row) ? this.table.readInt32(row, topicColumn.generation) : 0;
   }
@@ -84,7 +86,7 @@ export class TopicDirectoryWriter extends TopicDirectory {
     return row;
   }
 
-  /** All partitions of the topic, old ones first; their rows have been written. */
+  /** Sets the runs of all of the topic's partitions, existing ones first. Their rows must already be written. */
   setPartitions(row: TopicRow, runs: PartitionRuns, partitionCount: number, offset: number): void {
     assert(partitionCount >= this.partitionCountOf(row), 'topic directory: partitions are never taken away');
     const before = this.table.readInt32(row, topicColumn.partitionRows);
@@ -143,7 +145,7 @@ export class TopicDirectoryWriter extends TopicDirectory {
     while (at >= 0) {
       const after = this.table.readInt32(at, nextColumn) - 1;
       if (after === row) {
-        // Chain words belong to no row's state, so its sequence stays.
+        // Chain links are not part of a row's state, so its sequence number does not change.
         this.table.setInt32(at, nextColumn, next);
         return;
       }

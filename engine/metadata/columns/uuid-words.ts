@@ -1,7 +1,7 @@
 import type { Uuid } from '../../base/brands.ts';
 import { uuidFromBytes, uuidToBytes } from '../../protocol/uuid.ts';
 
-/** A uuid as four int32 of a shared row: the first byte is the top of the first word. */
+/** A shared row stores a UUID as four int32s, with its first byte as the first word's most significant. */
 const scratch = new Uint8Array(16);
 
 export function wordOf(bytes: Uint8Array, at: number): number {
@@ -13,7 +13,7 @@ export function uuidOfWords(words: Int32Array, at: number): Uuid {
   return uuidFromBytes(scratch, 0);
 }
 
-/** The uuid's bytes, valid until the next call. Throws for text that is no uuid. */
+/** Returns the UUID's bytes, valid until the next call. Throws for an invalid UUID. */
 export function bytesOfUuid(uuid: Uuid): Uint8Array {
   uuidToBytes(uuid, scratch, 0);
   return scratch;

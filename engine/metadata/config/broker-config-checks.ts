@@ -103,7 +103,7 @@ function checkLogValues(values: ConfigValues): void {
   );
 }
 
-/** -1 for ever. */
+/** Returns -1 for unlimited retention. */
 function logRetentionMs(values: ConfigValues): number {
   const minutes = values.numberOrNull('log.retention.minutes');
   const ms =
@@ -233,7 +233,7 @@ function checkLimits(config: BrokerConfig): void {
   }
 }
 
-/** Controller listeners that are advertised only because they are listened on may stand on all interfaces. */
+/** Implicitly advertised controller listeners may use the wildcard address. */
 function advertisedAsGiven(config: BrokerConfig, advertised: BrokerConfig['listeners']): BrokerConfig['listeners'] {
   return advertised.filter((endpoint) => !config.controllerListeners.includes(endpoint));
 }

@@ -1,4 +1,4 @@
-/** server.properties as the node uses it: parsed, checked, with the derived values that Kafka derives. */
+/** The parsed and validated server.properties, with the same derived values as in Kafka. */
 import { isLoopback, plainAddress } from '../../base/host-address.ts';
 import { didYouMean } from '../../base/similar-word.ts';
 import { checkBrokerConfig } from './broker-config-checks.ts';
@@ -20,21 +20,21 @@ import { type ConfigValues, parseValues } from './values.ts';
 import { type ConfiguredVoter, type HostPort, parseHostPort, parseVoters } from './voters.ts';
 
 export interface BrokerConfig {
-  /** What was set, by key, with `node.id` and `broker.id` standing in for one another. */
+  /** The explicitly set properties. `node.id` and `broker.id` are synonyms. */
   readonly originals: ReadonlyMap<string, string>;
   /** The value of every known key, defaults included. */
   readonly values: ConfigValues;
   readonly nodeId: number;
   readonly isBroker: boolean;
   readonly isController: boolean;
-  /** All that the node listens on, the controller's listeners included. */
+  /** All of the node's listeners, including the controller's. */
   readonly listeners: readonly ConfiguredEndpoint[];
   /** Listeners of the broker role, and of the controller role. */
   readonly brokerListeners: readonly ConfiguredEndpoint[];
   readonly controllerListeners: readonly ConfiguredEndpoint[];
   /**
-   * The addresses that clients and brokers get for connecting, and those of the controller that other nodes get. An
-   * empty host stands for this machine's name: see withMachineName.
+   * The advertised addresses of the broker and the controller. An empty host means this machine's name (see
+   * withMachineName).
    */
   readonly advertisedBrokerListeners: readonly ConfiguredEndpoint[];
   readonly advertisedControllerListeners: readonly ConfiguredEndpoint[];
@@ -59,7 +59,7 @@ export interface BrokerConfig {
   readonly inertKeys: readonly string[];
 }
 
-/** Parses and checks. Throws ConfigError with one sentence that names the key. */
+/** Parses and validates the properties. Throws ConfigError with a one-sentence message that names the key. */
 export function parseBrokerConfig(properties: ReadonlyMap<string, string>): BrokerConfig {
   refuseVariables(properties);
   refuseZooKeeperMode(properties);
@@ -118,7 +118,7 @@ export function parseBrokerConfig(properties: ReadonlyMap<string, string>): Brok
   return config;
 }
 
-/** Whether other machines can use the listener, if need be with a password. */
+/** Whether other machines can use the listener without a client certificate. */
 function needsNoCertificate({ host, securityProtocol }: ConfiguredEndpoint): boolean {
   return securityProtocol !== 'SSL' && !isLoopback(host);
 }
@@ -144,7 +144,7 @@ export function withMachineName(config: BrokerConfig, machineName: string): Brok
   };
 }
 
-/** Settings that are questionable, but no reason to stop: one sentence each, for the log at start. */
+/** Returns a startup warning for each questionable but non-fatal setting. */
 export function brokerConfigWarnings(config: BrokerConfig): string[] {
   const warnings: string[] = [];
   if (config.unknownKeys.length > 0) {
@@ -182,10 +182,10 @@ export function brokerConfigWarnings(config: BrokerConfig): string[] {
 const memoryBytesPerShard = 128 * 1024 * 1024;
 
 /**
- * The number of shards. If num.io.threads is not set, one core is left for the kernel's network, the coordinator,
- * background threads and clients on the same machine. If it is set, there are as many, but no more than cores: nearly
- * every server.properties says 8, and shards that share a core wait for each other at every batch that one receives for
- * another. Little memory allows fewer. `millrace.shards.max` replaces both limits of num.io.threads.
+ * The number of shards. By default, one core is left for kernel networking, the coordinator, background threads and
+ * local clients. num.io.threads is honoured up to the number of cores: nearly every server.properties sets it to 8, and
+ * shards that share a core stall each other on every cross-shard batch. Low memory reduces the number.
+ * `millrace.shards.max` overrides both num.io.threads and its cap.
  */
 export function shardCount(
   { configuredShards, values }: BrokerConfig,
@@ -199,7 +199,7 @@ export function shardCount(
   return Math.max(1, Math.min(wanted, Math.floor(memoryBytes / memoryBytesPerShard)));
 }
 
-/** What `npm start` runs on without a file: one node that is broker and controller, on this machine only. */
+/** The configuration for `npm start` without a file: one combined node that accepts only local connections. */
 export function builtInProperties(): Map<string, string> {
   return new Map([
     ['process.roles', 'broker,controller'],
@@ -219,7 +219,7 @@ export function builtInProperties(): Map<string, string> {
   ]);
 }
 
-/** A controller's listener need not be advertised; the address of all interfaces is then no address to connect to. */
+/** A controller listener need not be advertised explicitly, but its wildcard address cannot be connected to. */
 function advertisedController(
   name: string,
   advertised: readonly ConfiguredEndpoint[],
@@ -278,7 +278,7 @@ export function parseConnectionOverrides(text: string): Map<string, number> {
   return overrides;
 }
 
-/** Keys with these beginnings belong to plug-ins and providers, which alone know them. */
+/** Keys with these prefixes are defined by plugins and config providers. */
 const foreignPrefixes = ['config.providers.', 'rsm.config.', 'rlmm.config.'];
 
 const isForeign = (name: string) => foreignPrefixes.some((prefix) => name.startsWith(prefix));

@@ -6,10 +6,11 @@ const ownMachine = '127.0.0.1';
 const form = /^\s*([^:]*):\/\/(.*):(\d+)\s*$/;
 
 /**
- * The properties of a node that is started without a file. Where `overrides` change its listeners, the addresses that
- * follow from them change too: what it advertises, and where it finds its own controller.
+ * The properties of a node started without a file. If `overrides` changes the listeners, the advertised and controller
+ * addresses follow.
  *
- * @param port for clients. With it the other listeners take free ports, so that several nodes can run side by side.
+ * @param port the client port. If it is set, the other listeners use ephemeral ports, so that several nodes can run
+ * side by side.
  */
 export function builtInNode(overrides: ReadonlyMap<string, string>, port?: number): Map<string, string> {
   if (port === undefined) return withOverrides(overrides);
@@ -38,7 +39,7 @@ function withOverrides(overrides: ReadonlyMap<string, string>): Map<string, stri
   return properties;
 }
 
-/** Without a host, or with that of all interfaces, a listener is advertised to this machine only. */
+/** A listener with an empty or wildcard host is advertised to this machine only. */
 function reachable(entry: string): string {
   const match = form.exec(entry);
   if (match === null) return entry;

@@ -2,11 +2,10 @@ import type { BrokerConfig } from './broker-config.ts';
 import type { ConfiguredEndpoint } from './listeners.ts';
 
 /**
- * The configuration with the ports that the system chose in place of 0. An advertised address with port 0 gets the port
- * of its listener. Where this node's own controller is named with port 0, among the voters or as the server to begin
- * with, it gets the port that the controller advertises.
+ * Replaces port 0 with the assigned ephemeral ports. An advertised address gets its listener's port. This node's own
+ * entry among the voters or bootstrap servers gets the controller's advertised port.
  *
- * @param ports by the listener's name.
+ * @param ports the assigned ports by listener name.
  */
 export function withChosenPorts(config: BrokerConfig, ports: ReadonlyMap<string, number>): BrokerConfig {
   const bound = config.listeners.map((one) => withPort(one, ports));

@@ -1,4 +1,4 @@
-/** Kinds of resources that have configs, as requests and ConfigRecords number them (KIP-133). */
+/** The config resource types, by their numbers in requests and ConfigRecords (KIP-133). */
 export const configResourceType = {
   unknown: 0,
   topic: 2,

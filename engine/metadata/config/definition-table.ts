@@ -1,11 +1,12 @@
 /**
- * Reads the tables of ./definitions, one key a line:
+ * Parses the tables in ./definitions, which have one key per line:
  *
- *   name | type | default | what it must be | importance | update mode | documentation
+ *     name | type | default | valid values | importance | update mode | documentation
  *
- * A default of `null` is Kafka's null, `required` means that the key must be set. For the third column see
- * ./validators.ts. The update mode is that of broker keys; keys of topics, groups and client metrics always change at
- * once. `no effect` after it: nothing here reads the key. docs/reference/configuration.md and the warnings at start follow that.
+ * A default of `null` is Kafka's null, and `required` means that the key must be set. For valid values, see
+ * ./validators.ts. The update mode applies to broker keys: topic, group and client metrics keys are always dynamic. `no
+ * effect` after the mode marks a key that Millrace ignores, as shown in docs/reference/configuration.md and the startup
+ * warnings.
  */
 import { assert } from '../../base/assert.ts';
 import { type ConfigKey, type ConfigType, type Importance, parseType, type UpdateMode } from './types.ts';

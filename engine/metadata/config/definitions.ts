@@ -1,4 +1,4 @@
-/** All configuration keys of Kafka 4.4, by what they belong to. */
+/** All configuration keys of Kafka 4.4, by resource type. */
 import { readTable } from './definition-table.ts';
 import { authorizerTable } from './definitions/authorizer.ts';
 import { brokerDynamicOnlyTable } from './definitions/broker-dynamic-only.ts';
@@ -22,7 +22,7 @@ export type ConfigKeys = ReadonlyMap<string, ConfigKey>;
 const described = () => false;
 const internal = () => true;
 
-/** The parts of the broker's keys, in the order in which the documentation lists them. */
+/** The sections of broker keys, in documentation order. */
 export const brokerTables: readonly { readonly title: string; readonly table: string }[] = [
   { title: 'Node and metadata quorum', table: brokerKraftTable },
   { title: 'Listeners, connections, requests, quotas, metrics', table: brokerNetworkTable },
@@ -40,26 +40,25 @@ export const brokerKeys: ConfigKeys = index([
   ...readTable(brokerInternalTable, internal),
 ]);
 
-/** Keys of server.properties that Apache Kafka does not have. Its tools are told of them only where they are set. */
+/** Millrace-specific keys of server.properties. Kafka's tools see them only if they are set. */
 export const millraceKeys: ConfigKeys = index(readTable(millraceTable, described));
 
 /** Keys of the authorizer. Apache Kafka's tools see them only if they are set. */
 export const authorizerKeys: ConfigKeys = index(readTable(authorizerTable, described));
 
-/** All that a node reads from server.properties. */
+/** All keys that a node reads from server.properties. */
 export const nodeKeys: ConfigKeys = index([
   ...brokerKeys.values(),
   ...authorizerKeys.values(),
   ...millraceKeys.values(),
 ]);
 
-/** Keys of brokers that are not in server.properties: quotas of replication, only set dynamically. */
+/** The replication quotas, which can only be set dynamically. */
 export const dynamicOnlyBrokerKeys: ConfigKeys = index(readTable(brokerDynamicOnlyTable, described));
 
-/** Keys of topics that Apache Kafka does not have. Its tools are told of them only where they are set. */
+/** Topic keys that Apache Kafka does not have. Its tools see them only if they are set. */
 export const schemaCheckKeys: ConfigKeys = index(readTable(schemaCheckTable, internal));
 
-/** Keys of topics. */
 export const topicKeys: ConfigKeys = index([
   ...readTable(topicTable, (name) => name.startsWith('internal.')),
   ...schemaCheckKeys.values(),

@@ -28,7 +28,7 @@ export interface ConfigSynonym {
 
 export interface DescribedConfig {
   readonly name: string;
-  /** null where there is none, and for everything that may be a secret. */
+  /** Null if the config is unset or may be sensitive. */
   readonly value: string | null;
   readonly source: number;
   readonly isSensitive: boolean;
@@ -46,7 +46,7 @@ export interface DescribeOptions {
   readonly includeDocumentation: boolean;
 }
 
-/** A broker by its id: all keys of server.properties with the values that hold now, and whatever else was set. */
+/** Describes one broker: the current value of every server.properties key, plus any other keys that are set. */
 export function describeBroker(state: EffectiveBrokerConfig, options: DescribeOptions): DescribedConfig[] {
   const { originals } = state.fixed;
   const names = new Set([...originals.keys(), ...state.dynamic.clusterWide.keys(), ...state.dynamic.ofBroker.keys()]);
@@ -62,7 +62,7 @@ export function describeBroker(state: EffectiveBrokerConfig, options: DescribeOp
   });
 }
 
-/** The resource with the empty name: only what is set for all brokers. */
+/** Describes the cluster-wide defaults (the resource with an empty name), listing only the keys that are set. */
 export function describeBrokerDefault(state: EffectiveBrokerConfig, options: DescribeOptions): DescribedConfig[] {
   const { clusterWide } = state.dynamic;
   return select(new Set(clusterWide.keys()), options).map((name) =>
@@ -85,7 +85,7 @@ function brokerEntry(
   return entry(name, key, value, synonyms, options, readOnly);
 }
 
-/** The key of a name, or of a name without the listener in front. */
+/** Finds a config's definition, with or without its listener prefix. */
 function findBrokerKey(name: string): ConfigKey | undefined {
   for (const one of brokerSynonyms(name)) {
     const key = nodeKeys.get(one) ?? dynamicOnlyBrokerKeys.get(one);
@@ -94,7 +94,7 @@ function findBrokerKey(name: string): ConfigKey | undefined {
   return undefined;
 }
 
-/** What is set under a broker key's names, strongest first, from the first line that bears the name itself. */
+/** A broker key's synonyms in order of precedence, starting at the first entry with the key's own name. */
 function brokerSynonymEntries(state: EffectiveBrokerConfig, name: string, sensitive: boolean): ConfigSynonym[] {
   const names = brokerSynonyms(name);
   const found: ConfigSynonym[] = [];
@@ -118,7 +118,7 @@ function brokerSynonymEntries(state: EffectiveBrokerConfig, name: string, sensit
   return first < 0 ? [] : found.slice(first);
 }
 
-/** A topic: all its keys, from its own values or the broker's. */
+/** Describes all of a topic's configs, from its overrides or the broker's defaults. */
 export function describeTopic(
   state: EffectiveBrokerConfig,
   overrides: ReadonlyMap<string, string>,
@@ -136,7 +136,7 @@ export function describeTopic(
   });
 }
 
-/** A group: all keys of groups, from its own values or the broker's. */
+/** Describes all of a group's configs, from its overrides or the broker's defaults. */
 export function describeGroup(
   state: EffectiveBrokerConfig,
   overrides: ReadonlyMap<string, string>,
@@ -173,7 +173,7 @@ export function describeClientMetrics(
   });
 }
 
-/** As it was set where it is not acceptable: another release may have taken it. */
+/** An invalid value, which another release may have accepted, is shown verbatim. */
 function ownValue(key: ConfigKey, text: string): string | null {
   return valueError(key, text) === null ? valueToString(parseValue(key, text), key.type) : text;
 }

@@ -1,7 +1,7 @@
 import { dynamicOnlyBrokerKeys, nodeKeys } from './definitions.ts';
 import { listenerOverride } from './synonyms.ts';
 
-/** Keys without `ssl.` or `sasl.` in front that can be set for one listener, too. */
+/** The keys other than `ssl.*` and `sasl.*` that can be set per listener. */
 const otherListenerKeys: ReadonlySet<string> = new Set([
   'connection.failed.authentication.delay.ms',
   'connections.max.reauth.ms',
@@ -20,8 +20,8 @@ export function hasEffect(name: string): boolean {
 }
 
 /**
- * Keys without effect that the log does not name. OAUTHBEARER needs the handlers in Apache Kafka; their work is built
- * in. The type of a store is seen from its content.
+ * Ignored keys that cause no warning. The callback handlers that Apache Kafka needs for OAUTHBEARER are built in, and a
+ * store's type is detected from its content.
  */
 export const unnamedKeys: ReadonlySet<string> = new Set([
   'sasl.login.callback.handler.class',

@@ -1,4 +1,4 @@
-/** The ranges that group keys must keep to, as broker keys among themselves and as a group's own keys within the broker's. */
+/** Range checks for group configs: among the broker's keys, and of a group's overrides against the broker's limits. */
 import { patternFault } from '../../base/java-pattern/java-pattern.ts';
 import { clientMetricsKeys, groupKeys } from './definitions.ts';
 import { groupSynonym } from './synonyms.ts';
@@ -6,7 +6,7 @@ import { ConfigError } from './types.ts';
 import { type ConfigValues, parseValue } from './values.ts';
 
 interface Range {
-  /** The broker key that is the default of groups. */
+  /** The broker key that supplies the default for groups. */
   readonly key: string;
   readonly min: string | null;
   readonly max: string | null;
@@ -23,7 +23,7 @@ const timedRanges: readonly Range[] = ['consumer', 'share', 'streams'].flatMap((
   range(group, 'assignment.interval.ms'),
 ]);
 
-/** These tell of a value above its maximum from the maximum's side. */
+/** For these ranges, a value that is too large is reported as an error in the maximum. */
 const shareRanges: readonly Range[] = [
   range('share', 'delivery.count.limit'),
   range('share', 'record.lock.duration.ms'),
@@ -48,7 +48,7 @@ const builtInAssignors: Readonly<Record<string, readonly string[]>> = {
   'group.share.assignors': ['simple', 'org.apache.kafka.coordinator.group.assignor.SimpleAssignor'],
 };
 
-/** What is wrong among the broker's group keys, or null. */
+/** Validates the broker's group keys against each other. Returns an error message or null. */
 export function groupRangeError(values: ConfigValues): string | null {
   for (const one of timedRanges) {
     const error = timedRangeError(values, one);
@@ -97,7 +97,7 @@ function atMost(values: ConfigValues, key: string, bound: string): string | null
   return values.number(key) <= values.number(bound) ? null : `${key} must be less than or equal to ${bound}`;
 }
 
-/** A group's own value against what the broker allows. */
+/** Checks a group's override against the broker's limits. */
 function outOfRange(key: string, value: number, { min, max }: Range, broker: ConfigValues): string | null {
   const minimum = min === null ? Number.NEGATIVE_INFINITY : broker.number(min);
   const maximum = max === null ? Number.POSITIVE_INFINITY : broker.number(max);
@@ -107,7 +107,7 @@ function outOfRange(key: string, value: number, { min, max }: Range, broker: Con
   return `${key} must be in the range ${minimum} to ${maximum} inclusive.`;
 }
 
-/** What is wrong with a group's own keys, or null. `broker`: the values that hold on the broker. */
+/** Validates a group's overrides against the broker's current values. Returns an error message or null. */
 export function validateGroupConfigs(configs: ReadonlyMap<string, string>, broker: ConfigValues): string | null {
   for (const name of configs.keys()) {
     if (!groupKeys.has(name)) return `Unknown group config name: ${name}`;
@@ -163,7 +163,7 @@ const matchable = [
   'client_source_port',
 ];
 
-/** What is wrong with a client metrics subscription, or null. */
+/** Validates a client metrics subscription. Returns null if it is valid. */
 export function validateClientMetricsConfigs(configs: ReadonlyMap<string, string>): ConfigProblem | null {
   for (const name of configs.keys()) {
     if (!clientMetricsKeys.has(name)) {
@@ -187,13 +187,13 @@ export function validateClientMetricsConfigs(configs: ReadonlyMap<string, string
   return null;
 }
 
-/** Why a change is refused: the error's name and what the client reads. */
+/** The error name and client-facing message for a rejected change. */
 export interface ConfigProblem {
   readonly code: 'INVALID_CONFIG' | 'INVALID_REQUEST';
   readonly message: string;
 }
 
-/** A key that exists, and a pattern of Java. */
+/** Whether the text is `key=pattern`, with a known key and a valid Java regular expression. */
 function isMatch(text: string): boolean {
   const parts = text.split('=');
   return parts.length === 2 && matchable.includes(parts[0].trim()) && patternFault(parts[1].trim()) === null;

@@ -4,9 +4,8 @@ import { invalidValue } from './types.ts';
 const security = 'org.apache.kafka.common.security';
 
 /**
- * Keys that name Java classes which decide what clients may do, who they are, or what is counted. Such a class cannot
- * be loaded here, and a node that ran without it would drop a guard. Each key has the classes of Apache Kafka whose work
- * Millrace does itself.
+ * Keys for Java plugins that authorize, identify or meter clients. Millrace cannot load Java classes, and running
+ * without one would drop a safeguard. Each key lists the Apache Kafka classes that Millrace implements itself.
  */
 const guards: Readonly<Record<string, readonly string[]>> = {
   'alter.config.policy.class.name': [],
@@ -49,8 +48,8 @@ export function builtInClasses(key: string): readonly string[] | undefined {
 }
 
 /**
- * The reason, in Apache Kafka's words, why a key cannot name this class; null for all other keys and values. The key may
- * begin with a listener's name.
+ * Returns Apache Kafka's error message if a plugin key names an unsupported class, otherwise null. The key may have a
+ * listener prefix.
  */
 export function guardProblem(name: string, text: string): string | null {
   const key = listenerOverride(name)?.key ?? name;

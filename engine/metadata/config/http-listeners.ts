@@ -21,9 +21,9 @@ export function parseMetricsListener(
 }
 
 /**
- * Reads any number of http://host:port and https://host:port. Throws ConfigError.
+ * Parses a list of http://host:port and https://host:port addresses. Throws ConfigError.
  *
- * @param isOpen other machines may use the gateway, so its default address is one that they reach.
+ * @param isOpen whether other machines may use the gateway, in which case they can reach its default address.
  */
 export function parseGatewayListeners(
   texts: readonly string[],
@@ -46,7 +46,7 @@ function parse(key: string, text: string, schemes: readonly string[]): Omit<Conf
   return { host: address ?? name, port: Number(port), ...(scheme === 'https' && { isEncrypted: true }) };
 }
 
-/** The address as people type it into a browser. */
+/** The listener's URL for a browser. */
 export function httpAddress(
   { host, isEncrypted }: Pick<ConfiguredHttpListener, 'host' | 'isEncrypted'>,
   port: number,

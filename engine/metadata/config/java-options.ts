@@ -31,7 +31,7 @@ export function krb5ConfOfJavaOptions(options: string): string | undefined {
   return systemProperties(options).get('java.security.krb5.conf');
 }
 
-/** What the options are read for. */
+/** The context needed to translate Java options into config keys. */
 export interface JavaOptionsTarget {
   readonly readFile: (path: string) => string;
   /** The names of the listeners with SASL. */
@@ -40,9 +40,9 @@ export interface JavaOptionsTarget {
 }
 
 /**
- * The keys that the options stand for. A section of the JAAS file (`NAME.KafkaServer` with the listener's name in lower
- * case, otherwise `KafkaServer`) stands for the keys of a listener's mechanisms. So the configuration's own keys of that
- * form come before the file, and the file comes before a plain `sasl.jaas.config`.
+ * Translates Java options into config keys. A JAAS file section (`NAME.KafkaServer` with the lower-case listener name,
+ * otherwise `KafkaServer`) supplies the keys for a listener's mechanisms. Explicit keys of that form override the file,
+ * and the file overrides a plain `sasl.jaas.config`.
  */
 export function keysOfJavaOptions(
   options: string,
@@ -56,7 +56,7 @@ export function keysOfJavaOptions(
   if (path === undefined) return keys;
   const sections = jaasSections(readFile(path), given);
   for (const listener of listeners.map((name) => name.toLowerCase())) {
-    // Upper case alone would be an error in Apache Kafka.
+    // Apache Kafka would not accept the upper-case form.
     const names = [`${listener}.KafkaServer`, 'KafkaServer', `${listener.toUpperCase()}.KafkaServer`];
     const modules = names.map((name) => sections.get(name)).find((section) => section !== undefined);
     if (modules === undefined) continue;
@@ -78,7 +78,7 @@ function expanded(quoted: string, properties: ReadonlyMap<string, string>): stri
 /** The sections `NAME { modules };` of a JAAS file. */
 function jaasSections(text: string, properties: ReadonlyMap<string, string>): Map<string, string> {
   const sections = new Map<string, string>();
-  // Comments, quoted texts, braces, and what is between them.
+  // Tokenize into comments, quoted strings, braces and other text.
   const parts = text.matchAll(/\/\/[^\n]*|\/\*[\s\S]*?\*\/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|[{}]|[^{}"'/]+|./g);
   let name = '';
   let modules: string | null = null;

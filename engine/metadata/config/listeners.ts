@@ -18,7 +18,7 @@ export type ProtocolMap = ReadonlyMap<string, SecurityProtocol>;
 const protocols: readonly string[] = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
 const endpointForm = /^(.*):\/\/\[?([0-9a-zA-Z\-%._:]*)\]?:(-?[0-9]+)$/;
 
-/** Reads NAME:PROTOCOL pairs; a name that comes again replaces the earlier entry. Throws ConfigError. */
+/** Parses NAME:PROTOCOL pairs. For a duplicate name, the last entry wins. Throws ConfigError. */
 function parseProtocolMap(text: string): Map<string, SecurityProtocol> {
   const map = new Map<string, SecurityProtocol>();
   for (const pair of splitPairs(text)) {
@@ -37,7 +37,7 @@ function parseProtocolMap(text: string): Map<string, SecurityProtocol> {
   return map;
 }
 
-/** The names in `listener.security.protocol.map`, or its default, that stand for a protocol with SASL. */
+/** The listener names that `listener.security.protocol.map`, or its default, maps to a SASL protocol. */
 export function saslListeners(map = protocols.map((name) => `${name}:${name}`).join(',')): string[] {
   return [...parseProtocolMap(map)].filter(([, protocol]) => protocol.startsWith('SASL_')).map(([name]) => name);
 }
@@ -83,7 +83,7 @@ export function parseEndpoints(
   return endpoints;
 }
 
-/** NAME of NAME://host:port, in upper case; for looking at listeners before the map is known. */
+/** Returns the upper-case NAME in NAME://host:port, without needing the protocol map. */
 export function listenerName(entry: string): string {
   return entry.slice(0, Math.max(entry.indexOf('://'), 0)).toUpperCase();
 }

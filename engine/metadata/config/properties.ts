@@ -1,16 +1,16 @@
 /**
- * Java's .properties format: comments (`#`, `!`), `key=value`, `key: value` and `key value`, lines that go on after a
- * backslash, and the escapes `\t \n \r \f \uXXXX` (any other escaped character is itself).
+ * Java's .properties format: comments (`#`, `!`), `key=value`, `key: value` and `key value`, backslash line
+ * continuations, and the escapes `\t \n \r \f \uXXXX`. Any other escaped character is a literal.
  */
 
-/** What a properties file may hold; a larger one is refused before it is read to the end. */
+/** Limits for a properties file. A larger file is rejected before it is fully parsed. */
 export const propertiesLimits = { characters: 4 * 1024 * 1024, entries: 10_000 } as const;
 
 export class PropertiesError extends Error {
   override readonly name = 'PropertiesError';
 }
 
-/** The entries in the order of the file; a key that comes again replaces the earlier value. Throws PropertiesError. */
+/** Returns the entries in file order. For a duplicate key, the last value wins. Throws PropertiesError. */
 export function parseProperties(text: string): Map<string, string> {
   if (text.length > propertiesLimits.characters) {
     throw new PropertiesError(`more than ${propertiesLimits.characters} characters`);
@@ -27,8 +27,8 @@ export function parseProperties(text: string): Map<string, string> {
 }
 
 /**
- * Java reads the bytes of a properties stream as ISO-8859-1. Files are UTF-8 more often than that nowadays, so bytes
- * that are good UTF-8 are read as such. A byte order mark at the start is dropped. Throws PropertiesError for UTF-16.
+ * Java decodes properties as ISO-8859-1, but most files are now UTF-8, so valid UTF-8 is decoded as such. A leading
+ * byte order mark is dropped. Throws PropertiesError for UTF-16.
  */
 export function decodeProperties(file: Uint8Array): string {
   const [first, second, third] = file;

@@ -9,8 +9,8 @@ export interface Variable {
 }
 
 /**
- * Replaces the variables of the configured providers in all values. As in Apache Kafka, others are only text.
- * `lookUp` also gets the name of the value.
+ * Substitutes the configured providers' variables in all values. As in Apache Kafka, other variables are left as text.
+ * `lookUp` also receives the config's name.
  */
 export function replaceVariables(
   texts: ReadonlyMap<string, string>,
@@ -30,8 +30,8 @@ export function replaceVariables(
 }
 
 /**
- * Refuses variables that were not filled in when the file was read. Filling them in later would let a client that may
- * change configurations read this machine's files. Throws ConfigError.
+ * Rejects variables that were not resolved when the file was read. Resolving them later would let any client that may
+ * alter configs read this machine's files. Throws ConfigError.
  */
 export function refuseVariables(texts: ReadonlyMap<string, string>): void {
   if (!texts.has('config.providers')) return;

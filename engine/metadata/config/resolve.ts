@@ -1,6 +1,6 @@
 /**
- * The configuration that a broker has now: server.properties, overridden by the cluster-wide dynamic values, and these
- * by the broker's own.
+ * A broker's effective configuration. Per-broker dynamic values override cluster-wide ones, which override
+ * server.properties.
  */
 import { type BrokerConfig, parseConnectionOverrides } from './broker-config.ts';
 import { dynamicOnlyBrokerKeys, nodeKeys } from './definitions.ts';
@@ -71,7 +71,7 @@ function errorOf(key: ConfigKey, text: string, perBroker: boolean): string | nul
   return valueError(key, text);
 }
 
-/** What is wrong with a text as the value of a key, or null. */
+/** Validates a value for a key. Returns an error message or null. */
 export function valueError(key: ConfigKey, text: string): string | null {
   try {
     parseValue(key, text);

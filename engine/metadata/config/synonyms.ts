@@ -1,4 +1,4 @@
-/** Keys that stand for one another: a topic's key and the broker's, milliseconds and minutes and hours, a listener's own and the general. */
+/** Config synonyms: topic and broker keys, keys with different time units, and per-listener and general keys. */
 
 /** A broker key that gives a topic key its default. `factor` turns its unit into milliseconds. */
 export interface TopicSynonym {
@@ -66,7 +66,7 @@ const brokerChains: Readonly<Record<string, readonly string[]>> = {
   'log.flush.interval.ms': ['log.flush.interval.ms', 'log.flush.scheduler.interval.ms'],
 };
 
-/** Keys that may carry both a listener's name and a SASL mechanism in front. */
+/** Keys that may be prefixed with both a listener name and a SASL mechanism. */
 const mechanismKeys = [
   'sasl.jaas.config',
   'sasl.login.callback.handler.class',
@@ -83,7 +83,7 @@ export function brokerSynonyms(name: string): readonly string[] {
   return listener === null ? [name] : [name, listener.key];
 }
 
-/** Takes `listener.name.NAME.` (and a mechanism) off a key. Listener names in keys are in lower case. */
+/** Strips the `listener.name.NAME.` prefix and any mechanism from a key. Listener names in keys are lower case. */
 export function listenerOverride(name: string): { readonly listener: string; readonly key: string } | null {
   const match = /^listener\.name\.([^.]*)\.(.*)$/.exec(name);
   if (match === null) return null;

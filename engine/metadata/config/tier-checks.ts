@@ -1,4 +1,4 @@
-/** Which topic keys of tiered storage fit together. The messages are Apache Kafka's. */
+/** Validates combinations of tiered storage topic configs. The messages are Apache Kafka's. */
 import { invalidValue } from './types.ts';
 import type { ConfigValues } from './values.ts';
 

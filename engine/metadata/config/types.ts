@@ -1,4 +1,4 @@
-/** The types of configuration values, and how text becomes a value and a value text, as Kafka's ConfigDef has it. */
+/** Config value types, with the parsing and formatting rules of Kafka's ConfigDef. */
 
 export type ConfigType = 'BOOLEAN' | 'STRING' | 'INT' | 'SHORT' | 'LONG' | 'DOUBLE' | 'LIST' | 'CLASS' | 'PASSWORD';
 
@@ -19,12 +19,12 @@ export const configTypeCode: Readonly<Record<ConfigType | 'UNKNOWN', number>> = 
 /** A parsed value. LONG is a bigint, since Kafka's "never" is 2^63 - 1; `toNumber` turns it into what the engine uses. */
 export type ConfigValue = boolean | number | bigint | string | readonly string[] | null;
 
-/** Which way a broker key may change while the broker runs. */
+/** A broker key's dynamic update mode. */
 export type UpdateMode = 'read-only' | 'per-broker' | 'cluster-wide';
 
 export type Importance = 'high' | 'medium' | 'low';
 
-/** Returns what is wrong with a value, in Kafka's words, or null. */
+/** Returns Kafka's error message for an invalid value, or null. */
 export type Validator = (name: string, value: ConfigValue) => string | null;
 
 export interface ConfigKey {
@@ -37,14 +37,14 @@ export interface ConfigKey {
   readonly valid: string;
   readonly importance: Importance;
   readonly mode: UpdateMode;
-  /** Otherwise the key is accepted, and nothing reads it. */
+  /** False if the key is accepted but ignored. */
   readonly hasEffect: boolean;
   readonly documentation: string;
-  /** Described only where it is set: keys that exist for tests, and those of topics that Apache Kafka does not have. */
+  /** Internal keys are described only if set. They are test keys, and topic keys that Apache Kafka does not have. */
   readonly internal: boolean;
 }
 
-/** A value that is not acceptable. The message is what a client reads in INVALID_CONFIG and what the log says at start. */
+/** An invalid config value. The message is sent with INVALID_CONFIG, or logged at startup. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
 }
@@ -57,7 +57,7 @@ const int32 = { min: -(2n ** 31n), max: 2n ** 31n - 1n };
 const int16 = { min: -(2n ** 15n), max: 2n ** 15n - 1n };
 const int64 = { min: -(2n ** 63n), max: 2n ** 63n - 1n };
 
-/** 2^63 - 1: Kafka's way of writing "never" and "without limit" where a LONG is wanted. */
+/** 2^63 - 1, which means "never" or "unlimited" in Kafka's LONG configs. */
 export const longMax = int64.max;
 
 /** Turns text into a value. Throws ConfigError. */
@@ -89,7 +89,7 @@ export function parseType(name: string, text: string | null, type: ConfigType): 
   }
 }
 
-/** Java's String.trim: everything up to and including the space goes. */
+/** Like Java's String.trim, which strips all characters up to U+0020. */
 export function trim(text: string): string {
   let start = 0;
   let end = text.length;
@@ -105,7 +105,7 @@ function parseInteger(
   type: ConfigType,
   range: { readonly min: bigint; readonly max: bigint },
 ): bigint {
-  // 64 digits are far more than any of the types holds: longer text is not even converted.
+  // No type needs anywhere near 64 digits, so longer text is rejected without conversion.
   if (/^[+-]?[0-9]{1,64}$/.test(trimmed)) {
     const value = BigInt(trimmed.startsWith('+') ? trimmed.slice(1) : trimmed);
     if (value >= range.min && value <= range.max) return value;
@@ -153,12 +153,12 @@ export function isSensitive(type: ConfigType | undefined): boolean {
   return type === undefined || type === 'PASSWORD';
 }
 
-/** For the text of a BOOLEAN key that needs no check here. False if the key is not set. */
+/** Parses a BOOLEAN value without validating it. Returns false if the key is not set. */
 export function isTrue(text: string | null | undefined): boolean {
   return text?.trim().toLowerCase() === 'true';
 }
 
-/** The value as the engine reckons with it: 2^63 - 1 is Infinity, other LONGs are numbers. */
+/** Converts a value to a number for the engine. 2^63 - 1 becomes Infinity. */
 export function toNumber(value: ConfigValue): number {
   if (typeof value === 'bigint') return value === longMax ? Number.POSITIVE_INFINITY : Number(value);
   if (typeof value === 'number') return value;

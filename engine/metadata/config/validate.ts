@@ -1,4 +1,4 @@
-/** What AlterConfigs and IncrementalAlterConfigs (KIP-339) may set, and CreateTopics with its configs. */
+/** Validates the configs in AlterConfigs, IncrementalAlterConfigs (KIP-339) and CreateTopics. */
 import { parseBrokerConfig } from './broker-config.ts';
 import { configOperation, configResourceType } from './codes.ts';
 import { brokerKeys, clientMetricsKeys, dynamicOnlyBrokerKeys, groupKeys, nodeKeys, topicKeys } from './definitions.ts';
@@ -14,7 +14,7 @@ import type { ConfigValues } from './values.ts';
 
 export { type ConfigProblem, validateClientMetricsConfigs, validateGroupConfigs };
 
-/** What is wrong with a topic's own configuration (all of it, as it would be), or null. INVALID_CONFIG. */
+/** Validates a topic's complete set of new overrides. Returns the message for INVALID_CONFIG, or null. */
 export function validateTopicConfigs(
   overrides: ReadonlyMap<string, string>,
   broker: ConfigValues,
@@ -46,7 +46,7 @@ const threadCounts = [
   'num.replica.fetchers',
 ];
 
-/** Secrets and key stores change under a listener's name only. */
+/** Secrets and key stores can be updated only with a listener prefix. */
 const perListenerOnly = [
   'ssl.key.password',
   'ssl.keystore.certificate.chain',
@@ -60,7 +60,7 @@ const perListenerOnly = [
   'ssl.truststore.type',
 ];
 
-/** The only keys that may be set for a single listener and also for all brokers. */
+/** The only per-listener keys that can be set cluster-wide. */
 const listenerKeysOfAll = ['max.connection.creation.rate', 'max.connections', 'num.network.threads'];
 
 const notDynamic = 'Cannot update these configs dynamically';
@@ -70,8 +70,8 @@ function complain(text: string, bad: readonly string[]): string | null {
 }
 
 /**
- * What is wrong with the new dynamic configuration of a broker, or of all brokers (`ofBroker` false); null if it is
- * valid. INVALID_REQUEST. `current` is the present configuration of the broker that was asked.
+ * Validates new per-broker configs, or cluster-wide ones if `ofBroker` is false, against the receiving broker's
+ * `current` configuration. Returns the message for INVALID_REQUEST, or null.
  */
 export function validateBrokerConfigChange(
   current: EffectiveBrokerConfig,
@@ -123,7 +123,7 @@ function typeError(configs: ReadonlyMap<string, string>): string | null {
   return null;
 }
 
-/** The key of a name that may change while the broker runs, listener's name taken off; undefined for all others. */
+/** Finds the definition of a dynamically updatable key, ignoring any listener prefix. Undefined for other keys. */
 function dynamicKey(name: string): ConfigKey | undefined {
   for (const one of brokerSynonyms(name).includes(name) ? [name, listenerOverride(name)?.key ?? name] : [name]) {
     const key = nodeKeys.get(one) ?? dynamicOnlyBrokerKeys.get(one);
@@ -132,7 +132,7 @@ function dynamicKey(name: string): ConfigKey | undefined {
   return undefined;
 }
 
-/** What the broker would say if it ran with the change. */
+/** Validates the broker configuration that would result from the change. */
 function changeError(
   current: EffectiveBrokerConfig,
   configs: ReadonlyMap<string, string>,
@@ -160,7 +160,7 @@ function changeError(
   }
 }
 
-/** The texts of a server.properties that would give the same values. */
+/** The server.properties entries equivalent to the effective configuration. */
 function effectiveTexts(state: EffectiveBrokerConfig): Map<string, string> {
   const texts = new Map(state.fixed.originals);
   for (const layer of [state.dynamic.clusterWide, state.dynamic.ofBroker]) {
@@ -176,7 +176,7 @@ function effectiveTexts(state: EffectiveBrokerConfig): Map<string, string> {
   return texts;
 }
 
-/** The type of a key of a resource; undefined where there is no such key. */
+/** A key's definition for a resource type, or undefined if the key is unknown. */
 function keyOf(resourceType: number, name: string): ConfigKey | undefined {
   switch (resourceType) {
     case configResourceType.topic:
@@ -194,7 +194,7 @@ function keyOf(resourceType: number, name: string): ConfigKey | undefined {
 
 export type AppliedOperation = { readonly value: string | null } | { readonly problem: ConfigProblem };
 
-/** What a key's text becomes by one operation of IncrementalAlterConfigs; null takes the key away. */
+/** Applies one IncrementalAlterConfigs operation to a value. A null result deletes the key. */
 export function applyConfigOperation(
   resourceType: number,
   name: string,

@@ -1,4 +1,4 @@
-/** What a value must be, written in a table cell, and Kafka's words for what is wrong with it. */
+/** Builds validators, with Kafka's error messages, from the cells of the definition tables. */
 import { assert } from '../../base/assert.ts';
 import { type ConfigType, type ConfigValue, doubleToString, invalidValue, type Validator } from './types.ts';
 import { bootstrapServersError, votersError } from './voters.ts';
@@ -121,7 +121,7 @@ const offsetReset: Validator = (name, value) => {
   return invalidValue(name, text, inner);
 };
 
-/** A duration as java.time reads it (days, hours, minutes, seconds), in seconds; NaN if the text is none. */
+/** Parses a java.time duration (days, hours, minutes, seconds) into seconds. Returns NaN if it is invalid. */
 export function durationSeconds(text: string): number {
   const number = '([+-]?[0-9]{1,18})';
   const pattern = `^([+-]?)P(?:${number}D)?(?:(T)(?:${number}H)?(?:${number}M)?(?:([+-]?[0-9]{1,18})(?:[.,]([0-9]{0,9}))?S)?)?$`;

@@ -1,4 +1,4 @@
-/** Parsed values of a set of keys, with an accessor a type. */
+/** Parsed config values, with one accessor per type. */
 import { assert } from '../../base/assert.ts';
 import type { ConfigKeys } from './definitions.ts';
 import { ConfigError, type ConfigKey, type ConfigValue, parseType, toNumber } from './types.ts';
@@ -50,20 +50,20 @@ export class ConfigValues {
   }
 }
 
-/** Text, or the default where there is none, as a checked value. Throws ConfigError. */
+/** Parses and validates a value, using the default if `text` is undefined. Throws ConfigError. */
 export function parseValue(key: ConfigKey, text: string | undefined): ConfigValue {
   let value = text === undefined ? key.defaultValue : parseType(key.name, text, key.type);
   if (value === undefined) {
     throw new ConfigError(`Missing required configuration "${key.name}" which has no default value.`);
   }
-  // Repeated entries of plain lists are dropped before the check, so only lists given by other means can fail for them.
+  // Plain lists are deduplicated before validation, so only other kinds of list can fail for duplicates.
   if (Array.isArray(value) && key.valid.includes('list')) value = [...new Set(value)];
   const error = key.validator === null ? null : key.validator(key.name, value);
   if (error !== null) throw new ConfigError(error);
   return value;
 }
 
-/** The values of all keys. Throws ConfigError at the first that is wrong. Texts of other keys are left alone. */
+/** Parses the values of all `keys`, ignoring other entries. Throws ConfigError at the first invalid value. */
 export function parseValues(keys: ConfigKeys, texts: ReadonlyMap<string, string>): ConfigValues {
   const values = new Map<string, ConfigValue>();
   for (const key of keys.values()) values.set(key.name, parseValue(key, texts.get(key.name)));

@@ -13,14 +13,14 @@ export interface HostPort {
 
 const hostPort = /^(?:[0-9a-zA-Z\-%._]*:\/\/)?\[?([0-9a-zA-Z\-%._:]*)\]?:([0-9]+)$/;
 
-/** `host:port`, `[v6]:port`; null where it is neither. */
+/** Parses `host:port` or `[v6]:port`. Returns null for anything else. */
 export function parseHostPort(text: string): HostPort | null {
   const match = hostPort.exec(text);
   if (match === null) return null;
   return { host: match[1], port: Number(match[2]) };
 }
 
-/** Kafka's words for a port that is none; null where it is one. A typing error would be met when the address is needed. */
+/** Returns Kafka's message for an out-of-range port, or null. Otherwise a typo would surface only when connecting. */
 function portError({ port }: HostPort): string | null {
   return port > 65_535 ? `port out of range:${port}` : null;
 }
@@ -35,7 +35,7 @@ export function votersError(entries: readonly string[]): string | null {
   return null;
 }
 
-/** Call it on entries that `votersError` passed. */
+/** The entries must have been validated by `votersError`. */
 export function parseVoters(entries: readonly string[]): ConfiguredVoter[] {
   return entries.map(parseVoter).filter((voter) => typeof voter !== 'string');
 }

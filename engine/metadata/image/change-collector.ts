@@ -3,7 +3,7 @@ import type { PartitionBlock } from './partition-block.ts';
 import type { PartitionChanges } from './partition-store.ts';
 import type { ImageChanges, RemovedTopic, ResourceConfigs, TopicState } from './states.ts';
 
-/** Gathers what changes in the committed image between two calls of `take`. */
+/** Collects the changes to the committed image between calls of `take`. */
 export class ChangeCollector implements PartitionChanges {
   #created = new Map<TopicId, TopicState>();
   #removed = new Map<TopicId, RemovedTopic>();

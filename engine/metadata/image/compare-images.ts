@@ -2,7 +2,7 @@ import type { ImageState } from './image-state.ts';
 import type { PartitionBlock } from './partition-block.ts';
 import { samePartition } from './partition-state.ts';
 
-/** Tells `after`'s collector what differs from `before` in the committed state: a snapshot replaced the whole image. */
+/** Reports the committed differences from `before` to `after`'s collector, when a snapshot replaces the image. */
 export function compareImages(before: ImageState, after: ImageState): void {
   const { changes } = after;
   for (const [id, topic] of before.topics.committed) {
@@ -29,7 +29,7 @@ export function compareImages(before: ImageState, after: ImageState): void {
   // A snapshot's records are new objects, so each counts as changed.
   for (const key of before.retained.committed.keys()) changes.retainedChanged(key);
   for (const key of after.retained.committed.keys()) changes.retainedChanged(key);
-  // Small and rare: published whole, changed or not.
+  // These are small and snapshots are rare, so publish them unconditionally.
   changes.brokersChanged();
   changes.controllersChanged();
   changes.featuresChanged();

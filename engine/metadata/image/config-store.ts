@@ -4,22 +4,22 @@ import type { OverlayStore, PendingWrite, WriteLog } from './write-log.ts';
 /** What a record does to a resource's configs. */
 interface ConfigChange {
   readonly type: number;
-  /** The resource's. */
+  /** The resource name. */
   readonly name: string;
-  /** Null: all that the resource has. */
+  /** Null means all of the resource's configs. */
   readonly key: string | null;
-  /** Null takes the key away. */
+  /** Null deletes the key. */
   readonly value: string | null;
 }
 
 /**
- * The configs of one resource while many records change them. Code that has read `values` can keep the result: only
- * after a read does the next change make a copy.
+ * One resource's configs, with copy-on-write. A reader of `values` may keep the result, because the first change after
+ * a read makes a copy.
  */
 class Draft implements ResourceConfigs {
   readonly type: number;
   readonly name: string;
-  /** Changes in it that are not committed. */
+  /** The number of uncommitted changes. */
   pendingCount = 0;
   #values: Map<string, string>;
   #isRead = false;
@@ -53,7 +53,7 @@ export class ConfigStore implements OverlayStore {
   readonly #log: WriteLog;
   readonly #changed: (key: string, resource: ResourceConfigs) => void;
   readonly #committed = new Map<string, Draft>();
-  /** Resources with changes that are not committed; without any configs where all are to go. */
+  /** Resources with uncommitted changes. An empty draft means that all configs are being deleted. */
   readonly #overlay = new Map<string, Draft>();
 
   constructor(log: WriteLog, changed: (key: string, resource: ResourceConfigs) => void) {
@@ -66,13 +66,13 @@ export class ConfigStore implements OverlayStore {
     return this.#committed;
   }
 
-  /** As last written. */
+  /** The resource's last written configs. */
   get(key: string): ResourceConfigs | undefined {
     const draft = this.#overlay.get(key) ?? this.#committed.get(key);
     return draft?.size === 0 ? undefined : draft;
   }
 
-  /** All as last written, in no promised order. */
+  /** The last written configs of all resources, in no particular order. */
   *entries(): IterableIterator<[string, ResourceConfigs]> {
     for (const entry of this.#committed) if (!this.#overlay.has(entry[0])) yield entry;
     for (const entry of this.#overlay) if (entry[1].size > 0) yield entry;

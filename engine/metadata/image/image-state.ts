@@ -7,13 +7,13 @@ import type { BrokerState, ControllerState, ProducerIdsState, TopicState } from 
 import { VersionedMap } from './versioned-map.ts';
 import { WriteLog } from './write-log.ts';
 
-/** Everything that the metadata log says, by what it is about. Only `replay` writes it. */
+/** The state built from the metadata log, by category. Only `replay` writes it. */
 export class ImageState {
   readonly log = new WriteLog();
   readonly changes = new ChangeCollector();
   readonly topics: VersionedMap<TopicId, TopicState>;
   readonly topicIds: VersionedMap<string, TopicId>;
-  /** Names that hold '.' or '_', by the name with '.' turned into '_': metrics would confuse them. */
+  /** Topic names containing '.' or '_', keyed by the name with '.' replaced by '_'. Such names collide in metrics. */
   readonly collisions: VersionedMap<string, readonly string[]>;
   readonly partitions: PartitionStore;
   readonly configs: ConfigStore;
@@ -21,7 +21,7 @@ export class ImageState {
   readonly controllers: VersionedMap<NodeId, ControllerState>;
   readonly features: VersionedMap<string, number>;
   readonly producerIds: VersionedMap<'next', ProducerIdsState>;
-  /** Records kept as they are, by what they are the latest of: quotas, ACLs, credentials, tokens. */
+  /** The latest record for each quota, ACL, credential and token, kept verbatim. */
   readonly retained: VersionedMap<string, MetadataRecord>;
   /** Ids of ACLs by their content. */
   readonly aclIds: VersionedMap<string, Uuid>;
@@ -43,7 +43,7 @@ export class ImageState {
   }
 }
 
-/** Null for names that no other name collides with. */
+/** Returns null for a name that cannot collide. */
 export function collisionKey(name: string): string | null {
   return /[._]/.test(name) ? name.replaceAll('.', '_') : null;
 }

@@ -12,7 +12,7 @@ import {
   type TopicState,
 } from './states.ts';
 
-/** The image as deciders read it: the last written state. */
+/** The last written state, on which the controller bases its decisions. */
 export class WrittenView {
   readonly #state: ImageState;
 
@@ -46,7 +46,7 @@ export class WrittenView {
     return this.#state.partitions.get(topicId, index);
   }
 
-  /** -1 for none. Cheaper than asking for all of the partition. */
+  /** Returns -1 for no leader. This is cheaper than reading the whole partition. */
   partitionLeader(topicId: TopicId, index: number): NodeId {
     return this.#state.partitions.leader(topicId, index);
   }

@@ -18,9 +18,9 @@ export class MetadataImage {
   #previous: ImageState | null = null;
   #written: WrittenView;
   #committed: CommittedView;
-  /** Offset at which an open transaction of the log began; what follows is not committed before it ends. */
+  /** The start offset of the open metadata transaction. Later records are not committed until it ends. */
   #transactionStart = -1;
-  /** Offset below which all is committed. */
+  /** All records below this offset are committed. */
   #highWatermark = 0;
 
   constructor() {
@@ -28,12 +28,12 @@ export class MetadataImage {
     this.#committed = new CommittedView(this.#state);
   }
 
-  /** A new object after every snapshot: ask again rather than keep it. */
+  /** Do not cache this view, because loading a snapshot replaces it. */
   get written(): WrittenView {
     return this.#written;
   }
 
-  /** A new object after every snapshot: ask again rather than keep it. */
+  /** Do not cache this view, because loading a snapshot replaces it. */
   get committed(): CommittedView {
     return this.#committed;
   }
@@ -72,7 +72,7 @@ export class MetadataImage {
     return this.#state.changes.take(end - 1, lastEpoch);
   }
 
-  /** This node resigned: records beyond the high watermark come again, or never. */
+  /** Discards uncommitted records when this node resigns. Any that survive are replayed again later. */
   drop(): void {
     this.#state.log.dropFrom(this.#highWatermark);
     if (this.#transactionStart >= this.#highWatermark) this.#transactionStart = -1;
@@ -86,7 +86,7 @@ export class MetadataImage {
     this.#transactionStart = -1;
   }
 
-  /** What differs from the image before the snapshot. `offset` is the snapshot's: the first that it does not contain. */
+  /** Returns the changes from the image before the snapshot. `offset` is the snapshot's exclusive end offset. */
   endSnapshot(offset: Offset, epoch: LeaderEpoch, lastTimestampMs: TimestampMs): ImageChanges {
     const previous = this.#previous ?? new ImageState();
     this.#previous = null;
@@ -99,7 +99,7 @@ export class MetadataImage {
     return this.#state.changes.take(offset - 1, epoch);
   }
 
-  /** See snapshot-records.ts. While it is open, changes cost a copy of the topic that they are in. */
+  /** See snapshot-records.ts. While the iterator is open, a topic is copied before it is changed. */
   snapshotRecords(): Iterator<MetadataRecord> {
     return snapshotRecords(this.#state);
   }

@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brands.ts';
 import { type PartitionShape, type PartitionState, stateOf } from './partition-state.ts';
 
-/** A topic whose partitions have more shapes than that is looked at partition by partition. */
+/** A topic with more distinct shapes is scanned partition by partition. */
 const maxShapesCounted = 32;
 
 /** A partition's state whose shape is from the `ShapePool`. */
@@ -14,13 +14,13 @@ export interface PooledState extends Pick<PartitionState, 'leader' | 'leaderEpoc
 interface Summary {
   /** Null: there are too many. */
   readonly shapes: readonly PartitionShape[] | null;
-  /** With `noLeader` if a partition has no leader. */
+  /** Includes `noLeader` if any partition is leaderless. */
   readonly leaders: ReadonlySet<NodeId>;
 }
 
 /** The committed partitions of one topic: three words and a reference each. */
 export class PartitionBlock {
-  /** The snapshot generation in which it may be changed in place. */
+  /** The snapshot generation in which the block may be modified in place. */
   readonly generation: number;
   /** leader, leaderEpoch, partitionEpoch. */
   #words: Int32Array;
@@ -93,7 +93,7 @@ export class PartitionBlock {
     return words[at] === leader && words[at + 1] === leaderEpoch && words[at + 2] === partitionEpoch;
   }
 
-  /** The shape alone, without making an object. */
+  /** Returns only the shape, without allocating. */
   shape(index: number): PartitionShape {
     return this.#shapes[index];
   }

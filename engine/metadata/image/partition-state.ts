@@ -1,7 +1,7 @@
 import type { DirectoryId, LeaderEpoch, NodeId } from '../../base/brands.ts';
 import { tableLimits } from '../../base/limits.ts';
 
-/** What partitions have in common: few values for many partitions, so each is kept once. Immutable. */
+/** The immutable part of a partition's state that many partitions share, and that is therefore interned. */
 export interface PartitionShape {
   readonly replicas: readonly NodeId[];
   readonly isr: readonly NodeId[];
@@ -9,7 +9,7 @@ export interface PartitionShape {
   readonly addingReplicas: readonly NodeId[];
   readonly elr: readonly NodeId[];
   readonly lastKnownElr: readonly NodeId[];
-  /** One a replica, in their order. */
+  /** One per replica, in replica order. */
   readonly directories: readonly DirectoryId[];
   /** 0 recovered, 1 recovering (after an unclean election). */
   readonly leaderRecoveryState: number;
@@ -89,7 +89,7 @@ export function sameShape(a: PartitionShape, b: PartitionShape): boolean {
   );
 }
 
-/** Joins a shape with the values that each partition has of its own. */
+/** Combines a shape with the per-partition fields. */
 export function stateOf(
   shape: PartitionShape,
   leader: NodeId,

@@ -6,7 +6,7 @@ import type { OverlayStore, PendingWrite, WriteLog } from './write-log.ts';
 interface TopicOverlay {
   /** The last write of each partition, by its index. */
   readonly partitions: (PartitionWrite | undefined)[];
-  /** How many partitions have one. */
+  /** How many partitions have a pending write. */
   size: number;
 }
 
@@ -19,8 +19,8 @@ export interface PartitionChanges {
 }
 
 /**
- * Partitions by topic id, committed in blocks and uncommitted in an overlay. While a snapshot is drawn, a block is
- * copied before its first change, so the snapshot keeps what it saw.
+ * Partitions by topic ID, with committed state in blocks and uncommitted state in an overlay. While a snapshot is being
+ * taken, blocks are copied on write, so that it stays consistent.
  */
 export class PartitionStore implements OverlayStore {
   readonly #log: WriteLog;
@@ -37,7 +37,7 @@ export class PartitionStore implements OverlayStore {
     log.addStore(this);
   }
 
-  /** The committed partitions of a topic. Valid until the next change of the committed state, or see `freeze`. */
+  /** A topic's committed partitions. They are valid until the committed state changes, unless `freeze` was called. */
   committed(topicId: TopicId): PartitionBlock | undefined {
     return this.#blocks.get(topicId);
   }

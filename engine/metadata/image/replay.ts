@@ -43,7 +43,7 @@ const replays: Readonly<Record<number, Replay | undefined>> = {
   [recordKey.noOp]: () => {},
 };
 
-/** The only writer of the image, the same on the node that decided a record and on those that follow. */
+/** The only writer of the image, on both the active controller and its followers. */
 export function replayRecord(state: ImageState, record: MetadataRecord): void {
   const replay = replays[record.apiKey];
   if (replay !== undefined) {
@@ -66,7 +66,7 @@ function replayTopic(state: ImageState, record: TopicRecord): void {
 function replayRemoveTopic(state: ImageState, record: RemoveTopicRecord): void {
   const topic = state.topics.get(record.topicId);
   assert(topic !== undefined, `metadata image: topic ${record.topicId} to remove is not there`);
-  // Partitions come first, so that code that is told of the topic's end can still see them.
+  // Remove the partitions first, so that they are available when the topic's removal is reported.
   state.partitions.removeTopic(topic.id);
   state.topics.delete(topic.id);
   state.topicIds.delete(topic.name);
@@ -100,7 +100,7 @@ function replayPartitionChange(state: ImageState, record: PartitionChangeRecord)
   state.partitions.set(record.topicId, record.partitionId, mergePartition(before, record));
 }
 
-/** What a PartitionChangeRecord says of its partition. */
+/** The fields of a PartitionChangeRecord. */
 export interface PartitionChangeMessage {
   readonly isr: readonly NodeId[] | null;
   readonly leader: NodeId;
@@ -113,7 +113,7 @@ export interface PartitionChangeMessage {
   readonly lastKnownElr: readonly NodeId[] | null;
 }
 
-/** A change of leader (-2: none named) raises the leader epoch; every change raises the partition epoch. */
+/** Setting a leader (-2 means no change) bumps the leader epoch. Every change bumps the partition epoch. */
 export function mergePartition(before: PartitionState, record: PartitionChangeMessage): PartitionState {
   const leaderNamed = record.leader !== -2;
   return {
@@ -136,8 +136,8 @@ function replayConfig(state: ImageState, { resourceType: type, resourceName, nam
 }
 
 /**
- * A min.insync.replicas changed: the eligible leaders of the topic (of all, for the empty name) are void (KIP-966). For
- * the partitions that have any that is a change like others, with a partition epoch of its own.
+ * Clears a topic's ELR after min.insync.replicas changed (KIP-966). An empty name means all topics. This bumps the
+ * partition epoch of each partition that had eligible leaders.
  */
 function replayClearElr(state: ImageState, record: ClearElrRecord): void {
   if (record.topicName !== '') {
@@ -194,10 +194,7 @@ function replayUnfenceBroker(state: ImageState, record: FenceBrokerRecord): void
   changeBroker(state, record.id, { fenced: false });
 }
 
-/**
- * Leaves out fields that depend on the record's form, so that an image is the same whether its records were made here
- * or read.
- */
+/** Drops encoding-specific fields, so that the image is the same for locally built and decoded records. */
 function plainEndpoint({ name, host, port, securityProtocol }: Endpoint): Endpoint {
   return { name, host, port, securityProtocol };
 }

@@ -22,7 +22,7 @@ function quotaOf({ message }: MetadataRecord): ClientQuota {
   return { entity: entityOf(entity), key, value };
 }
 
-/** The key of a quota's record, from its entity and the limited value. */
+/** The key of a quota's record, built from its entity and quota type. */
 export function quotaKey({ entity, key }: Omit<ClientQuota, 'value'>): string {
   return kind.quota + JSON.stringify([key, entity]);
 }

@@ -8,9 +8,9 @@ import type { PartitionBlock } from './partition-block.ts';
 import type { BrokerState, ControllerState, ProducerIdsState, ResourceConfigs, TopicState } from './states.ts';
 
 /**
- * The committed image as records, in Kafka's order: features first, so that a reader knows the metadata.version before
- * anything else. What is drawn is the state at the call, however long the drawing takes: all but the partitions is taken
- * by reference at once, and partition blocks are copied by the first change.
+ * Iterates over the committed image as records, in Kafka's order. Features come first, so that a reader knows the
+ * metadata.version. The records reflect the state at the time of the call: partition blocks are copied on write, and
+ * everything else is captured by reference immediately.
  */
 export function snapshotRecords(state: ImageState): Iterator<MetadataRecord> {
   const captured = {

@@ -23,7 +23,7 @@ export interface SupportedRange {
 
 export interface BrokerState {
   readonly id: NodeId;
-  /** Offset of the record that registered it. */
+  /** The offset of the broker's registration record. */
   readonly epoch: Offset;
   readonly incarnationId: Uuid;
   readonly endpoints: readonly Endpoint[];
@@ -32,7 +32,7 @@ export interface BrokerState {
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
   readonly logDirs: readonly DirectoryId[];
-  /** Directories that get no new replicas; null where the broker does not say. */
+  /** Directories that get no new replicas, or null if the broker has not reported them. */
   readonly cordonedLogDirs: readonly DirectoryId[] | null;
 }
 
@@ -67,7 +67,7 @@ export interface RemovedTopic {
   readonly partitions: PartitionBlock | undefined;
 }
 
-/** What one step of the committed image changed. A topic made and removed within the step is in neither list. */
+/** The changes in one update of the committed image. A topic both created and deleted in it is in neither list. */
 export interface ImageChanges {
   /** Offset of the last record that the image contains, -1 for the empty image. */
   readonly imageOffset: Offset;
@@ -87,14 +87,14 @@ export interface ImageChanges {
   readonly changedRetained: ReadonlySet<string>;
 }
 
-/** Names that the log itself uses; they show as internal to clients. */
+/** The coordinators' topics, which are reported to clients as internal. */
 export const internalTopics: ReadonlySet<string> = new Set([
   '__consumer_offsets',
   '__transaction_state',
   '__share_group_state',
 ]);
 
-/** The list of tiered segments. Brokers keep it as clients, so it does not show as internal. */
+/** The topic with remote segment metadata. Brokers access it as clients, so it is not reported as internal. */
 export const remoteMetadataTopic = '__remote_log_metadata';
 
 /** The configs without which that topic would lose records. */

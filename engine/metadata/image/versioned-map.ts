@@ -1,6 +1,6 @@
 import type { OverlayStore, PendingWrite, WriteLog } from './write-log.ts';
 
-/** Called for a change of the committed state; undefined is absent. */
+/** Called when a committed value changes. Undefined means that the key is absent. */
 export type Changed<K, V> = (key: K, before: V | undefined, after: V | undefined) => void;
 
 interface OverlayEntry<V> {
@@ -8,10 +8,7 @@ interface OverlayEntry<V> {
   readonly offset: number;
 }
 
-/**
- * A map with two readings: the last committed (`committed`) and the last written (`get`). Values are immutable: a change
- * is a new value.
- */
+/** A map with two views: last committed (`committed`) and last written (`get`). Values must be immutable. */
 export class VersionedMap<K, V> implements OverlayStore {
   readonly #log: WriteLog;
   readonly #committed = new Map<K, V>();
@@ -38,7 +35,7 @@ export class VersionedMap<K, V> implements OverlayStore {
     return this.get(key) !== undefined;
   }
 
-  /** The last written entries, in no promised order. */
+  /** The last written entries, in no particular order. */
   *entries(): IterableIterator<[K, V]> {
     for (const [key, value] of this.#committed) {
       if (!this.#overlay.has(key)) yield [key, value];
@@ -75,7 +72,7 @@ export class VersionedMap<K, V> implements OverlayStore {
 
   foldOverlay(key: K, value: V | undefined, offset: number): void {
     this.setCommitted(key, value);
-    // A later write of the same record supersedes an earlier one too: only the last one's fold may uncover the base.
+    // One record may write a key several times, and only its last write may remove the overlay entry.
     const entry = this.#overlay.get(key);
     if (entry !== undefined && entry.offset === offset && entry.value === value) this.#overlay.delete(key);
   }

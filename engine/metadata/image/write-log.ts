@@ -2,11 +2,11 @@ import { assert } from '../../base/assert.ts';
 
 /** One write that is replayed but not committed. */
 export interface PendingWrite {
-  /** Offset of the record that made it. */
+  /** The offset of the record that caused the write. */
   readonly offset: number;
-  /** Makes it part of the committed state. Called in the order of writing. */
+  /** Applies the write to the committed state. Called in write order. */
   fold(): void;
-  /** Puts it into the overlay again, after the overlay was cleared. */
+  /** Reapplies the write to the overlay after that was cleared. */
   restore(): void;
 }
 
@@ -15,8 +15,8 @@ export interface OverlayStore {
 }
 
 /**
- * The writes of an image beyond its last committed offset, in order. All stores of an image share one, so that a record
- * which touches several folds or drops as a whole.
+ * An image's uncommitted writes, in order. All stores share one log, so that a record that touches several is committed
+ * or dropped atomically.
  */
 export class WriteLog {
   readonly #stores: OverlayStore[] = [];
@@ -34,7 +34,7 @@ export class WriteLog {
     return this.#offset;
   }
 
-  /** While true writes go to the committed state at once: a snapshot is being loaded. */
+  /** True while a snapshot is loading, when writes go directly to the committed state. */
   get direct(): boolean {
     return this.#direct;
   }

@@ -1,7 +1,7 @@
 import type { ClusterView } from '../delta.ts';
 import type { CommittedView } from '../image/image-view.ts';
 
-/** The committed image's brokers and features, and the quorum's own feature, as shards keep them. */
+/** Builds the shards' view of the committed brokers and features, including kraft.version. */
 export function clusterView(image: CommittedView, clusterId: string, kraftVersion: number): ClusterView {
   const brokers = [...image.brokers.values()].map((broker) => ({
     id: broker.id,
@@ -19,7 +19,7 @@ export function clusterView(image: CommittedView, clusterId: string, kraftVersio
     })),
   }));
   const features = [...image.features].map(([name, level]) => ({ name, level }));
-  // A level of 0 is the absence of the feature.
+  // Level 0 means that the feature is disabled.
   if (kraftVersion > 0) features.push({ name: 'kraft.version', level: kraftVersion });
   return { clusterId, brokers: brokers.sort((a, b) => a.id - b.id), features, featuresEpoch: image.offset };
 }

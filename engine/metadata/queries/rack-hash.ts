@@ -1,7 +1,4 @@
-/**
- * A rack as a number, for places that have no room for names; 0 means none. Racks with the same hash are treated as
- * one.
- */
+/** Hashes a rack name for fixed-size fields. 0 means no rack. Racks with the same hash are treated as one. */
 export function rackHash(rack: string | null): number {
   if (rack === null || rack === '') return 0;
   let hash = 0;

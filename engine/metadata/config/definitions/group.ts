@@ -33,7 +33,7 @@ streams.num.warmup.replicas | INT | 2 | [0,...] | medium | cluster-wide | The ma
 streams.task.offset.interval.ms | INT | 60000 | [1,...] | medium | cluster-wide | How often members report the offsets of their tasks.
 `;
 
-/** Keys of groups that Apache Kafka does not have. Its tools are told of them only where they are set. */
+/** Group keys that Apache Kafka does not have. Its tools see them only if they are set. */
 export const millraceGroupTable = `
 millrace.share.best.effort.dead.letter.topic | STRING | | | medium | cluster-wide | While this is the dead-letter topic of the share group, dead letters that cannot be written are dropped instead of stalling their partition.
 millrace.share.retry.backoff.ms | INT | 0 | [0,...] | medium | cluster-wide | The initial backoff before a share group redelivers a record, which doubles with each failure; 0 disables it.

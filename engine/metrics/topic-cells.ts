@@ -1,9 +1,9 @@
 import { cellStart, topicCell, topicKey, topicRowOfKey } from './cell-layout.ts';
 
 /**
- * Cells by topic, for as many topics as there is room for: the first topics that had traffic on this thread get them.
- * When all are taken, cells of deleted topics are given to others; if there are none, further topics are counted in the
- * totals only. A restarted shard continues with the counts of the one that died.
+ * Per-topic counters, assigned to the first topics that have traffic on this thread. When all slots are taken, those of
+ * deleted topics are reused. Further topics count only towards the totals. A restarted shard continues its
+ * predecessor's counts.
  */
 export class TopicCells {
   private readonly cells: Float64Array;
@@ -12,14 +12,14 @@ export class TopicCells {
   /** First cell and generation by topic row; undefined for rows without traffic. */
   private readonly starts: (number | undefined)[] = [];
   private readonly generations: (number | undefined)[] = [];
-  /** The line in which topics without cells of their own are counted; it is never read. */
+  /** A dummy slot for topics without their own counters. It is never read. */
   private readonly nowhere: number;
   private used = 0;
   private lookAgainAt = 0;
 
   /**
-   * `cells`: those of the thread; the last line does not belong to a topic. `isCurrent`: whether the row still belongs
-   * to the topic that had this generation.
+   * `cells` are the thread's counters, whose last slot is the dummy. `isCurrent` checks that a row still holds the
+   * topic of this generation.
    */
   constructor(cells: Float64Array, isCurrent: (topicRow: number, generation: number) => boolean) {
     this.cells = cells;
@@ -58,8 +58,7 @@ export class TopicCells {
   }
 
   /**
-   * Cells of a deleted topic, or -1. The search through all cells is made only once in a while, because many topics may
-   * ask for cells.
+   * Finds a deleted topic's slot, or returns -1. The full scan is rate-limited, because many topics may want a slot.
    */
   private abandoned(): number {
     if (this.lookAgainAt > 0) {
@@ -83,7 +82,7 @@ export class TopicCells {
   }
 }
 
-/** How many topics have cells of their own; one more line is for all others. */
+/** The number of per-topic slots, excluding the dummy slot. */
 export function topicSlotsOf(cells: Float64Array): number {
   return (cells.length - cellStart.topics) / topicCell.each - 1;
 }

@@ -8,23 +8,26 @@ export type ApiListener = 'broker' | 'controller';
 export interface ApiRowData {
   readonly key: number;
   readonly name: string;
-  /** The range that a 4.4.0 broker names in ApiVersions; for APIs that no broker names, the stable range. */
+  /**
+   * The range that a 4.4.0 broker advertises in ApiVersions, or the stable range for an API that brokers do not
+   * advertise.
+   */
   readonly minVersion: number;
   readonly maxVersion: number;
-  /** The range of finished versions, which the controller listener names. */
+  /** The range of stable versions, which the controller listener advertises. */
   readonly stableMinVersion: number;
   readonly stableMaxVersion: number;
   /**
-   * The range that the codecs can read. It is smaller than the named range for Produce, and may have an unfinished
-   * version more for others.
+   * The range that the codecs can read. For Produce it is narrower than the advertised range, and for others it may
+   * include an unstable version.
    */
   readonly schemaMinVersion: number;
   readonly schemaMaxVersion: number;
   /** First flexible version (KIP-482); null if there is none. */
   readonly flexibleFrom: number | null;
-  /** Whether a broker names it in ApiVersions. */
+  /** Whether brokers advertise the API in ApiVersions. */
   readonly advertised: boolean;
-  /** Named only by a broker that has a receiver of client telemetry (KIP-714). */
+  /** Advertised only by brokers with a client telemetry receiver (KIP-714). */
   readonly withTelemetryReceiver: boolean;
   /** Sent between nodes: needs CLUSTER_ACTION. */
   readonly clusterAction: boolean;
@@ -59,7 +62,7 @@ function completeRow(data: ApiRowData): ApiRow {
   };
 }
 
-/** Every api of the protocol, by rising key. The keys 4 to 7 are those of ZooKeeper's days and have no versions left. */
+/** Every API of the protocol, in key order. Keys 4 to 7 were ZooKeeper APIs and have no versions left. */
 export const apiTable: readonly ApiRow[] = apiRows.map(completeRow);
 
 const byKey: (ApiRow | undefined)[] = [];

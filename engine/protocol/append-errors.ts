@@ -1,6 +1,6 @@
 import { errorCode } from './errors.ts';
 
-/** The error code for clients whose records could not be appended: one that every client of a coordinator expects. */
+/** Maps an append error to a code that every client of a coordinator expects. */
 export function appendErrorOf(code: number): number {
   switch (code) {
     case errorCode.UNKNOWN_TOPIC_OR_PARTITION:

@@ -4,7 +4,7 @@ export interface ClientPush {
   readonly clientId: string;
   readonly user: string;
   readonly intervalMs: number;
-  /** The prefixes of the names that subscriptions ask this client for; `*` stands for all. */
+  /** The metric name prefixes that the client's subscriptions request. `*` means all. */
   readonly subscribed: readonly string[];
   /** The client is closing. */
   readonly isLast: boolean;

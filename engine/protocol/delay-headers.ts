@@ -1,14 +1,14 @@
 /** The headers of delayed records (docs/features/delayed-records.md). All values are text; times are milliseconds. */
 export const delayHeader = {
-  /** From producers: a time since 1970. */
+  /** Set by producers: the delivery time since the Unix epoch. */
   deliverAt: 'millrace.deliver-at',
-  /** From producers: a pause, counted from when the broker takes the record. */
+  /** Set by producers: the delay from when the broker accepts the record. */
   deliverAfter: 'millrace.deliver-after',
-  /** On a delivered record: the offset that its producer was told, and the timestamp that it had there. */
+  /** Set on a delivered record: the original offset, as acknowledged to its producer, and the original timestamp. */
   sentOffset: 'millrace.sent-offset',
   sentTimestamp: 'millrace.sent-timestamp',
-  /** To a retry topic: the record has not failed. It comes without a pause, and its count begins again. */
+  /** Marks a record sent to a retry topic as not failed. It is delivered without delay, and its count is reset. */
   retryNow: 'millrace.retry.now',
-  /** On a dead letter of a retry topic: where it lay there, as `topic/partition/offset`. */
+  /** Set on a retry topic's dead letter: its position in the retry topic, as `topic/partition/offset`. */
   retryPlace: 'millrace.retry.place',
 } as const;

@@ -5,12 +5,9 @@
 interface ErrorRow {
   readonly code: number;
   readonly name: string;
-  /** Whether a client may try again without a change. */
+  /** Whether a client may retry the same request. */
   readonly retriable: boolean;
-  /**
-   * What is sent where a response has room for a text and the handler has none of its own. Texts that clients often get
-   * are Kafka's, so that users find them when they search.
-   */
+  /** The default error message. Common messages match Kafka's, so that users can search for them. */
   readonly message: string;
 }
 
@@ -358,7 +355,7 @@ const rows: readonly ErrorRow[] = [
   row(136, 'CONTROLLER_ID_NOT_REGISTERED', false, 'No controller with this id is registered.'),
 ];
 
-/** Codes are dense from the lowest on, so that a code's row is found by its distance. */
+/** Codes are contiguous, so a row's index is its code minus the lowest. */
 const lowestCode = rows[0]!.code;
 
 /** Null for a code that does not exist. */
@@ -366,7 +363,7 @@ export function errorName(code: number): ErrorName | null {
   return (rows[code - lowestCode]?.name as ErrorName | undefined) ?? null;
 }
 
-/** The default text of a code; that of UNKNOWN_SERVER_ERROR for one that does not exist. */
+/** Returns a code's default message, or that of UNKNOWN_SERVER_ERROR for an unknown code. */
 export function errorMessage(code: number): string {
   return (rows[code - lowestCode] ?? rows[0]!).message;
 }

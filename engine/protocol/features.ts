@@ -1,11 +1,11 @@
 /**
- * Feature levels (KIP-584): `metadata.version`, whose levels have names, and the features that stand beside it. Levels
- * and names are those of Apache Kafka 4.4.0.
+ * Feature levels (KIP-584) of `metadata.version`, whose levels have names, and of the other features, as in Apache
+ * Kafka 4.4.0.
  */
 export interface MetadataVersionRow {
   readonly level: number;
   readonly name: string;
-  /** Whether records changed with this level, so that going below it loses something. */
+  /** Whether this level changed the record formats, so that downgrading below it loses metadata. */
   readonly changesMetadata: boolean;
 }
 
@@ -40,14 +40,14 @@ const metadataVersionRows: readonly (readonly [level: number, name: string, chan
   [34, '4.5-IV0', false],
 ];
 
-/** Every metadata.version that is known, by rising level; the levels have no gaps. */
+/** Every known metadata.version, in ascending order without gaps. */
 export const metadataVersions: readonly MetadataVersionRow[] = metadataVersionRows.map(
   ([level, name, changesMetadata]) => ({ level, name, changesMetadata }),
 );
 
 export const metadataVersionFeature = 'metadata.version';
 export const minMetadataVersion = 7;
-/** 4.4-IV2: what a new cluster gets, and the highest level that is finished. */
+/** 4.4-IV2, the latest stable level and the default for new clusters. */
 export const latestMetadataVersion = 33;
 
 /** `4.4-IV2` for 33; null for a level that is not known. */
@@ -61,12 +61,12 @@ export function metadataVersionLevel(name: string): number | null {
   return found?.level ?? null;
 }
 
-/** One level of a feature beside metadata.version. */
+/** One level of a feature other than metadata.version. */
 export interface FeatureLevelRow {
   readonly level: number;
   /** A cluster formatted with this metadata.version or a later one has the level from the start. */
   readonly defaultFrom: number;
-  /** Levels of other features without which this one cannot be set. */
+  /** The levels of other features that this level depends on. */
   readonly needs: Readonly<Record<string, number>>;
 }
 
@@ -99,7 +99,7 @@ export function featureRow(name: string): FeatureRow | undefined {
   return features.find((row) => row.name === name);
 }
 
-/** The level that a cluster formatted with `metadataVersion` gets of a feature. */
+/** A feature's default level in a cluster formatted with `metadataVersion`. */
 export function defaultFeatureLevel(row: FeatureRow, metadataVersion: number): number {
   return row.levels.findLast((level) => level.defaultFrom <= metadataVersion)?.level ?? 0;
 }

@@ -1,9 +1,8 @@
 const sizeBytes = 4;
 
 /**
- * Splits a stream into frames, each after its int32 size. Memory depends on the bytes that have come, and not on the
- * size that a frame claims: it doubles as bytes arrive, beginning with the size of the last frame. A frame over
- * `maxBytes` ends the stream.
+ * Splits a stream into frames with an int32 size prefix. Memory use follows the bytes received, not the declared size:
+ * the buffer starts at the last frame's size and doubles as needed. A frame over `maxBytes` ends the stream.
  */
 export class FrameAssembler {
   readonly #maxBytes: number;
@@ -17,10 +16,10 @@ export class FrameAssembler {
   #lastFrameBytes = 0;
 
   /**
-   * @param frame is given each frame's bytes without the size.
-   * @param options.keptBytes frames up to this size lie in one memory, and each is there until bytes of the next come;
-   *   larger ones, and without it all, stay the receiver's own.
-   * @param options.isExpected whether a frame may begin: before that the memory of the last one is not touched.
+   * @param frame receives each frame without its size prefix.
+   * @param options.keptBytes frames up to this size share one buffer, and are valid only until the next frame starts.
+   * The receiver owns all other frames.
+   * @param options.isExpected whether a new frame may start. Until then, the last frame's buffer is not overwritten.
    */
   constructor(
     maxBytes: number,
@@ -54,8 +53,8 @@ export class FrameAssembler {
   }
 
   /**
-   * Room within the current frame for at least `minBytes`, which then need not be copied again; null if fewer are
-   * missing. `landed` is told what arrived there, and `take` is not called in between.
+   * Returns a buffer of at least `minBytes` inside the current frame, for a zero-copy read, or null if the frame needs
+   * less. Report the read with `landed`, and do not call `take` in between.
    */
   landing(minBytes: number): Uint8Array | null {
     if (this.#sizeRead < sizeBytes || this.#size - this.#heldBytes < minBytes) return null;

@@ -25,10 +25,10 @@ import type { ShareGroupCall, ShareGroupReplies } from './share-group-calls.ts';
 import type { StreamsCall, StreamsReplies } from './streams-calls.ts';
 import type { Init } from './types.ts';
 
-/** The client that calls, and the version of the API. */
+/** The calling client and its API version. */
 export interface GroupCaller {
   readonly clientId: string;
-  /** As members are described: an address with a slash in front. */
+  /** The address with a leading slash, as shown in member descriptions. */
   readonly clientHost: string;
   /** `User:name`, if access control lists limit which topics it may see. */
   readonly principal?: string;
@@ -51,7 +51,7 @@ export type GroupCall =
   | { readonly api: 'syncGroup'; readonly request: SyncGroupRequest }
   | { readonly api: 'heartbeat'; readonly request: HeartbeatRequest }
   | { readonly api: 'leaveGroup'; readonly request: LeaveGroupRequest }
-  /** Topics by name, in every version, with the ids that they have; `version` decides between error codes. */
+  /** Topics have both names and IDs, regardless of the version. `version` selects the error codes. */
   | {
       readonly api: 'offsetCommit';
       readonly request: OffsetCommitRequest;
@@ -93,7 +93,7 @@ export interface GroupReplies extends ShareGroupReplies, StreamsReplies {
   readonly describeRebalances: readonly PastRebalance[];
 }
 
-/** Some members by name, and the number of all. */
+/** The total number of members, and the names of some. */
 export interface NamedMembers {
   readonly count: number;
   readonly names: readonly string[];
@@ -103,7 +103,7 @@ export interface PastRebalance {
   /** Wall clock. */
   readonly atMs: number;
   readonly protocol: 'classic' | 'consumer' | 'share' | 'streams';
-  /** The generation, or the group's epoch, that began with it. */
+  /** The generation or group epoch that the rebalance started. */
   readonly epochOrGeneration: number;
   readonly reason: string;
   readonly joined: NamedMembers;

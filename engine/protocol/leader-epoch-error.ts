@@ -1,6 +1,6 @@
 import { errorCode } from './errors.ts';
 
-/** 0, or why a request for a partition is refused that expects the leader epoch `expected` (-1: it expects none). */
+/** Validates a request's leader epoch, and returns 0 or an error code. An `expected` of -1 skips the check. */
 export function leaderEpochError(expected: number, known: number): number {
   if (expected === -1 || expected === known) return 0;
   return expected < known ? errorCode.FENCED_LEADER_EPOCH : errorCode.UNKNOWN_LEADER_EPOCH;

@@ -24,7 +24,7 @@ export interface ClientTraffic extends Traffic {
 export interface GroupTotals {
   readonly group: string;
   readonly isShare: boolean;
-  /** Null: another broker knows them. */
+  /** Null if only another broker knows the member count. */
   readonly members: number | null;
   readonly records: number;
   /** The age of the oldest unread record; null if no leader has reported it. */
@@ -38,7 +38,7 @@ export interface DelayedRecords {
   readonly waiting: number;
   /** Records of a retry topic that wait for their dead-letter topic. */
   readonly deadLetters: number;
-  /** Wall clock; null if no record waits for its time. */
+  /** The wall-clock time of the next delivery, or null if none is scheduled. */
   readonly nextDueMs: number | null;
 }
 
@@ -48,13 +48,13 @@ export interface ShardLoad {
   readonly atMs: number;
   readonly busyMs: number;
   readonly requests: number;
-  /** Those that are open now. */
+  /** The number of open connections. */
   readonly connections: number;
   readonly partitions: readonly PartitionTraffic[];
   readonly clients: readonly ClientTraffic[];
   /** Empty unless they were asked for. */
   readonly groups: readonly GroupTotals[];
-  /** Only partitions that have some. Absent in release 0.4.0. */
+  /** Only partitions with pending records. Absent in release 0.4.0. */
   readonly delayed?: readonly DelayedRecords[];
 }
 

@@ -3,10 +3,10 @@ import { encodeResponse } from './encode-response.ts';
 import { emptyBytes } from './types.ts';
 import { type ListLeftOut, Writer } from './writer.ts';
 
-/** Makes a list's elements a part at a time; returns the last part. None is kept when the next is asked for. */
+/** Yields a list's elements in parts, and returns the last part. A part is not retained once the next is requested. */
 export type Parts<T> = Iterator<readonly T[], readonly T[], undefined>;
 
-/** Parts of `most` or little more, as `sizeOf` counts elements. */
+/** Splits elements into parts of size `max` or slightly more, as measured by `sizeOf`. */
 export function* inParts<T>(
   elements: Iterable<T>,
   max: number,
@@ -25,11 +25,11 @@ export function* inParts<T>(
   return part;
 }
 
-/** The lists of one message that are too long to be made in one go, in it or in what it consists of. */
+/** Tracks the lists, at any depth of a message, that are too long to build at once. */
 export class ListsInParts {
   private rests: Map<readonly unknown[], Parts<unknown>> | undefined;
 
-  /** The first part, which stands for the whole list in the message. */
+  /** Returns the first part, which is the placeholder for the whole list in the message. */
   of<T>(parts: Parts<T>): readonly T[] {
     const { done, value } = parts.next();
     if (done !== true) {
@@ -48,7 +48,7 @@ export class ListsInParts {
     return this.rests?.has(first) === true;
   }
 
-  /** What comes after the first part. */
+  /** Returns the remaining parts of a list. */
   takeRest(first: readonly unknown[]): Parts<unknown> {
     const rest = this.rests?.get(first);
     assert(rest !== undefined, 'a list has one rest');
@@ -61,10 +61,10 @@ interface Encoder<T> {
   encode(writer: Writer, message: T, version: number): void;
 }
 
-/** Encodes a message with lists that are made in parts: the same bytes as if it were there whole. */
+/** Encodes a message whose lists are built in parts. The bytes are the same as for the complete message. */
 export class MessageInParts {
   private readonly lists: ListsInParts;
-  /** Gets the message, and then the elements that it lacks, as they are made. */
+  /** Called with the message, and then with each further part as it is built. */
   private readonly made: (part: object) => void;
   private readonly writer = new Writer();
   private readonly segments: Uint8Array[] = [];
@@ -91,12 +91,12 @@ export class MessageInParts {
     return this.segments;
   }
 
-  /** Writes what `encode` does, with the lists that it leaves out. */
+  /** Runs `encode`, and fills in the lists that it omits. */
   private *write(encode: (writer: Writer) => void): Generator<undefined, void, undefined> {
     const { writer, segments } = this;
     encode(writer.reset());
     const leftOut = writer.takeLeftOut();
-    // As long as they need to be; the writer's memory is used again.
+    // Copy the segments, because the writer's buffer is reused.
     const written = writer.segments().map((segment) => segment.slice());
     let from = 0;
     for (const list of leftOut) {

@@ -39,7 +39,7 @@ export interface MirroredTopicReport {
   readonly failed: number;
   /** The sum, as of the source's last response. */
   readonly lagRecords: number;
-  /** The longest time since a partition had all that the source had. It grows while the source is unreachable. */
+  /** The longest time since any partition was caught up with the source. It grows while the source is unreachable. */
   readonly lagSeconds: number;
   /** Since the mirror thread started. */
   readonly copiedBytes: number;
@@ -65,7 +65,7 @@ export interface SyncReport {
   readonly task: SyncTask;
   /** When its last successful run began; null if there was none since the mirror thread started. */
   readonly succeededAtMs: number | null;
-  /** Until then, the time that an earlier coordinator has stored. */
+  /** The last success stored by a previous coordinator, used until a run succeeds here. */
   readonly storedSuccessMs?: number | undefined;
   /** How many topics, groups, ACLs or schema versions are mirrored. */
   readonly count: number;
@@ -73,7 +73,7 @@ export interface SyncReport {
   readonly error: string | null;
   /** What the last run left out, and why: at most 100 sentences. */
   readonly skipped: readonly string[];
-  /** Those of these sentences that prevent a promotion. */
+  /** The entries of `skipped` that block a promotion. */
   readonly blockers?: readonly string[] | undefined;
   /** How many selected topics could not be added to the mirror. */
   readonly missingCount?: number | undefined;
@@ -109,7 +109,7 @@ export interface PromotionRequest {
   readonly mirror: string;
   /** Whether to deny writes to the mirrored topics at the source with ACLs first. */
   readonly fencesProducers: boolean;
-  /** How long the source's end offsets must have stood still. */
+  /** How long the source's end offsets must have been unchanged. */
   readonly quietMs: number;
   /** Patterns of the topics to promote. The default is all. */
   readonly topics?: readonly string[] | undefined;
@@ -118,7 +118,7 @@ export interface PromotionRequest {
   readonly removesFence?: boolean | undefined;
 }
 
-/** The names of what an operator lets a promotion pass without proof. */
+/** The topics and groups that the operator exempts from a promotion's checks. */
 export interface Waivers {
   readonly topics: readonly string[];
   readonly groups: readonly string[];
@@ -128,7 +128,7 @@ export interface Waivers {
 
 /** Without blockers, all records and offsets of the source were here when the response was made. */
 export interface PromotionCheck {
-  /** Sentences that say what prevents a promotion: at most 100. */
+  /** Up to 100 reasons why the promotion is blocked. */
   readonly blockers: readonly string[];
   /** Whether waiting cannot help. */
   readonly isFatal: boolean;

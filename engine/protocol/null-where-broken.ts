@@ -1,6 +1,6 @@
 import { ProtocolError } from './protocol-error.ts';
 
-/** The result of `decode`, or null if it fails because the bytes from another program are broken. */
+/** Returns the result of `decode`, or null if the input is malformed. */
 export function nullWhereBroken<T>(decode: () => T): T | null {
   try {
     return decode();

@@ -1,6 +1,7 @@
 /**
- * Millrace's private APIs, which travel in tagged fields of Kafka's requests (engine/broker/private-apis/table.ts).
- * These keys are never sent. They identify the APIs in request metrics, so they lie above Kafka's keys.
+ * Millrace's private APIs, which are carried in tagged fields of Kafka's requests
+ * (engine/broker/private-apis/table.ts). These keys are never sent. They identify the APIs in request metrics, so they
+ * are higher than Kafka's keys.
  */
 export const privateApiKey = {
   RestoreBatches: 102,

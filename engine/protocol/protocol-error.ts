@@ -18,9 +18,9 @@ export type ProtocolErrorReason =
   | 'bad-json'
   /** A version that the message does not have. */
   | 'unsupported-version'
-  /** A field that this version does not have was set to something else than its default, and may not be ignored. */
+  /** A non-ignorable field that this version lacks has a non-default value. */
   | 'field-not-in-version'
-  /** An integer out of the range that its type or our engine can hold, or text that is no uuid. */
+  /** An integer outside the range of its type or of the engine, or an invalid UUID. */
   | 'out-of-range'
   /** Bytes are left where the message should have ended. */
   | 'trailing-bytes';

@@ -27,7 +27,7 @@ export class Reader {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
-  /** Starts over on other memory, so that one Reader serves many messages. */
+  /** Resets the Reader to another buffer, so that it can be reused for many messages. */
   reset(bytes: Uint8Array, start = 0, end: number = bytes.length): this {
     if (bytes !== this.bytesRead) {
       this.bytesRead = bytes;
@@ -187,7 +187,7 @@ export class Reader {
     return length;
   }
 
-  /** The byte before a struct that may be null. */
+  /** Reads the presence byte of a nullable struct. */
   present(): boolean {
     return this.int8() >= 0;
   }
@@ -197,7 +197,10 @@ export class Reader {
     return this.uvarint() > 0;
   }
 
-  /** An array's element count, -1 for null; refused if the rest could not hold so many of at least `minBytes` each. */
+  /**
+   * Reads an array's length, or -1 for null. Throws if the remaining bytes cannot hold that many elements of `minBytes`
+   * each.
+   */
   count(compact: boolean, minBytes: number): number {
     const count = compact ? this.uvarint() - 1 : this.int32();
     if (count < 0) return -1;
@@ -207,10 +210,7 @@ export class Reader {
     return count;
   }
 
-  /**
-   * Limits how many objects are made, whatever the bytes claim. For code that calls `count` and makes the objects
-   * itself.
-   */
+  /** Charges elements against the message's limit. Use it after `count` when creating the objects yourself. */
   spend(elements: number): void {
     this.#elementsLeft -= elements;
     if (this.#elementsLeft < 0) this.#fail('count-too-large', `more than ${messageLimits.elements} elements`);
@@ -239,14 +239,14 @@ export class Reader {
     return count;
   }
 
-  /** Reads a section of tagged fields of which none is known. */
+  /** Reads a tagged field section that has no known tags. */
   unknownTags(): readonly UnknownTaggedField[] {
     let kept = noTaggedFields;
     for (let n = this.tagCount(); n > 0; n--) kept = this.unknownTag(kept, this.uvarint(), this.tagEnd());
     return kept;
   }
 
-  /** Keeps a tagged field that reaches to `end`. */
+  /** Preserves an unknown tagged field that extends to `end`. */
   unknownTag(kept: readonly UnknownTaggedField[], tag: number, end: number): readonly UnknownTaggedField[] {
     this.spend(1);
     const field = { tag, data: this.#slice(end - this.position) };
@@ -255,7 +255,7 @@ export class Reader {
     return kept;
   }
 
-  /** Passes over a section of tagged fields. */
+  /** Skips a tagged field section. */
   skipTags(): void {
     for (let n = this.tagCount(); n > 0; n--) {
       this.uvarint();

@@ -2,7 +2,7 @@ import { ProtocolError } from './protocol-error.ts';
 import type { Reader } from './reader.ts';
 import type { Writer } from './writer.ts';
 
-/** The version of the frame of metadata records; there has been no other. */
+/** The frame version of metadata records, which has never changed. */
 const metadataFrameVersion = 1;
 
 /** Which record a value of `__cluster_metadata` (or of `__remote_log_metadata`) holds, and in which version. */

@@ -10,10 +10,10 @@ export interface RequestHead {
   readonly clientId: string | null;
 }
 
-/** All heads of a thread share its memory. */
+/** All of a thread's request headers share this writer's buffer. */
 const heads = new Writer();
 
-/** What precedes the body of a request on the wire: the size of both, and the header. */
+/** Encodes the size prefix and header that precede a request body. */
 export function requestHead({ apiKey, version, correlationId, clientId }: RequestHead, bodyBytes: number): Uint8Array {
   const row = apiRow(apiKey);
   assert(row !== undefined, `there is no api with key ${apiKey}`);

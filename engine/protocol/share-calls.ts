@@ -1,13 +1,13 @@
-/** What the shard of a connection asks the owners of share partitions, as plain data. Offsets are numbers. */
+/** Requests from a connection's shard to the owners of share partitions, as plain data. Offsets are numbers. */
 import type { ShareProgress } from './share-progress.ts';
 
-/** How a member acknowledges a record (KIP-932); `renew` is of KIP-1222. */
+/** The acknowledgement types (KIP-932). KIP-1222 added `renew`. */
 export const acknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
 
 export interface Acknowledgement {
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** One for all records, or one for each. */
+  /** Either one type for all records, or one per record. */
   readonly types: readonly number[];
   /** For the dead letters that this acknowledgement causes. */
   readonly errorMessage?: string | undefined;
@@ -38,7 +38,7 @@ export interface ShareItem {
 }
 
 export interface RankedShareItem extends ShareItem {
-  /** Its place in the session's order. */
+  /** The partition's position in the session's order. */
   readonly rank: number;
 }
 
@@ -49,7 +49,7 @@ interface OfMember<Item> {
   readonly items: readonly Item[];
 }
 
-/** What a ShareFetch may take. */
+/** The limits of a ShareFetch. */
 export interface ShareFetchParams {
   readonly maxRecords: number;
   readonly batchSize: number;
@@ -67,9 +67,9 @@ export interface ShareFetchParams {
 /** The response has a `ShareDelivery` for each item that has records or an error. */
 export interface SharePartitionFetch extends Omit<OfMember<never>, 'items'> {
   readonly step: 'fetch';
-  /** Names the member's list of partitions. */
+  /** Identifies the member's partition list. */
   readonly routesId: number;
-  /** Null if the owner has got that list before. */
+  /** Null if the owner already has the list. */
   readonly items: readonly RankedShareItem[] | null;
   /** Unique in the node. */
   readonly fetchId: number;

@@ -1,14 +1,14 @@
 import * as shape from '../base/json-shapes.ts';
 
-/** What only the leader of a share partition knows: the records that are on their way. */
+/** The state of a share partition's in-flight records, which only its leader knows. */
 export interface ShareProgress {
   readonly startOffset: number;
-  /** The first offset that was never handed out. */
+  /** The first offset that has never been delivered. */
   readonly endOffset: number;
   readonly lockedCount: number;
   /** Records below `endOffset` that the next fetch can get. */
   readonly waitingCount: number;
-  /** Records in the pause before their next delivery. */
+  /** Records waiting out the backoff before their redelivery. */
   readonly pausedCount: number;
   /** Records on their way to the dead-letter topic. */
   readonly deadLetterCount: number;

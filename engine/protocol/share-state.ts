@@ -24,7 +24,7 @@ export interface StateBatch {
 export interface StateWrite {
   readonly stateEpoch: number;
   readonly leaderEpoch: number;
-  /** -1: it stays as it is. */
+  /** -1 leaves the start offset unchanged. */
   readonly startOffset: number;
   /** How many records from the start offset on are acknowledged or archived (KIP-1226); -1: not known. */
   readonly deliveryCompleteCount: number;
@@ -76,11 +76,11 @@ export type StateStep = { readonly key: ShareKey } & (
   | { readonly op: 'summary' }
 );
 
-/** The result of any step. Fields that its operation does not ask for are those of `stateResult`. */
+/** The result of any step. Fields that do not apply to the operation have the defaults of `stateResult`. */
 export type StateResult = StateRead & StateSummary;
 
 export interface ShareStateService extends ShareStateClient {
-  /** Has the coordinators of this node carry out steps, without retries: one result for each, in order. */
+  /** Runs the steps on this node's coordinators, without retries. Results are in step order. */
   serve(steps: readonly StateStep[], done: (results: readonly StateResult[]) => void): void;
 }
 
@@ -102,7 +102,7 @@ export function shareKeyText({ groupId, topicId, partition }: ShareKey): string 
   return `${groupId}:${topicId}:${partition}`;
 }
 
-/** Null if the text is no key. */
+/** Returns null for an invalid key. */
 export function parseShareKey(text: string): ShareKey | null {
   const [, groupId = '', topicId = '', digits] = /^(.*):([^:]*):([+-]?\d{1,10})$/s.exec(text) ?? [];
   const partition = Number(digits);
@@ -111,13 +111,13 @@ export function parseShareKey(text: string): ShareKey | null {
     : null;
 }
 
-/** A batch as messages and records have it. */
+/** A state batch as encoded in messages and records. */
 export interface WireBatch extends Pick<StateBatch, 'deliveryState' | 'deliveryCount'> {
   readonly firstOffset: bigint;
   readonly lastOffset: bigint;
 }
 
-/** No log reaches offsets beyond the safe integers, so all of them mean the same. */
+/** Clamps an offset to the safe integer range, which no log exceeds. */
 export function offsetOf(offset: bigint): number {
   return Math.min(Math.max(Number(offset), -Number.MAX_SAFE_INTEGER), Number.MAX_SAFE_INTEGER - 1);
 }

@@ -7,7 +7,7 @@ import type { StreamsGroupTopologyDescriptionUpdateResponse } from './generated/
 import type { GroupCaller } from './group-calls.ts';
 import type { Init } from './types.ts';
 
-/** What a heartbeat's response says about the group, without being an error. */
+/** The non-error group statuses in a heartbeat response. */
 export const statusCode = {
   staleTopology: 0,
   missingSourceTopics: 1,
@@ -26,7 +26,7 @@ export interface Status {
 /** Whether a described group comes with the description of its topology (KIP-1331). */
 export const descriptionStatus = { notRequested: 0, notStored: 1, error: 2, available: 3 } as const;
 
-/** The nodes of such a description. */
+/** The node types in a topology description. */
 export const nodeType = { source: 1, processor: 2, sink: 3 } as const;
 
 export interface StreamsHeartbeatCall {
@@ -58,7 +58,7 @@ export interface StreamsReplies {
   readonly streamsDescription: Init<StreamsGroupTopologyDescriptionUpdateResponse>;
 }
 
-/** Every topic that subtopologies name, once. */
+/** The distinct topics that the subtopologies refer to. */
 export function topicsOf(subtopologies: readonly Init<Subtopology>[] | null | undefined): string[] {
   const names = (subtopologies ?? []).flatMap((part) => [
     ...(part.sourceTopics ?? []),

@@ -1,9 +1,9 @@
-/** What the remote thread tells about itself, for metrics and for `millrace status`. */
+/** The remote thread's status report, for metrics and `millrace status`. */
 import * as shape from '../base/json-shapes.ts';
 
 export type TierWork = 'copy' | 'delete' | 'read' | 'metadata';
 
-/** What it means when a kind of work fails. */
+/** The consequence of a failure in each kind of work. */
 export const tierTroubles: Readonly<Record<TierWork, string>> = {
   copy: 'segments cannot be uploaded to tiered storage, and stay on disk',
   delete: 'segments cannot be deleted from tiered storage',
@@ -50,14 +50,14 @@ export type TierFigures = Record<TierCounter | TierGauge, number>;
 
 export interface TierReport {
   readonly problems: readonly TierProblem[];
-  /** With the counts of topics that are gone. */
+  /** Includes the counts of removed topics. */
   readonly total: TierFigures;
   readonly topics: readonly (readonly [topic: string, figures: TierFigures])[];
   /** How long uploads have waited for their quota. */
   readonly copyThrottledMs: number;
 }
 
-/** Where a broker's tier is, and how it does. */
+/** The location and health of a broker's tiered storage. */
 export interface TierStatus {
   /** `s3://bucket/` or a directory, and the prefix of all keys there. */
   readonly address: string;

@@ -21,7 +21,7 @@ export interface TopicIndexes {
   readonly partitions: readonly number[];
 }
 
-/** What a client says that it is. */
+/** The producer identity in a request. */
 interface OfProducer {
   readonly transactionalId: string;
   readonly producerId: bigint;
@@ -33,7 +33,7 @@ export type TransactionCall =
       readonly api: 'initProducerId';
       readonly transactionalId: string;
       readonly timeoutMs: number;
-      /** The identity of a client that continues after an error; -1 for one that begins. */
+      /** The current ID and epoch of a producer that is recovering from an error, or -1 for a new producer. */
       readonly producerId: bigint;
       readonly epoch: number;
       /** An unused producer id; null in the first call, which may need none. */
@@ -62,13 +62,13 @@ export type TransactionCall =
       readonly producerIds: readonly bigint[];
       /** Only transactions that have been open for longer; -1: all. */
       readonly longerThanMs: number;
-      /** New commits wait for so long, while a backup reads the ends of partitions; 0 lets them go on. */
+      /** Delays new commits for this long while a backup reads the end offsets. 0 releases them. */
       readonly holdCommitsMs?: number | undefined;
     };
 
 export type TransactionApi = TransactionCall['api'];
 
-/** With code 0 the client has this identity from now on. */
+/** On success, the producer's new ID and epoch. */
 export interface ProducerReply {
   readonly errorCode: number;
   readonly producerId: bigint;
@@ -89,10 +89,10 @@ export interface TransactionReplies {
 
 export type TransactionReply = TransactionReplies[TransactionApi];
 
-/** The end of a transaction, for all partitions that took part. */
+/** The markers that end a transaction in all of its partitions. */
 export interface TransactionMarkers extends OfProducer {
   readonly isCommit: boolean;
   readonly topics: readonly TopicIndexes[];
-  /** Of the transaction's records, as `WriteTxnMarkers` has it from version 2 on (KIP-1228). */
+  /** The transaction's version, as sent in `WriteTxnMarkers` from version 2 (KIP-1228). */
   readonly transactionVersion: number;
 }

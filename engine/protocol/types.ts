@@ -1,13 +1,13 @@
 import type { Reader } from './reader.ts';
 import type { Writer } from './writer.ts';
 
-/** A tagged field (KIP-482) that the schema does not know: kept as it came, and written again at its place. */
+/** A tagged field (KIP-482) that is not in the schema. It is preserved and re-encoded in its original position. */
 export interface UnknownTaggedField {
   readonly tag: number;
   readonly data: Uint8Array;
 }
 
-/** The form in which a message is given to its encoder: a field left out has the schema's default. */
+/** An encoder's input type, in which omitted fields take the schema's defaults. */
 export type Init<T> = T extends string | number | bigint | boolean | null | undefined | Uint8Array
   ? T
   : T extends readonly (infer E)[]
@@ -19,7 +19,7 @@ export const noTaggedFields: readonly UnknownTaggedField[] = Object.freeze([]);
 export const emptyBytes: Uint8Array = new Uint8Array(0);
 export const emptyList: readonly never[] = Object.freeze([]);
 
-/** A generated module as the tables of loaders see it. */
+/** The common interface of the generated codec modules. */
 export interface MessageCodec {
   readonly lowestVersion: number;
   readonly highestVersion: number;
@@ -27,7 +27,7 @@ export interface MessageCodec {
   encode(writer: Writer, message: object, version: number): void;
 }
 
-/** From an api key or record type to the import of its codec, which is loaded on first use. */
+/** Lazy codec imports by API key or record type. */
 export type CodecLoaders = Readonly<Record<number, (() => Promise<MessageCodec>) | undefined>>;
 
 /** Name, type (`[]` before that of an array), first and last version, and for a tagged field its default. */

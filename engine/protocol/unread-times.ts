@@ -5,7 +5,7 @@ export interface ReadPosition {
   readonly offset: number;
 }
 
-/** What the leader of a partition has after a position. */
+/** The leader's information about the records after a position. */
 export interface Unread {
   /** The high watermark. */
   readonly endOffset: number;
@@ -13,7 +13,7 @@ export interface Unread {
   readonly timestampMs: number;
 }
 
-/** `none`: only markers of transactions follow, or nothing. */
+/** `none` means that nothing but transaction markers follows. */
 export const unreadTime = { unknown: -1, none: -2 } as const;
 
 /** The maximum number of positions in one request. Each may cost the leader a read from its disk. */

@@ -1,7 +1,7 @@
 /**
- * UTF-8 without TextDecoder: that one refuses views of shared memory, and a call of it costs more than most of the
- * protocol's strings. Malformed bytes become U+FFFD and lone surrogates are written as '?', both as Java's
- * charset does it, so that a name means the same on either side.
+ * UTF-8 without TextDecoder, which rejects views of shared memory and whose call overhead dominates for most protocol
+ * strings. As in Java, malformed bytes become U+FFFD and lone surrogates are written as '?', so both sides agree on
+ * names.
  */
 const replacement = 0xfffd;
 /** Longest string of the protocol, in bytes. */
@@ -89,7 +89,10 @@ function codePoint(bytes: Uint8Array, at: number, length: number): number {
   );
 }
 
-/** Length of the well-formed sequence at `at` (encoded surrogates count as one), or minus the malformed bytes to pass over. */
+/**
+ * Returns the length of the well-formed sequence at `at` (including an encoded surrogate), or the negated number of
+ * malformed bytes to skip.
+ */
 function sequenceBytes(bytes: Uint8Array, at: number, end: number): number {
   const lead = bytes[at]!;
   if (lead < 0xc2 || lead > 0xf4) return -1;
@@ -124,7 +127,7 @@ export function utf8Bytes(text: string): number {
   return bytes;
 }
 
-/** Whether a string of the protocol holds it: what is no UTF-8 grows when it is read, and may not any more. */
+/** Whether the text fits in a protocol string. Invalid UTF-8 grows when it is decoded, and may no longer fit. */
 export function isWritable(text: string): boolean {
   return text.length <= maxStringBytes && utf8Bytes(text) <= maxStringBytes;
 }

@@ -2,9 +2,9 @@ import type { Uuid } from '../base/brands.ts';
 import type { Random } from '../base/random.ts';
 import { ProtocolError } from './protocol-error.ts';
 
-/** Uuids that mean something to Kafka and are never handed out (KIP-516, KIP-595, KIP-858). */
+/** The UUIDs that Kafka reserves and never generates (KIP-516, KIP-595, KIP-858). */
 export const reservedUuid = {
-  /** None. */
+  /** The absence of an ID. */
   zero: 'AAAAAAAAAAAAAAAAAAAAAA',
   /** The metadata log's topic id. */
   one: 'AAAAAAAAAAAAAAAAAAAAAQ',
@@ -33,7 +33,7 @@ const idBytes = new Uint8Array(16);
 const recentTexts: Uuid[] = new Array(256).fill(reservedUuid.zero);
 const recentBytes = new Uint8Array(256 * 16);
 
-/** The 22 characters of the 16 bytes at `at`, which must exist. */
+/** Formats the 16 bytes at `at` as 22 characters. The caller must check the bounds. */
 export function uuidFromBytes(bytes: Uint8Array, at: number): Uuid {
   const slot = bytes[at + 15];
   let same = 0;
@@ -59,7 +59,7 @@ function encodeUuid(bytes: Uint8Array, at: number): Uuid {
   return String.fromCharCode.apply(null, scratch as unknown as number[]);
 }
 
-/** Writes the 16 bytes of `uuid` at `at`. Throws ProtocolError (`out-of-range`) for text that is no uuid. */
+/** Writes the 16 bytes of `uuid` at `at`. Throws ProtocolError (`out-of-range`) for an invalid UUID. */
 export function uuidToBytes(uuid: Uuid, into: Uint8Array, at: number): void {
   if (!isUuid(uuid)) throw new ProtocolError('out-of-range', `not a uuid: ${JSON.stringify(uuid.slice(0, 64))}`);
   let group = 0;
@@ -75,14 +75,14 @@ export function uuidToBytes(uuid: Uuid, into: Uint8Array, at: number): void {
   }
 }
 
-/** The 32 hexadecimal digits of `uuid`. Throws ProtocolError (`out-of-range`) for text that is no uuid. */
+/** Returns the 32 hexadecimal digits of `uuid`. Throws ProtocolError (`out-of-range`) for an invalid UUID. */
 export function uuidHex(uuid: Uuid): string {
   const bytes = new Uint8Array(16);
   uuidToBytes(uuid, bytes, 0);
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-/** Whether `text` is 22 characters of unpadded base64url (its last four bits are not looked at, as Kafka does not). */
+/** Whether `text` is 22 characters of unpadded base64url. As in Kafka, the last four bits are ignored. */
 export function isUuid(text: string): boolean {
   if (text.length !== uuidCharacters) return false;
   for (let i = 0; i < uuidCharacters; i++) {

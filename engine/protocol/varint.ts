@@ -1,6 +1,6 @@
 /**
- * Sizes and zigzag of the protocol's variable-length integers (little-endian groups of seven bits). Reading and writing
- * them is in Reader and Writer; record batches, which use the signed forms, have these at hand.
+ * Size and zigzag helpers for the protocol's varints (little-endian groups of seven bits). Reader and Writer decode and
+ * encode them. Record batches use the signed forms.
  */
 
 /** Bytes of an unsigned 32-bit value: 1 to 5. */

@@ -1,4 +1,4 @@
-/** What a follower and a leader exchange about sleeping partitions in FetchWakeList (docs/decisions/0048). */
+/** The FetchWakeList messages about sleeping partitions (docs/decisions/0048). */
 import type { WakeListCursor } from './generated/offset-for-leader-epoch-request.js';
 import type { WakeListEntry } from './generated/offset-for-leader-epoch-response.js';
 

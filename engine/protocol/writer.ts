@@ -8,20 +8,20 @@ import { uuidToBytes } from './uuid.ts';
 import { unsignedVarintBytes } from './varint.ts';
 
 const initialBytes = 512;
-/** What small outputs share: see `next`. */
+/** The size of the buffer that small outputs share (see `next`). */
 const sharedBytes = 32 * 1024;
 /** Record bytes shorter than this are copied: cheaper than one more buffer in a gathered write. */
 export const splicedFromBytes = 2048;
 
 export interface TaggedFieldInParts extends UnknownTaggedField {
-  /** These follow `data`. Such a field cannot lie within another tagged field. */
+  /** Buffers that follow `data`. Such a field cannot be nested in another tagged field. */
   readonly spliced?: readonly Uint8Array[];
 }
 
-/** A list that was not written, where it belongs, and how its elements are written. */
+/** A deferred list, with its position and its element encoder. */
 export interface ListLeftOut {
   readonly first: readonly unknown[];
-  /** Segments before it. */
+  /** The number of segments before the list. */
   readonly at: number;
   readonly write: (writer: Writer, element: unknown, version: number) => void;
   readonly version: number;
@@ -29,11 +29,11 @@ export interface ListLeftOut {
 }
 
 /**
- * Writes the protocol's values into memory that grows. Record bytes are not copied but spliced in: the result is a list
- * of segments to be sent one after the other. The Writer's own memory is given out with the segments: `reset` may be
- * called only when they are no longer used.
+ * Encodes protocol values into a growable buffer. Record bytes are spliced in by reference, so the result is a list of
+ * segments to send in order. The segments are views of the Writer's buffer, so call `reset` only when they are no
+ * longer in use.
  *
- * Where a method takes `compact`, true means the forms of flexible versions (KIP-482).
+ * For methods with `compact`, true selects the encoding of flexible versions (KIP-482).
  */
 export class Writer {
   #bytes: Uint8Array;
@@ -46,13 +46,13 @@ export class Writer {
   #toLeaveOut: { has(list: readonly unknown[]): boolean } | undefined;
   #leftOut: ListLeftOut[] = [];
 
-  /** `memory`, if given, is written first; what does not fit goes to memory of the Writer's own. */
+  /** `memory` is the initial buffer. The Writer allocates more if that is too small. */
   constructor(memory: Uint8Array = new Uint8Array(initialBytes)) {
     this.#bytes = memory;
     this.#view = new DataView(memory.buffer, memory.byteOffset, memory.byteLength);
   }
 
-  /** Starts over, in `memory` or the memory at hand. */
+  /** Starts over, in `memory` or the current buffer. */
   reset(memory?: Uint8Array): this {
     if (memory !== undefined && memory !== this.#bytes) {
       this.#bytes = memory;
@@ -78,12 +78,12 @@ export class Writer {
     return this;
   }
 
-  /** From now on lists that `lists` has are not written, neither their counts: `takeLeftOut` tells where they belong. */
+  /** Skips these lists, including their lengths, from now on. `takeLeftOut` returns their positions. */
   leaveOut(lists: { has(list: readonly unknown[]): boolean }): void {
     this.#toLeaveOut = lists;
   }
 
-  /** What was left out since this was last called, in order. */
+  /** Returns the lists skipped since the last call, in order. */
   takeLeftOut(): readonly ListLeftOut[] {
     const leftOut = this.#leftOut;
     this.#leftOut = [];
@@ -95,7 +95,7 @@ export class Writer {
     return this.#doneBytes + this.#at - this.#segmentStart;
   }
 
-  /** Takes back what was written after the first `sizeBytes`, all of which lie before anything that was spliced in. */
+  /** Truncates the output to `sizeBytes`, which must precede any spliced bytes. */
   truncateTo(sizeBytes: number): void {
     const [first] = this.#done;
     if (first === undefined) {
@@ -120,7 +120,7 @@ export class Writer {
     return joinedBytes(this.segments());
   }
 
-  /** Leaves room for what is written into the first segment later. */
+  /** Reserves space in the first segment, to be filled in later. */
   skip(length: number): void {
     this.#take(length);
   }
@@ -160,7 +160,7 @@ export class Writer {
     this.#view.setBigInt64(at, value);
   }
 
-  /** An int64 given as an integer that a number holds exactly. */
+  /** Writes a safe integer as an int64. */
   int64Number(value: number): void {
     const at = this.#take(8);
     this.#view.setInt32(at, Math.floor(value / 0x100000000));
@@ -245,14 +245,14 @@ export class Writer {
     this.#bytes.set(value, at);
   }
 
-  /** Copies `length` bytes from `start` on, without a view being made. */
+  /** Copies `length` bytes from `start` without allocating a view. */
   copy(source: Uint8Array, start: number, length: number): void {
     const at = this.#take(length);
     const bytes = this.#bytes;
     for (let i = 0; i < length; i++) bytes[at + i] = source[start + i]!;
   }
 
-  /** A string whose UTF-8 lies in `source`. */
+  /** Writes a string from its UTF-8 bytes in `source`. */
   copyString(source: Uint8Array, start: number, length: number, compact: boolean): void {
     if (compact) this.uvarint(length + 1);
     else this.int16(length);
@@ -283,7 +283,7 @@ export class Writer {
     this.#segmentStart = this.#at;
   }
 
-  /** The byte before a struct that may be null. */
+  /** Writes the presence byte of a nullable struct. */
   present(value: unknown): boolean {
     const there = value !== null && value !== undefined;
     this.int8(there ? 1 : -1);
@@ -328,10 +328,7 @@ export class Writer {
     if (list !== null) for (let i = 0; i < list.length; i++) write(this, list[i]!, version);
   }
 
-  /**
-   * Begins a tagged field; its size is put in by `endTag`, which takes what this returns. Nothing is spliced in
-   * between.
-   */
+  /** Starts a tagged field. Pass the result to `endTag`, which fills in the size. Nothing may be spliced in between. */
   beginTag(tag: number): number {
     this.uvarint(tag);
     this.#take(1);
@@ -349,7 +346,7 @@ export class Writer {
     this.#at += size;
   }
 
-  /** A whole section of tagged fields of which none is known. */
+  /** Writes a tagged field section that has no known tags. */
   unknownTags(fields: readonly UnknownTaggedField[] | undefined): void {
     const count = fields === undefined ? 0 : fields.length;
     this.uvarint(count);

@@ -11,7 +11,7 @@ import type { PartitionState } from '../metadata/image/partition-state.ts';
 import { type ImageChanges, internalTopics, type TopicState } from '../metadata/image/states.ts';
 import { encodeTopicConfig } from '../metadata/topic-config-bytes.ts';
 
-/** What a step of publishing changes for one shard. */
+/** One shard's changed partitions in a publishing step. */
 export interface ShardRows {
   readonly lead: PartitionRow[];
   readonly altered: PartitionRow[];
@@ -84,7 +84,7 @@ export class ColumnPublisher {
     return shards;
   }
 
-  /** All rows of which this node has replicas, by shard. */
+  /** The rows of all partitions with a replica on this node, by shard. */
   allRows(): readonly ShardRows[] {
     const shards = this.#noRows();
     for (const [id, row] of this.#rows) {

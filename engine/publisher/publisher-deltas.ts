@@ -16,7 +16,7 @@ export interface DeltaParts {
   readonly kraftVersionChanged: boolean;
 }
 
-/** A delta for each shard with everything but partitions, and with only the given rows of these. */
+/** Builds each shard's full delta, which has all non-partition state but only the given partition rows. */
 export function fullDeltas(parts: DeltaParts, rows: readonly ShardRows[], imageOffset: Offset): ShardDelta[] {
   const { image } = parts;
   const resourceConfigs: ChangedResource[] = [];
@@ -41,7 +41,7 @@ export function fullDeltas(parts: DeltaParts, rows: readonly ShardRows[], imageO
   return rows.map((ofShard) => ({ ...common, ...ofShard }));
 }
 
-/** A delta for each shard with more partitions, after a full one. */
+/** Builds the deltas that add more partitions after a full delta. */
 export function furtherDeltas(image: CommittedView, rows: readonly ShardRows[], imageOffset: Offset): ShardDelta[] {
   const common = {
     imageOffset,
@@ -60,7 +60,7 @@ export function furtherDeltas(image: CommittedView, rows: readonly ShardRows[], 
   return rows.map((ofShard) => ({ ...common, ...ofShard }));
 }
 
-/** One delta for each shard that names what changed. */
+/** Builds each shard's delta for a set of changes. */
 export function incrementalDeltas(parts: DeltaParts, written: WrittenRows, changes: ImageChanges): ShardDelta[] {
   const resources = [...changes.changedConfigs.values()];
   const own = String(parts.nodeId);
@@ -93,7 +93,7 @@ export function incrementalDeltas(parts: DeltaParts, written: WrittenRows, chang
   return written.shards.map((rows) => ({ ...common, ...rows }));
 }
 
-/** Whether shards keep configs of this type apart from rows and broker configs. */
+/** Whether shards keep configs of this type, other than topic and broker configs. */
 function isShards(type: number): boolean {
   return type === configResourceType.group || type === configResourceType.clientMetrics;
 }

@@ -42,7 +42,7 @@ export class Publisher {
   readonly #columns: ColumnPublisher;
   /** Null until `start`. */
   #jobs: Job[] | null = null;
-  /** Publishing is paused: the next change must wait, or the next part of the image has its turn later. */
+  /** Set while the next change is blocked, or the next part of the image is deferred to a later turn. */
   #isHeld = false;
   #isPaused = false;
   #whenPaused: (() => void) | undefined;
@@ -126,9 +126,8 @@ export class Publisher {
   }
 
   /**
-   * A shard died and was replaced, or is the next one to be added. The new one has the shared columns as they are now,
-   * and gets everything again. What the old one had not acknowledged counts as acknowledged when the new one has
-   * applied it.
+   * Sends the full state to a restarted or newly added shard, which already has the current shared columns. Once it has
+   * applied that, its predecessor's outstanding deltas count as acknowledged.
    */
   shardRestarted(shard: ThreadIndex): void {
     assert(shard <= this.#acknowledged.length, 'publisher: shards are added in order');
@@ -200,7 +199,7 @@ export class Publisher {
     return { image: image.committed, nodeId, clusterId, kraftVersion, kraftVersionChanged };
   }
 
-  /** Returns whether there are any. */
+  /** Returns whether any segments were sent. */
   #sendSegments(segments: readonly SegmentMessage[]): boolean {
     if (segments.length === 0) return false;
     const number = ++this.#segmentsNumber;

@@ -10,7 +10,7 @@ const partitionsAtOnce = 20_000;
  * published after all topics.
  */
 export class WholeImage {
-  /** What is published contains all records up to this offset. */
+  /** The published state includes all records up to this offset. */
   readonly offset: Offset;
   readonly #image: CommittedView;
   readonly #topics: readonly TopicState[];

@@ -18,9 +18,9 @@ import type {
 import { Ballot, highestKraftVersion, sameReplica, type VoterHistory, VoterSet } from './voter-set.ts';
 
 export type Role =
-  /** Knows no leader that it could follow; a voter will start an election. */
+  /** No leader is known. A voter will start an election. */
   | { readonly name: 'unattached'; readonly deadlineMs: number }
-  /** Asks whether it would be elected, without changing any node's epoch (KIP-996). */
+  /** Runs a pre-vote, which changes no node's epoch (KIP-996). */
   | { readonly name: 'prospective'; readonly ballot: Ballot; readonly deadlineMs: number }
   | { readonly name: 'candidate'; readonly ballot: Ballot; readonly deadlineMs: number; backoffUntilMs: number }
   | { readonly name: 'leader'; readonly leadership: RaftLeadership }
@@ -29,13 +29,13 @@ export type Role =
       readonly leaderId: NodeId;
       fetchDeadlineMs: number;
       hasFetched: boolean;
-      /** When it may next tell the leader about its own entry among the voters. */
+      /** The earliest time for the next request to update this node's voter entry. */
       nextVoterChangeMs: number;
-      /** With kraft.version 0: the leader knows the facts about this voter that the log does not contain. */
+      /** With kraft.version 0, whether the leader has received this voter's details, which are not in the log. */
       hasToldLeader: boolean;
       snapshot: { readonly id: OffsetAndEpoch; positionBytes: number } | null;
     }
-  /** Led this epoch and will not lead it again; tells the others. */
+  /** This node has given up leadership of the epoch, and notifies the other voters. */
   | { readonly name: 'resigned'; readonly deadlineMs: number; readonly unaware: Set<NodeId>; preferred: ReplicaKey[] };
 
 export interface PeerExchange {
@@ -100,7 +100,7 @@ export class RaftCore {
     return this.options.local;
   }
 
-  /** This node's wanted entry among the voters. */
+  /** The entry that this node should have in the voter set. */
   get ownVoter(): Voter {
     const { local, endpoints } = this.options;
     return { ...local, endpoints, minKraftVersion: 0, maxKraftVersion: highestKraftVersion };
@@ -158,7 +158,7 @@ export class RaftCore {
       leaderId,
       fetchDeadlineMs: this.nowMs + this.options.fetchTimeoutMs,
       hasFetched: false,
-      // Newer voters may come with the first few fetches.
+      // The first few fetches may bring a newer voter set.
       nextVoterChangeMs: this.nowMs + this.options.fetchTimeoutMs,
       hasToldLeader: false,
       snapshot: null,
@@ -288,7 +288,7 @@ export class RaftCore {
     this.emit({ type: 'persist', state });
   }
 
-  /** Gives the vote of the current epoch, which cannot be changed any more. */
+  /** Casts this epoch's vote, which is final. */
   voteFor(candidate: ReplicaKey): void {
     assert(this.voted === null || sameReplica(this.voted, candidate), 'two votes in one epoch');
     this.voted = candidate;

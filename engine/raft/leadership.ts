@@ -31,10 +31,7 @@ function fresh(key: ReplicaKey): ReplicaProgress {
   };
 }
 
-/**
- * The state of one leader in one epoch: which replica has which records, what is committed, and whether a majority
- * still fetches.
- */
+/** A leader's state for one epoch: replica progress, the committed offset and the check-quorum timer. */
 export class RaftLeadership {
   readonly epoch: LeaderEpoch;
   /** Offset of this epoch's first batch (the leader change message). */
@@ -86,12 +83,12 @@ export class RaftLeadership {
       if (!set.has(old.key)) this.#observers.set(observerName(old.key), old);
     }
     this.#majority = set.majority;
-    // A majority gets the whole time to be heard from, even if this node was the only voter before.
+    // Restart the check-quorum timeout, even if this node was the only voter before.
     this.#fetchedSinceCheck.clear();
     this.checkQuorumDeadlineMs = nowMs + this.#checkQuorumMs;
   }
 
-  /** A voter tells its endpoints and the levels of kraft.version that it knows. False: it is not a voter. */
+  /** Records a voter's endpoints and supported kraft.version range. Returns false for a non-voter. */
   tell(voter: Voter): boolean {
     const told = this.told.replaced(voter);
     this.told = told ?? this.told;
@@ -129,7 +126,7 @@ export class RaftLeadership {
     this.#heard(replica, voter !== undefined, nowMs);
   }
 
-  /** A replica fetches a part of a snapshot: it is alive, whatever it has. */
+  /** A snapshot fetch proves that the replica is alive, regardless of its log. */
   fetchedSnapshot(key: ReplicaKey, nowMs: number): void {
     const voter = this.#voters.find((each) => sameReplica(each.key, key));
     const replica = voter ?? this.#observer(key, nowMs);
@@ -148,7 +145,7 @@ export class RaftLeadership {
     }
   }
 
-  /** When a replica last had the whole log, -1 for never. */
+  /** When a replica was last caught up, or -1 for never. */
   lastCaughtUpMs(key: ReplicaKey): number {
     return this.#observers.get(observerName(key))?.lastCaughtUpMs ?? -1;
   }
@@ -166,12 +163,12 @@ export class RaftLeadership {
     return agreed > this.epochStart ? agreed : -1;
   }
 
-  /** Whether this node can lead only as long as it hears from other voters. */
+  /** Whether this node needs other voters to remain the leader. */
   needsOthers(): boolean {
     return this.#voters.some((each) => !this.#isLocal(each.key));
   }
 
-  /** The other voters, in the order in which to name them as successors: those with the most records first. */
+  /** The other voters in order of preference as successors, most caught up first. */
   successors(): ReplicaKey[] {
     return this.peers()
       .sort((a, b) => b.endOffset - a.endOffset || a.key.id - b.key.id)

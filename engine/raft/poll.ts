@@ -114,7 +114,7 @@ function pollFollower(core: RaftCore, role: RoleOf<'follower'>) {
       positionBytes: role.snapshot.positionBytes,
     });
   } else if (late) fetchFromAnyone(core);
-  // Before it asks others for an election, it checks whether a leader that was silent lately is still there.
+  // Before starting an election, check whether the silent leader is still alive.
   else if (!sendOwnVoterUpdate(core, role)) fetchFrom(core, role.leaderId, role.hasFetched ? fetchMaxWaitMs : 0);
 }
 

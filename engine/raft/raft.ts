@@ -23,7 +23,7 @@ export interface RaftStart {
   readonly options: RaftOptions;
   readonly log: RaftLogView;
   readonly random: Random;
-  /** The last persisted state; null on a node that never took part. */
+  /** The last persisted state, or null if the node has never been in the quorum. */
   readonly state: ElectionState | null;
   /** Configured voters (controller.quorum.voters), in force if neither log nor snapshot has any. */
   readonly staticVoters: readonly Voter[];
@@ -162,7 +162,7 @@ export class Raft {
     if (core.role.name === 'follower') core.role.snapshot = null;
   }
 
-  /** The leader is asked again, but not at once: its disk may give the same bytes. */
+  /** Retries after a backoff, because the leader's disk may return the same corrupt bytes. */
   #damaged(): void {
     const core = this.#core;
     core.isInstalling = false;

@@ -13,7 +13,7 @@ import type {
 import { handleChangeVoters } from './voter-changes.ts';
 import { sameReplica } from './voter-set.ts';
 
-/** No fetch is held back longer than this, whatever time it asks for. */
+/** The cap on a fetch's wait time, regardless of the request. */
 const maxFetchWaitMs = 5_000;
 /** Fetches beyond this number complete without waiting. */
 const maxParkedFetches = 10_000;
@@ -48,7 +48,7 @@ function handleVote(core: RaftCore, id: number, request: VoteRequest) {
   if (!sameReplica(request.voter, core.local)) return respond('invalid-voter-key', false);
   const granted = canGrantVote(core, request);
   if (granted && !request.preVote) core.voteFor(request.candidate);
-  // A node that asks this has lost the leader too, whatever it responded before.
+  // A node that requests a pre-vote has lost the leader too, so its earlier response is outdated.
   if (!granted && request.preVote && core.role.name === 'prospective') core.role.ballot.forget(request.candidate.id);
   respond('none', granted);
 }
@@ -79,8 +79,8 @@ export function acceptLeader(core: RaftCore, leaderId: NodeId, epoch: LeaderEpoc
   if (leaderId < 0) return true;
   if (core.leaderId !== -1 && core.leaderId !== leaderId) return false;
   const { name } = core.role;
-  // This node led the epoch, whether or not it still does. So a message that says so is right, even one that votes for
-  // the next epoch.
+  // A message that names this node as the epoch's leader is correct if it led that epoch, even after it has resigned
+  // and even in a vote for the next epoch.
   if (leaderId === core.local.id) return core.leaderId === core.local.id;
   if (name === 'unattached' || name === 'candidate' || (name === 'prospective' && core.leaderId === -1)) {
     core.becomeFollower(epoch, leaderId);
@@ -106,7 +106,7 @@ function handleEndEpoch(core: RaftCore, id: number, request: EndEpochRequest) {
   }
   const { role, options } = core;
   if (role.name === 'follower' && role.leaderId === request.leaderId) {
-    // The named voters become candidates one after the other, the first at once; others wait for them.
+    // Preferred successors become candidates in order, the first immediately. Other voters wait for them.
     const place = request.preferred.findIndex((key) => sameReplica(key, core.local));
     const position = place === -1 ? Math.max(1, request.preferred.length) : place;
     const backoffMs =
@@ -160,7 +160,7 @@ function findPosition(core: RaftCore, offset: number, epoch: LeaderEpoch): Posit
   return { kind: 'valid' };
 }
 
-/** Checks whether more is committed, and responds to requests that waited for that, or long enough. */
+/** Advances the high watermark, and completes the requests that are satisfied or have timed out. */
 export function commitAsLeader(core: RaftCore) {
   if (core.role.name !== 'leader') return;
   const { leadership } = core.role;

@@ -37,9 +37,9 @@ export function handleResponse(core: RaftCore, from: number, request: RaftReques
 }
 
 /**
- * A request got no response: the connection dropped, or was refused. If the peer was the leader, a follower does not
- * wait for the whole fetch timeout: it tries once more, and then asks whether it would be elected. Voters that are in
- * touch with the leader say no (KIP-996), so a broken connection deposes no leader.
+ * Handles a dropped or refused connection. If the peer was the leader, a follower retries once and then starts a
+ * pre-vote instead of waiting for the fetch timeout. Voters in contact with the leader reject it (KIP-996), so one
+ * broken connection cannot depose a leader.
  */
 export function handleSilence(core: RaftCore, from: number, request: RaftRequest): void {
   const { retryBackoffMs } = core.options;
@@ -76,10 +76,7 @@ function spreadMs(core: RaftCore): number {
   return core.random.below(Math.max(1, Math.floor(core.options.electionTimeoutMs / 10)));
 }
 
-/**
- * No voter is left whose vote could make it win: it tries again after a random time, so that it does not compete with
- * others.
- */
+/** A candidate that can no longer win backs off for a random time, so that it does not compete with others. */
 function backOffIfHopeless(core: RaftCore, role: Extract<RaftCore['role'], { name: 'candidate' }>): void {
   if (!role.ballot.hopeless || role.backoffUntilMs >= 0) return;
   role.backoffUntilMs = core.nowMs + core.random.below(Math.max(1, core.options.electionBackoffMaxMs));

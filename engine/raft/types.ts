@@ -1,8 +1,8 @@
 import type { DirectoryId, LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
 
 /**
- * A replica. A node may come back with the same id and an empty disk, but then its directory id is another. The zero
- * uuid means "not known".
+ * Identifies a replica. A node that returns with an empty disk keeps its ID but has a new directory ID. The zero UUID
+ * means unknown.
  */
 export interface ReplicaKey {
   readonly id: NodeId;
@@ -71,7 +71,7 @@ export interface ReplicatedBatch {
   readonly bytes: Uint8Array;
 }
 
-/** Why kraft.version cannot be given a level. */
+/** The reasons for rejecting a kraft.version change. */
 export type KraftUpgradeRejection = 'not-leader' | 'downgrade' | 'not-supported-by-all';
 
 /** Errors between replicas; one module maps them to the protocol's codes. */
@@ -95,7 +95,7 @@ export type RaftError =
   | 'voter-not-found'
   /** DUPLICATE_VOTER: the id already belongs to a voter. */
   | 'duplicate-voter'
-  /** REQUEST_TIMED_OUT: the new voter does not have the whole log yet. */
+  /** REQUEST_TIMED_OUT: the new voter has not caught up yet. */
   | 'lagging'
   /** UNSUPPORTED_VERSION: kraft.version forbids it. */
   | 'unsupported-version'
@@ -107,7 +107,7 @@ export interface VoteRequest {
   readonly candidate: ReplicaKey;
   /** In a pre-vote, the candidate's current epoch; in a vote, the epoch that it wants to lead. */
   readonly epoch: LeaderEpoch;
-  /** The replica to which the sender believes it is talking. */
+  /** The intended recipient. */
   readonly voter: ReplicaKey;
   readonly lastOffset: Offset;
   readonly lastEpoch: LeaderEpoch;
@@ -158,7 +158,7 @@ export interface UpdateVoterRequest {
   readonly voter: Voter;
 }
 
-/** Asks to make a replica that fetches a voter. */
+/** Promotes an observer to a voter. */
 export interface AddVoterRequest {
   readonly kind: 'add-voter';
   readonly voter: Voter;
@@ -233,12 +233,12 @@ export type RaftEvent =
   | { readonly type: 'start' }
   /** Time has passed: at or after `nextDeadlineMs`, or at any other moment. */
   | { readonly type: 'tick' }
-  /** `id` names the request for the later `respond` effect. */
+  /** `id` identifies the request in the later `respond` effect. */
   | { readonly type: 'request'; readonly id: number; readonly request: RaftRequest }
   | { readonly type: 'response'; readonly correlation: number; readonly response: RaftResponse }
   /** The request will get no response: the connection dropped, or was refused. */
   | { readonly type: 'no-response'; readonly correlation: number }
-  /** The hosts of these nodes, and of no others, have not responded for `silenceMs`. */
+  /** The complete set of nodes whose hosts have not responded for `silenceMs`. */
   | { readonly type: 'silent-hosts'; readonly ids: readonly NodeId[]; readonly silenceMs: number }
   /** This node, as leader, has written records in the current epoch; they end at `endOffset`. */
   | { readonly type: 'appended'; readonly endOffset: Offset }
@@ -248,14 +248,14 @@ export type RaftEvent =
   | { readonly type: 'snapshot-installed'; readonly voters: readonly Voter[] | null; readonly kraftVersion: number }
   /** The snapshot of a `snapshot-complete` effect arrived damaged and was deleted. */
   | { readonly type: 'snapshot-damaged' }
-  /** This node leads, and `Raft.kraftUpgradeError` has no objection: kraft.version gets this level. */
+  /** Sets kraft.version. This node must be the leader, and `Raft.kraftUpgradeError` must return null. */
   | { readonly type: 'upgrade-kraft-version'; readonly version: number }
   /** Give up leadership of `epoch`, and name successors. */
   | { readonly type: 'resign'; readonly epoch: LeaderEpoch };
 
 /**
- * Effects, to be carried out in order. Those on the log and notifications are carried out at once. `send`, `respond`
- * and writes of the log to disk wait until every earlier `persist` is durable.
+ * Effects, to be executed in order. Log changes and notifications apply immediately. `send`, `respond` and disk writes
+ * of the log wait until every earlier `persist` is durable.
  */
 export type RaftEffect =
   | { readonly type: 'persist'; readonly state: ElectionState }

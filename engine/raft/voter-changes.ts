@@ -16,7 +16,7 @@ import type {
 } from './types.ts';
 import type { VoterSet } from './voter-set.ts';
 
-/** An observer must have had the whole log within this time, or it lags too much to vote. */
+/** An observer must have been caught up within this time to become a voter. */
 const caughtUpMs = 3_600_000;
 
 export function handleChangeVoters(core: RaftCore, id: number, request: ChangeVotersRequest) {
@@ -41,10 +41,7 @@ export function handleChangeVoters(core: RaftCore, id: number, request: ChangeVo
   respondToParked(core);
 }
 
-/**
- * Whether a voter gives what the others need: its directory, its endpoints for controllers, and that it knows the
- * current kraft.version.
- */
+/** Whether a voter has a directory ID and a controller endpoint, and supports the current kraft.version. */
 function isWhole(core: RaftCore, { directoryId, endpoints, minKraftVersion, maxKraftVersion }: Voter): boolean {
   const { kraftVersion } = core.voters;
   const [listener] = core.options.endpoints;
@@ -53,18 +50,13 @@ function isWhole(core: RaftCore, { directoryId, endpoints, minKraftVersion, maxK
   return directoryId !== zeroUuid && isReached && isKnown;
 }
 
-/**
- * The voters are configured (kraft.version 0). They only describe themselves, for the time when they move into the log.
- */
+/** Static voters (kraft.version 0) may only update their own details, for a later upgrade to dynamic voters. */
 function askedOfConfigured(leadership: RaftLeadership, request: ChangeVotersRequest): RaftError {
   if (request.kind !== 'update-voter') return 'unsupported-version';
   return leadership.tell(request.voter) ? 'none' : 'voter-not-found';
 }
 
-/**
- * Why the voters cannot be moved from the configuration into the log by this `version` of kraft.version; null: they
- * can.
- */
+/** Returns why the static quorum cannot be upgraded to this kraft.version, or null if it can. */
 export function kraftUpgradeError(core: RaftCore, version: number): KraftUpgradeRejection | null {
   if (core.role.name !== 'leader') return 'not-leader';
   if (version === core.voters.kraftVersion) return null;
@@ -72,7 +64,7 @@ export function kraftUpgradeError(core: RaftCore, version: number): KraftUpgrade
   return core.role.leadership.told.supports(version) ? null : 'not-supported-by-all';
 }
 
-/** Moves the voters from the configuration into the log (KIP-853), as they described themselves. */
+/** Converts static voters to dynamic ones (KIP-853), using the details that they reported. */
 export function upgradeKraftVersion(core: RaftCore, version: number): void {
   assert(core.role.name === 'leader' && kraftUpgradeError(core, version) === null, 'kraft.version cannot be raised');
   if (version === core.voters.kraftVersion) return;
@@ -116,8 +108,8 @@ export function expireVoterChanges(core: RaftCore): void {
 }
 
 /**
- * What a follower tells its leader now and then about its own entry among the voters: its endpoints, if the voter set
- * has others; or that it wants to become a voter (controller.quorum.auto.join.enable). Null: nothing.
+ * The request by which a follower updates its outdated endpoints or joins the voter set
+ * (controller.quorum.auto.join.enable). Null if neither is needed.
  */
 function ownVoterChange(
   core: RaftCore,
@@ -137,14 +129,12 @@ function ownVoterChange(
   }
   if (!autoJoin) return null;
   const former: ReplicaKey | undefined = set.byId(local.id);
-  // The node had another disk before: the voter with the old directory id will not come back.
+  // The node's disk was replaced, so the voter with the old directory ID will not return.
   if (former !== undefined) return { kind: 'remove-voter', voter: former, timeoutMs: requestTimeoutMs };
   return { kind: 'add-voter', voter: own, ackWhenCommitted: false, timeoutMs: requestTimeoutMs };
 }
 
-/**
- * Sends what `ownVoterChange` returns, once in a while. @returns whether a request is in flight in place of a fetch.
- */
+/** Periodically sends the request from `ownVoterChange`. @returns whether it is in flight instead of a fetch. */
 export function sendOwnVoterUpdate(core: RaftCore, role: Extract<Role, { name: 'follower' }>): boolean {
   if (!role.hasFetched || !core.due(role.nextVoterChangeMs)) return false;
   const request = ownVoterChange(core, role.hasToldLeader);

@@ -53,7 +53,7 @@ export class VoterSet {
     return new VoterSet([...this.voters, voter]);
   }
 
-  /** Null if it is not a voter, or the only one: no other could be elected. */
+  /** Returns null if `key` is not a voter, or is the only one, without which no leader could be elected. */
   removed(key: ReplicaKey): VoterSet | null {
     const others = this.voters.filter(({ id, directoryId }) => id !== key.id || directoryId !== key.directoryId);
     return others.length === this.voters.length || others.length === 0 ? null : new VoterSet(others);
@@ -108,9 +108,9 @@ class ByOffset<T> {
 }
 
 /**
- * The voter set and the kraft.version in force: the last ones written to the log, committed or not (KIP-853).
- * Truncation brings back earlier ones. Those of a snapshot count as written at its last offset, so those of an empty
- * quorum's first snapshot (0-0) have offset -1: not in the log yet.
+ * The current voter set and kraft.version, which are the latest in the log, committed or not (KIP-853). Truncation
+ * restores earlier values. A snapshot's values count as written at its last offset, so those of the bootstrap snapshot
+ * (0-0) have offset -1, which means that they are not in the log yet.
  */
 export class VoterHistory {
   readonly #sets: ByOffset<VoterSet>;

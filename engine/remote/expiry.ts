@@ -1,4 +1,4 @@
-/** Decides, from a log and its catalog, how much of the log is in the tier and what leaves the tier. */
+/** Computes from a log and its catalog how much of the log is tiered, and which remote segments have expired. */
 import { agreedEndOffset } from './lineage.ts';
 import type { ListedSegment, PartitionCatalog } from './partition-catalog.ts';
 import { segmentState } from './segment-metadata.ts';

@@ -7,9 +7,9 @@ import { UnlistedSegments } from './missing-offsets.ts';
 
 /** One kind of work logs a failure at most this often. */
 const logEveryMs = 60_000;
-/** A failure of work that is not tried again counts for this long. */
+/** How long a failure is reported if its work is not retried. */
 const forgetAfterMs = 15 * 60_000;
-/** The failures of more partitions than this are counted, but not kept apart. */
+/** Failures are tracked separately for up to this many partitions. The rest are only counted. */
 const maxSubjects = 10_000;
 
 interface Failure {

@@ -1,13 +1,13 @@
-/** Requests and responses between a shard and the remote thread. Either may die and start again without the other. */
+/** RPC between a shard and the remote thread. Either side may crash and restart independently. */
 
-/** A kind of request. Requests and responses are plain data, and are copied on their way. */
+/** A request type. Requests and responses are plain data, and are copied in transit. */
 export interface Service<Request, Response> {
   readonly name: string;
   /** Never set; it carries the types. */
   readonly types?: (request: Request) => Response;
 }
 
-/** Why a request has no response: the other side is not there, has started again, or has failed. */
+/** A request failed because the other side is not running, has restarted or has thrown an error. */
 export class LinkError extends Error {}
 
 /** The request is about a replica that another shard owns. It has had no effect. */
@@ -28,7 +28,7 @@ export type LinkMessage =
   | { readonly kind: 'moved'; readonly id: string; readonly shard: number }
   | { readonly kind: 'response'; readonly id: string; readonly failure: string | null; readonly response: unknown };
 
-/** Beyond this many requests in flight, more fail at once: the other side is stuck, or dead and not started again. */
+/** Further requests fail immediately, because the other side must be stuck or dead. */
 const maxPending = 10_000;
 
 /**
@@ -41,7 +41,7 @@ const maxPending = 10_000;
  * exactly once, unless the other end is dead and never restarted.
  */
 export class Link {
-  /** Called when the other end is first heard, and whenever it has started again. */
+  /** Called when the other end first connects, and after each of its restarts. */
   onConnected: () => void = () => {};
   private readonly send: (message: LinkMessage) => void;
   private readonly life: string;
@@ -61,7 +61,7 @@ export class Link {
     return this.isUp;
   }
 
-  /** Tells the other end that this one has started. To be called once, when all services are there. */
+  /** Announces this end to the other. Call it once, after registering all services. */
   open(): void {
     this.isOpen = true;
     this.send({ kind: 'hello' });
@@ -75,12 +75,12 @@ export class Link {
     this.services.set(service.name, respond);
   }
 
-  /** The same for a function that returns a promise. */
+  /** Like `serve`, for an async handler. */
   serveAsync<Request, Response>(service: Service<Request, Response>, respond: (request: Request) => Promise<Response>) {
     this.serve(service, (request, reply) => void respond(request).then((value) => reply(null, value), reply));
   }
 
-  /** `done` is called once, at once if the other end is not there. There is no time limit. */
+  /** Calls `done` exactly once, synchronously if the other end is not running. There is no timeout. */
   ask<Request, Response>(service: Service<Request, Response>, request: Request, done: LinkReply<Response>): void {
     if (!this.isUp) done(new LinkError('the other thread has not started yet'));
     else if (this.pending.size >= maxPending) done(new LinkError('the other thread does not respond'));
@@ -91,7 +91,7 @@ export class Link {
     }
   }
 
-  /** The same as a promise. */
+  /** The promise form of `ask`. */
   call<Request, Response>(service: Service<Request, Response>, request: Request): Promise<Response> {
     return new Promise((resolve, reject) =>
       this.ask(service, request, (error, response) => (error === null ? resolve(response as Response) : reject(error))),

@@ -27,13 +27,13 @@ export type RemoteEvent =
       readonly eventTimestampMs: number;
     } & TieredPartition);
 
-/** The event that moves a segment to the state that the object has. */
+/** The event that records a transition to the segment's current state. */
 export function changeEvent(segment: RemoteSegment): RemoteEvent {
   const { topic, topicId, partition, segmentId, state, customMetadata, brokerId, eventTimestampMs } = segment;
   return { kind: 'change', topic, topicId, partition, segmentId, state, customMetadata, brokerId, eventTimestampMs };
 }
 
-/** The two events that enter a segment whose objects exist already. */
+/** The two events that register a segment whose objects already exist. */
 export function finishedEvents(segment: RemoteSegment): RemoteEvent[] {
   return [
     { kind: 'segment', segment: { ...segment, state: segmentState.copyStarted } },
@@ -45,7 +45,7 @@ export function partitionOfEvent(event: RemoteEvent): TieredPartition {
   return event.kind === 'segment' ? event.segment : event;
 }
 
-/** The partition of `__remote_log_metadata`, which has `count` of them, for all events of a tiered partition. */
+/** Which of the `count` partitions of `__remote_log_metadata` stores a tiered partition's events. */
 export function metadataPartitionOf({ topicId, partition }: Omit<TieredPartition, 'topic'>, count: number): number {
   const bytes = new Uint8Array(16);
   const view = new DataView(bytes.buffer);
@@ -92,8 +92,8 @@ export function encodeRemoteEvent(event: RemoteEvent): Uint8Array {
 }
 
 /**
- * Throws ProtocolError for a value that is no event. That includes the fourth record type, the snapshot of a segment:
- * it names no partition, and Apache Kafka never wrote it to the topic.
+ * Throws ProtocolError for an invalid event. That includes the fourth record type, the segment snapshot, which has no
+ * partition and which Apache Kafka never writes to the topic.
  */
 export function decodeRemoteEvent(value: Uint8Array): RemoteEvent {
   const reader = new Reader(value);

@@ -6,11 +6,11 @@ import type { MetadataTopicShape } from './metadata-topic.ts';
 export interface MetadataSettings {
   readonly waitMs: number;
   readonly retryMs: number;
-  /** The topic as it is created in a cluster of so many brokers. */
+  /** The topic's creation settings for a cluster of this size. */
   readonly shape: (brokerCount: number) => MetadataTopicShape;
 }
 
-/** Only whole segments are deleted from disk, so those of the topic are small. */
+/** Only whole segments can be deleted, so this topic uses small ones. */
 const segmentBytes = 16 * 1024 * 1024;
 
 /** Throws ConfigError. */

@@ -10,11 +10,11 @@ export interface MetadataTopicShape {
   readonly configs: Readonly<Record<string, string>>;
 }
 
-/** `__remote_log_metadata`, as a client of the cluster reaches it. Calls reject when it does not respond. */
+/** Client access to `__remote_log_metadata`. Calls reject if the cluster does not respond. */
 export interface MetadataTopic {
   /** 0 if the topic does not exist. */
   partitionCount(): Promise<number>;
-  /** It is no error if the topic exists. */
+  /** Succeeds if the topic already exists. */
   create(shape: MetadataTopicShape): Promise<void>;
   /** In the order of `partitions`. */
   offsets(partitions: readonly number[], at: 'earliest' | 'latest'): Promise<number[]>;

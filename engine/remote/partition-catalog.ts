@@ -31,7 +31,7 @@ export class PartitionCatalog {
    * their `recordOffset` when the repeated `copyFinished` event follows.
    */
   private readonly repeatedAt = new Map<Uuid, number>();
-  /** No segment has covered more offsets; bounds the search among overlapping segments. */
+  /** The largest offset span of any segment so far, which bounds the search among overlapping segments. */
   private widestSpan = 0;
   private finishedBytes = 0;
 
@@ -102,7 +102,7 @@ export class PartitionCatalog {
     this.finishedBytes += bytesIfFinished(listed);
   }
 
-  /** A change of an unknown segment, or one that goes back, is ignored, as it is by Apache Kafka. */
+  /** As in Apache Kafka, unknown segments and backward transitions are ignored. */
   change(segmentId: Uuid, change: SegmentChange): void {
     const known = this.byId.get(segmentId);
     if (known === undefined || !mayFollow(known.state, change.state)) return;

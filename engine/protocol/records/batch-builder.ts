@@ -19,7 +19,7 @@ export interface BatchOptions {
   readonly baseSequence?: number;
   readonly isTransactional?: boolean;
   readonly isControl?: boolean;
-  /** Every record's time is this one, and the batch says so. */
+  /** If set, the batch uses LogAppendTime with this timestamp. */
   readonly logAppendTimeMs?: number;
   /** Bits of `delayMarks`. */
   readonly marks?: number;
@@ -27,7 +27,7 @@ export interface BatchOptions {
 
 const firstCapacityBytes = 512;
 
-/** Collects records and makes the batch that Apache's clients and brokers would make of them, byte for byte. */
+/** Builds a record batch that is byte-for-byte identical to that of Apache Kafka's clients and brokers. */
 export class BatchBuilder {
   readonly #options: BatchOptions;
   #bytes: Uint8Array;
@@ -41,7 +41,7 @@ export class BatchBuilder {
   #offsetDeltaAt = 0;
   #valueAt = 0;
 
-  /** `memory`, if given, is all zero and holds the batch as long as it fits. */
+  /** `memory` is the initial buffer, and must be zeroed. */
   constructor(options: BatchOptions = {}, memory: Uint8Array = new Uint8Array(firstCapacityBytes)) {
     this.#options = options;
     this.#bytes = memory;
@@ -56,7 +56,7 @@ export class BatchBuilder {
     return this.#end;
   }
 
-  /** `offsetDelta`: from the batch's base offset; it follows the record before unless given. */
+  /** `offsetDelta` is relative to the base offset, and defaults to the next offset. */
   append(
     timestampMs: number,
     key: Uint8Array | null,
@@ -125,7 +125,7 @@ export class BatchBuilder {
     return this;
   }
 
-  /** A control record; the builder's options must say that the batch is one of control. */
+  /** Appends a control record. The builder must have the `isControl` option. */
   appendControl(timestampMs: number, type: ControlRecordType, value: Uint8Array): this {
     assert(this.#options.isControl === true, 'a control record in a batch of data');
     return this.append(timestampMs, controlRecordKey(type), value);

@@ -4,7 +4,7 @@ import { isEpochOutlier } from './batch-neighbours.ts';
 import { batchBaseOffset, batchPartitionLeaderEpoch, batchSizeBytes, magicV2 } from './batch-view.ts';
 import { isOldBatch, minBatchBytes, storedCrc, storedLastOffset, storedSum, uncheckedBytes } from './old-batches.ts';
 
-/** Verifies the batches of a segment that arrives in pieces. It keeps only one header, whatever length that claims. */
+/** Verifies the batches of a streamed segment. It buffers only one header, regardless of the declared batch length. */
 export class BatchStreamCheck {
   /** The offset after the last verified batch. */
   nextOffset: number;

@@ -1,6 +1,6 @@
 /**
- * The header of a record batch of magic 2, read and written where it lies: every function takes the bytes and the
- * position of the batch's first byte. Nothing is checked here; that the header's 61 bytes are there is the caller's part.
+ * In-place accessors for the header of a record batch with magic 2. Each takes the buffer and the batch's position.
+ * Nothing is validated, so the caller must ensure that the header's 61 bytes are present.
  */
 import type { Checksum } from '../../base/codec.ts';
 import { batchAttributes, batchHeaderBytes, batchLayout, logOverheadBytes } from '../batch-layout.ts';
@@ -22,7 +22,7 @@ export const noProducerEpoch = -1;
 export const noSequence = -1;
 export const noPartitionLeaderEpoch = -1;
 
-/** A number; exact for every offset that this broker gives out. See `batchOffsetsAreSafe` for bytes of others. */
+/** Exact for every offset that this broker assigns. Check other batches with `batchOffsetsAreSafe`. */
 export function batchBaseOffset(bytes: Uint8Array, at: number): number {
   return readInt64(bytes, at + batchLayout.baseOffset);
 }
@@ -32,12 +32,12 @@ export function batchOffsetsAreSafe(bytes: Uint8Array, at: number): boolean {
   return isSafeInt64(bytes, at + batchLayout.baseOffset) && Number.isSafeInteger(batchLastOffset(bytes, at) + 1);
 }
 
-/** Bytes after the 12 of the log overhead, as claimed. */
+/** The declared length, excluding the 12 bytes of log overhead. */
 export function batchLength(bytes: Uint8Array, at: number): number {
   return readInt32(bytes, at + batchLayout.batchLength);
 }
 
-/** Bytes of the whole batch, as claimed. */
+/** The declared size of the whole batch. */
 export function batchSizeBytes(bytes: Uint8Array, at: number): number {
   return batchLength(bytes, at) + logOverheadBytes;
 }
@@ -59,7 +59,7 @@ export function batchAttributesOf(bytes: Uint8Array, at: number): number {
   return readInt16(bytes, at + batchLayout.attributes);
 }
 
-/** Number of the codec, 0-7; 5 to 7 are no codec. */
+/** The codec ID, 0 to 7. IDs 5 to 7 are invalid. */
 export function batchCodec(bytes: Uint8Array, at: number): number {
   return bytes[at + batchLayout.attributes + 1] & batchAttributes.codecMask;
 }
@@ -76,7 +76,7 @@ export function batchIsControl(bytes: Uint8Array, at: number): boolean {
   return (bytes[at + batchLayout.attributes + 1] & batchAttributes.control) !== 0;
 }
 
-/** The base timestamp holds the time after which a tombstone may go (KIP-534). */
+/** Whether the base timestamp is the delete horizon, after which tombstones may be removed (KIP-534). */
 export function batchHasDeleteHorizon(bytes: Uint8Array, at: number): boolean {
   return (bytes[at + batchLayout.attributes + 1] & batchAttributes.deleteHorizon) !== 0;
 }
@@ -111,7 +111,7 @@ export function batchProducerId(bytes: Uint8Array, at: number): bigint {
   return readBigInt64(bytes, at + batchLayout.producerId);
 }
 
-/** The upper half of the producer id, signed: with `batchProducerIdLow` a key without a bigint. */
+/** The signed upper half of the producer ID. With `batchProducerIdLow`, it forms a key without a bigint. */
 export function batchProducerIdHigh(bytes: Uint8Array, at: number): number {
   return readInt32(bytes, at + batchLayout.producerId);
 }
@@ -128,7 +128,7 @@ export function batchBaseSequence(bytes: Uint8Array, at: number): number {
   return readInt32(bytes, at + batchLayout.baseSequence);
 }
 
-/** The last record's sequence: sequences run from 0 to 2^31 - 1 and start again. -1 without sequences. */
+/** The last record's sequence number, which wraps to 0 after 2^31 - 1. Returns -1 if the batch has no sequences. */
 export function batchLastSequence(bytes: Uint8Array, at: number): number {
   const base = batchBaseSequence(bytes, at);
   return base < 0 ? base : addSequence(base, batchLastOffsetDelta(bytes, at));
@@ -152,12 +152,12 @@ export function setBatchPartitionLeaderEpoch(bytes: Uint8Array, at: number, epoc
   writeInt32(bytes, at + batchLayout.partitionLeaderEpoch, epoch);
 }
 
-/** Covered by the checksum: `sealBatch` afterwards. */
+/** The checksum covers this field, so call `sealBatch` afterwards. */
 export function setBatchAttributes(bytes: Uint8Array, at: number, attributes: number): void {
   writeInt16(bytes, at + batchLayout.attributes, attributes);
 }
 
-/** Covered by the checksum: `sealBatch` afterwards. */
+/** The checksum covers this field, so call `sealBatch` afterwards. */
 export function setBatchMaxTimestamp(bytes: Uint8Array, at: number, timestampMs: number): void {
   writeInt64(bytes, at + batchLayout.maxTimestamp, timestampMs);
 }
@@ -166,17 +166,17 @@ function setBatchCrc(bytes: Uint8Array, at: number, crc: number): void {
   writeInt32(bytes, at + batchLayout.crc, crc);
 }
 
-/** The checksum that the batch should have. Its claimed size must be ≥ 61 and within the bytes. */
+/** Computes the batch's checksum. Its declared size must be at least 61 and within the buffer. */
 export function computeBatchCrc(bytes: Uint8Array, at: number, checksum: Checksum): number {
   return checksum.crc32c(bytes, 0, at + batchLayout.attributes, at + batchSizeBytes(bytes, at));
 }
 
-/** Writes the checksum that the batch should have. */
+/** Computes and stores the batch's checksum. */
 export function sealBatch(bytes: Uint8Array, at: number, checksum: Checksum): void {
   setBatchCrc(bytes, at, computeBatchCrc(bytes, at, checksum));
 }
 
-/** Whether size and checksum fit: the claimed size holds a header and lies within `end`, magic is 2, the sum agrees. */
+/** Whether the batch has a complete header, ends within `end`, has magic 2 and matches its checksum. */
 export function isIntactBatch(bytes: Uint8Array, at: number, end: number, checksum: Checksum): boolean {
   if (end - at < batchHeaderBytes) return false;
   const size = batchSizeBytes(bytes, at);

@@ -1,6 +1,6 @@
 /**
- * Big-endian numbers in bytes, without a DataView: the same functions serve any buffer at any position, shared memory
- * included, and allocate nothing. Callers guarantee that the bytes are there.
+ * Big-endian accessors without a DataView. They work on any buffer, including shared memory, and allocate nothing.
+ * Callers must check the bounds.
  */
 
 export function readInt16(bytes: Uint8Array, at: number): number {
@@ -16,14 +16,14 @@ export function readUint32(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * An int64 as a number: exact within ±2^53, rounded to the nearest double beyond. Order is kept, so comparing with a
- * limit is right for every value; whether it is exact says `isSafeInt64`.
+ * Reads an int64 as a number, which is exact within ±2^53 (see `isSafeInt64`) and rounded beyond. Rounding preserves
+ * order, so comparisons with limits are always correct.
  */
 export function readInt64(bytes: Uint8Array, at: number): number {
   return readInt32(bytes, at) * 4294967296 + readUint32(bytes, at + 4);
 }
 
-/** Whether the int64 lies within -2^53 … 2^53 - 1, where every integer is a number of its own. */
+/** Whether the int64 is within -2^53 … 2^53 - 1, and so exactly representable as a number. */
 export function isSafeInt64(bytes: Uint8Array, at: number): boolean {
   const high = readInt32(bytes, at);
   return high >= -0x20_0000 && high < 0x20_0000;
@@ -46,7 +46,7 @@ export function writeInt32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value;
 }
 
-/** Writes an integer; what lies outside of int64 becomes the nearest int64. */
+/** Writes an integer, clamped to the int64 range. */
 export function writeInt64(bytes: Uint8Array, at: number, value: number): void {
   if (value >= 2 ** 63) {
     writeInt32(bytes, at, 0x7fff_ffff);

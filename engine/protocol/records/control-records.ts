@@ -25,7 +25,7 @@ export function controlRecordKey(type: ControlRecordType): Uint8Array {
   return key;
 }
 
-/** The type that a control record's key names; -1 when it is no such key. Unknown types are returned as they are. */
+/** Returns the type in a control record's key, even if it is unknown, or -1 for a malformed key. */
 export function readControlRecordType(bytes: Uint8Array, keyAt: number, keyLength: number): number {
   if (keyLength < controlKeyBytes || readInt16(bytes, keyAt) < 0) return -1;
   const type = readInt16(bytes, keyAt + 2);
@@ -39,7 +39,7 @@ export function endTxnMarkerValue(coordinatorEpoch: number): Uint8Array {
   return value;
 }
 
-/** The coordinator epoch of an abort or commit marker; null when the value is none. */
+/** Returns the coordinator epoch of an abort or commit marker, or null for a malformed value. */
 export function readEndTxnMarkerEpoch(bytes: Uint8Array, valueAt: number, valueLength: number): number | null {
   if (valueLength < endTxnMarkerBytes || readInt16(bytes, valueAt) < 0) return null;
   return readInt32(bytes, valueAt + 2);

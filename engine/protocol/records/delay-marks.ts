@@ -1,6 +1,6 @@
 /**
- * How a log tells of delayed records (docs/decisions/0037): by two bits of a batch's attributes, and by the attributes
- * of its records. Apache Kafka uses neither, and copies both.
+ * Delayed records are marked in the log by two batch attribute bits and by the record attributes (docs/decisions/0037).
+ * Apache Kafka uses neither, and preserves both.
  */
 import { batchAttributes } from '../batch-layout.ts';
 import { deadLetterHeader } from '../dead-letter-headers.ts';
@@ -13,11 +13,11 @@ import { RecordCursor } from './record-cursor.ts';
 /** The attributes of a record in a batch that `hides`. Consumers get only plain records. */
 export const recordMark = {
   plain: 0,
-  /** Its last header has the time at which its copy is appended. */
+  /** The record's last header has the time at which its copy will be appended. */
   waiting: 1,
-  /** It is to be written to the dead-letter topic. */
+  /** The record must be written to the dead-letter topic. */
   dead: 2,
-  /** It says that a dead letter was written. */
+  /** The record confirms that a dead letter was written. */
   receipt: 3,
 } as const;
 
@@ -61,10 +61,12 @@ export function hasDelayMark(bytes: Uint8Array, at: number): boolean {
   return false;
 }
 
-/** Numbers of so many digits are exact. */
+/** Integers with up to this many digits are exact. */
 const maxDigits = 15;
 
-/** The value of the cursor's header as a whole number, without the blanks around it; NaN if it is none. */
+/**
+ * Parses the current header's value as a whole number, ignoring surrounding whitespace. Returns NaN if it is invalid.
+ */
 export function headerNumber({
   bytes,
   headerValueAt,
@@ -85,7 +87,7 @@ export function headerNumber({
 
 const isBlank = (byte: number): boolean => byte === 0x20 || byte === 0x09 || byte === 0x0a || byte === 0x0d;
 
-/** The broker's number is in the last header: the time of a waiting record, or the offset that a record settles. */
+/** Reads the number in the broker's last header: a waiting record's due time, or the offset that a record settles. */
 export function lastHeaderNumber(cursor: RecordCursor): number {
   let hasHeader = false;
   while (cursor.nextHeader()) hasHeader = true;

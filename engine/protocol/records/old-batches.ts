@@ -1,29 +1,32 @@
 /**
- * Batches of magic 0 and 1, which Kafka wrote before 0.11 and old logs still hold. Each is one record, or a compressed
- * one that wraps others: its offset is then that of the last record inside, and only inflating tells the first one.
+ * Legacy batches with magic 0 and 1, which Kafka wrote before 0.11. Each is a single record or a compressed wrapper. A
+ * wrapper has the offset of its last inner record, and must be decompressed to find the first.
  */
 import type { Checksum } from '../../base/codec.ts';
 import { batchAttributes, batchHeaderBytes, batchLayout } from '../batch-layout.ts';
 import { batchBaseOffset, batchCrc, batchLastOffset, batchSizeBytes, magicV2 } from './batch-view.ts';
 import { isSafeInt64, readInt64, readUint32, writeInt32, writeInt64 } from './big-endian.ts';
 
-/** Byte positions; offset, size and magic lie where magic 2 has them. The checksum covers all from `magic` on. */
+/**
+ * Byte positions. Offset, size and magic are in the same place as in magic 2. The checksum covers everything from
+ * `magic` on.
+ */
 export const oldBatchLayout = { crc: 12, magic: 16, attributes: 17, timestamp: 18 } as const;
 
-/** Without key and value: magic 0 has no timestamp. */
+/** The size without key and value, by magic. Magic 0 has no timestamp. */
 const oldBatchBytes = [26, 34] as const;
 
-/** Whether the batch at `at`, of which at least 17 bytes are there, has magic 0 or 1. */
+/** Whether the batch has magic 0 or 1. At least 17 bytes must be present. */
 export function isOldBatch(bytes: Uint8Array, at: number): boolean {
   return bytes[at + batchLayout.magic] < magicV2;
 }
 
-/** Where an old batch's key begins, which is its attributes' and timestamp's end. */
+/** The position of a legacy batch's key, after its attributes and timestamp. */
 export function oldKeyAt(bytes: Uint8Array, at: number): number {
   return at + oldBatchBytes[bytes[at + batchLayout.magic]] - 8;
 }
 
-/** The fewest bytes that a batch of its format has. */
+/** The minimum size of a batch in this format. */
 export function minBatchBytes(bytes: Uint8Array, at: number): number {
   return isOldBatch(bytes, at) ? oldBatchBytes[bytes[at + batchLayout.magic]] : batchHeaderBytes;
 }
@@ -39,7 +42,7 @@ export function storedLastOffset(bytes: Uint8Array, at: number): number {
   return isOldBatch(bytes, at) ? batchBaseOffset(bytes, at) : batchLastOffset(bytes, at);
 }
 
-/** The checksum that a batch of any format claims. */
+/** The stored checksum of a batch in any format. */
 export function storedCrc(bytes: Uint8Array, at: number): number {
   return isOldBatch(bytes, at) ? readUint32(bytes, at + oldBatchLayout.crc) : batchCrc(bytes, at);
 }
@@ -49,7 +52,7 @@ export function uncheckedBytes(isOld: boolean): number {
   return isOld ? oldBatchLayout.magic : batchLayout.attributes;
 }
 
-/** The sum of bytes in the way of old batches or of new ones; `initial` continues an earlier sum. */
+/** Computes the checksum of the legacy or the current format, continuing from `initial`. */
 export function storedSum(
   checksum: Checksum,
   isOld: boolean,
@@ -61,7 +64,7 @@ export function storedSum(
   return isOld ? checksum.crc32(bytes, initial, start, end) : checksum.crc32c(bytes, initial, start, end);
 }
 
-/** Whether a batch of any format, of which all claimed bytes are there, is what its checksum says. */
+/** Whether a complete batch in any format matches its checksum. */
 export function isIntactStoredBatch(bytes: Uint8Array, at: number, checksum: Checksum): boolean {
   const size = batchSizeBytes(bytes, at);
   if (size < minBatchBytes(bytes, at)) return false;
@@ -70,8 +73,8 @@ export function isIntactStoredBatch(bytes: Uint8Array, at: number, checksum: Che
 }
 
 /**
- * The header of a stored batch as one of magic 2, whatever its format is: where it lies or, for an old batch, made here.
- * Only `bytes` and `at` are to be read, with the functions of batch-view.ts, and not after the next `open`.
+ * Presents any stored batch's header in the magic 2 format: in place, or synthesized for a legacy batch. Read only
+ * `bytes` and `at`, with the functions of batch-view.ts, and only until the next `open`.
  */
 export class StoredHeader {
   bytes: Uint8Array = new Uint8Array(0);
@@ -79,7 +82,9 @@ export class StoredHeader {
   isOld = false;
   #made: Uint8Array | null = null;
 
-  /** `fromOffset`: the batch's records do not begin before. It stands in for the first offset of a compressed old batch. */
+  /**
+   * `fromOffset` is a lower bound on the batch's offsets, which serves as the base offset of a compressed legacy batch.
+   */
   open(bytes: Uint8Array, at: number, fromOffset: number): this {
     this.isOld = isOldBatch(bytes, at);
     if (this.isOld) this.#make(bytes, at, fromOffset);

@@ -8,7 +8,7 @@ import {
   batchSizeBytes,
 } from './batch-view.ts';
 
-/** What a varint that does not end reads as: it fails every comparison. */
+/** The value of an unterminated varint. It fails every comparison. */
 const broken = Number.NaN;
 
 /**
@@ -43,7 +43,7 @@ export class RecordCursor {
   headerCount = 0;
   /** Index of the current record. */
   index = -1;
-  /** What is wrong with the bytes; null while all is well. */
+  /** The reason why the bytes are malformed, or null. */
   fault: string | null = null;
   headerKeyAt = 0;
   headerKeyLength = 0;
@@ -60,12 +60,12 @@ export class RecordCursor {
   #appendTimestamp = 0;
   #isLogAppendTime = false;
 
-  /** Begins with an uncompressed batch whose claimed size lies within the bytes. */
+  /** Opens an uncompressed batch, whose declared size must be within the buffer. */
   openBatch(bytes: Uint8Array, at: number): void {
     this.openRecords(bytes, at, bytes, at + batchHeaderBytes, at + batchSizeBytes(bytes, at));
   }
 
-  /** Begins with a compressed batch: its header where it lies, its records inflated elsewhere. */
+  /** Opens a compressed batch, given its header and its decompressed records. */
   openInflated(header: Uint8Array, headerAt: number, records: Uint8Array): void {
     this.openRecords(header, headerAt, records, 0, records.length);
   }
@@ -89,7 +89,7 @@ export class RecordCursor {
     return this.#baseOffset + this.offsetDelta;
   }
 
-  /** The current record's time in milliseconds: the batch's time of appending if it has one, else the producer's. */
+  /** The current record's timestamp in milliseconds: the batch's log append time if set, otherwise the create time. */
   get timestampMs(): number {
     return this.#isLogAppendTime ? this.#appendTimestamp : this.#baseTimestamp + this.timestampDelta;
   }

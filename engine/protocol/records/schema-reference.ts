@@ -15,9 +15,8 @@ const idBytes = 4;
 const guidBytes = 16;
 
 /**
- * How records name the schemas of their keys or values: by an id before the content, or in a header, there also by a
- * GUID. The header counts if there are both. Fields are positions in the record's bytes. One object is enough for a
- * batch, because each record overwrites it.
+ * A record's reference to its key or value schema: an ID before the payload, or an ID or GUID in a header. The header
+ * takes precedence. Fields are positions in the record's bytes, and one object is reused for all records of a batch.
  */
 export class SchemaReference {
   readonly part: RecordPart;
@@ -36,7 +35,7 @@ export class SchemaReference {
     this.header = Uint8Array.from(schemaHeaders[part], (letter) => letter.charCodeAt(0));
   }
 
-  /** `null`: the record has no such part, or it is null, which has no schema. `missing`: it names none. */
+  /** Returns `null` for an absent or null key or value, which has no schema, and `missing` if there is no reference. */
   readRecord(cursor: RecordCursor): 'found' | 'missing' | 'null' {
     const isKey = this.part === 'key';
     const length = isKey ? cursor.keyLength : cursor.valueLength;
@@ -71,12 +70,12 @@ export class SchemaReference {
     return schema !== null && typeof schema !== 'number' && startsAt(bytes, this.guidAt, schema);
   }
 
-  /** The name that was read, as a copy. */
+  /** Returns the ID, or a copy of the GUID. */
   nameIn(bytes: Uint8Array): SchemaName {
     return this.guidAt < 0 ? this.id : bytes.slice(this.guidAt, this.end);
   }
 
-  /** The last header of that name counts, as for Confluent's clients. Sets `headerEnd`, unless it is null. */
+  /** The last matching header wins, as in Confluent's clients. Sets `headerEnd` unless the header's value is null. */
   private findHeader(cursor: RecordCursor): number {
     const { header } = this;
     let at = -1;
@@ -100,7 +99,7 @@ export function describeSchema(schema: SchemaName): string {
   return typeof schema === 'number' ? `id ${schema}` : `GUID ${guidText(schema)}`;
 }
 
-/** Sixteen bytes as clients write a GUID. */
+/** Formats 16 bytes in the standard GUID notation. */
 export function guidText(bytes: Uint8Array): string {
   const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');

@@ -2,7 +2,7 @@ import { batchLayout } from '../batch-layout.ts';
 import { batchMagic, batchSizeBytes, magicV2 } from './batch-view.ts';
 import { minBatchBytes } from './old-batches.ts';
 
-/** Why a walk over batches stopped. `partial`: the last batch's bytes are not all there, as at the end of a fetch. */
+/** Why iteration stopped. `partial` means that the last batch is truncated, as at the end of a fetch. */
 export type BatchWalkEnd = 'end' | 'partial' | 'corrupt';
 
 /**
@@ -54,7 +54,7 @@ export class BatchWalk {
   }
 }
 
-/** Walks records as a log holds them: batches of every format. */
+/** Iterates over stored batches of any format. */
 export function walkStored(records: Uint8Array): BatchWalk {
   return new BatchWalk(records, 0, records.length, 0);
 }

@@ -14,7 +14,7 @@ import { isOldBatch, minBatchBytes, oldBatchLayout, oldKeyAt } from './old-batch
 export interface OldRecord {
   /** The record as it is stored, from its offset on. */
   readonly bytes: Uint8Array;
-  /** In a wrapper of magic 1 it counts from the wrapper's first record. */
+  /** In a magic 1 wrapper, this is relative to the first inner record. */
   readonly offset: number;
   readonly attributes: number;
   /** -1 where the format has none. */
@@ -24,8 +24,8 @@ export interface OldRecord {
 }
 
 /**
- * The batch of magic 2, not compressed, with the records of the old batch at `at` from `fromOffset` on. Throws
- * CompressionError where the records make no sense, or would inflate to more than `maxBytes`.
+ * Converts a legacy batch's records from `fromOffset` on into an uncompressed magic 2 batch. Throws CompressionError if
+ * they are corrupt or decompress to more than `maxBytes`.
  */
 export function upgradeOldBatch(
   bytes: Uint8Array,
@@ -66,7 +66,8 @@ function recordsOf(outer: OldRecord, compression: Compression, maxBytes: number)
     ? compression.decompressOldLz4(outer.value, maxBytes)
     : compression.decompress(codec as CompressionCodec, outer.value, maxBytes);
   const inner = readInner(inflated, outer.offset);
-  // Offsets inside are absolute in magic 0. Some clients wrote 0 outside where it should have been the last one's.
+  // Inner offsets are absolute in magic 0. Some clients wrote 0 as the wrapper's offset instead of the last inner
+  // offset.
   const last = inner.at(-1)?.offset ?? 0;
   const firstOffset = magic === 0 || outer.offset === 0 ? 0 : outer.offset - last;
   if (firstOffset < 0) throw corrupt(outer.offset, `offset ${last} inside`);

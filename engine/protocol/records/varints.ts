@@ -12,7 +12,7 @@ export function varintSize(value: number): number {
   return zigzag < 0x1000_0000 ? 4 : 5;
 }
 
-/** Returns the position after it. */
+/** Returns the position after the varint. */
 export function writeVarint(bytes: Uint8Array, at: number, value: number): number {
   let rest = ((value << 1) ^ (value >> 31)) >>> 0;
   let to = at;
@@ -35,7 +35,7 @@ export function varlongSize(value: number): number {
   return size;
 }
 
-/** Returns the position after it. Exact for integers within ±2^52. */
+/** Returns the position after the varlong. Exact for integers within ±2^52. */
 export function writeVarlong(bytes: Uint8Array, at: number, value: number): number {
   let rest = zigzagOf(value);
   let to = at;

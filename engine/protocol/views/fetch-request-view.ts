@@ -13,9 +13,9 @@ const directoryFrom = 17;
 const highWatermarkFrom = 18;
 
 /**
- * A Fetch request (versions 4 to 18) read where it lies. Like ProduceRequestView: `open` walks it all and throws
- * ProtocolError if anything is malformed, after that the iteration cannot fail. Offsets beyond 2^53 are clamped, as no
- * log reaches them.
+ * Reads a Fetch request (versions 4 to 18) in place. As in ProduceRequestView, `open` validates the whole request and
+ * throws ProtocolError if it is malformed, so iteration cannot fail. Offsets beyond 2^53 are clamped, because no log
+ * reaches them.
  *
  *     view.open(bytes, start, end, version);
  *     while (view.nextTopic()) while (view.nextPartition()) …
@@ -48,7 +48,7 @@ export class FetchRequestView {
   topicIdStart = -1;
   topicPartitionCount = 0;
 
-  // The current partition; of a forgotten one only `partition`.
+  // The current partition. For a forgotten partition, only `partition` is set.
   partition = -1;
   currentLeaderEpoch = -1;
   fetchOffset = 0;
@@ -57,7 +57,7 @@ export class FetchRequestView {
   partitionMaxBytes = 0;
   /** -1 where the directory's id is not given. */
   replicaDirectoryIdStart = -1;
-  /** The follower's high watermark; clamped 2^63-1 where it is not given. */
+  /** The follower's high watermark. It defaults to 2^63 - 1, clamped. */
   highWatermark: number = Number.MAX_SAFE_INTEGER;
 
   readonly #reader = new Reader(emptyBytes);
@@ -89,12 +89,12 @@ export class FetchRequestView {
     this.rewind();
   }
 
-  /** Back to before the first topic. */
+  /** Restarts the iteration over topics. */
   rewind(): void {
     this.#begin(this.#topicsStart);
   }
 
-  /** To before the first forgotten topic (KIP-227). */
+  /** Starts the iteration over forgotten topics (KIP-227). */
   beginForgotten(): void {
     if (this.#version >= sessionsFrom) this.#begin(this.#forgottenStart);
     else this.#topicsLeft = this.#partitionsLeft = 0;

@@ -16,9 +16,9 @@ export interface AbortedTransactionEntry {
 const absent = -1;
 
 /**
- * Writes a FetchResponse (versions 4 to 18) with record bytes spliced in, not copied: `begin`, then for each topic
- * `topic`, for each partition `partition`, the setters that apply and `records` until all announced bytes are there,
- * then `end`. `parts` are what is to be sent.
+ * Writes a FetchResponse (versions 4 to 18) without copying record bytes. Call `begin`, then `topic` for each topic.
+ * For each partition, call `partition`, any setters, and `records` until the declared size is reached. Finish with
+ * `end`, and send `parts`.
  */
 export class FetchResponseWriter {
   #writer!: Writer;
@@ -61,7 +61,7 @@ export class FetchResponseWriter {
     writer.count(topicCount, this.#compact);
   }
 
-  /** The next topic: its name lies at `start` (versions to 12), or its id's 16 bytes do (from 13 on). */
+  /** Starts a topic. `start` is the position of its name, or from version 13 of its 16-byte ID. */
   topic(bytes: Uint8Array, start: number, nameBytes: number, partitionCount: number): void {
     this.#leaveTopic();
     const writer = this.#writer;
@@ -72,8 +72,8 @@ export class FetchResponseWriter {
   }
 
   /**
-   * The next partition of the topic. `abortedTransactions` is null for readers of uncommitted records; `recordsBytes`
-   * is what `records` is going to add, -1 for a null.
+   * Starts a partition. `abortedTransactions` is null for read_uncommitted. `recordsBytes` is the total that `records`
+   * will add, or -1 for null.
    */
   partition(
     partition: number,
@@ -111,7 +111,7 @@ export class FetchResponseWriter {
     this.#files.push(records);
   }
 
-  /** All that is to be sent, in order: the Writer's segments and the files' parts. */
+  /** The Writer's segments and the file ranges, in send order. */
   parts(): readonly Sendable[] {
     const segments = this.#writer.segments();
     if (this.#files.length === 0) return segments;
@@ -125,13 +125,13 @@ export class FetchResponseWriter {
     return [...parts, ...segments.slice(from)];
   }
 
-  /** Where the follower's log parts from the leader's (KIP-595); left out before version 12. */
+  /** Sets where the follower's log diverges from the leader's (KIP-595). Omitted before version 12. */
   divergingEpoch(epoch: number, endOffset: number): void {
     this.#divergingEpoch = epoch;
     this.#divergingEndOffset = endOffset;
   }
 
-  /** Where the leader is now (KIP-951); left out before version 12. */
+  /** Sets the current leader (KIP-951). Omitted before version 12. */
   currentLeader(leaderId: number, leaderEpoch: number): void {
     this.#leaderId = leaderId;
     this.#leaderEpoch = leaderEpoch;

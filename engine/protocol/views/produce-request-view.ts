@@ -8,11 +8,11 @@ const flexibleFrom = 9;
 const topicIdsFrom = 13;
 
 /**
- * A Produce request (versions 3 to 13) read where it lies: no strings, no objects, record bytes untouched. One view
- * serves one request after the other.
+ * Reads a Produce request (versions 3 to 13) in place, without creating strings or objects or touching record bytes. A
+ * view is reused for successive requests.
  *
- * `open` walks the whole request and throws ProtocolError if any of it is malformed; after that the iteration cannot
- * fail, so nothing is half done when a request turns out to be broken. Positions are indexes into the bytes given.
+ * `open` validates the whole request and throws ProtocolError if it is malformed. Iteration then cannot fail, so a
+ * malformed request is never partly processed. Positions are indexes into the given bytes.
  *
  *     view.open(bytes, start, end, version);
  *     while (view.nextTopic()) while (view.nextPartition()) …
@@ -48,7 +48,7 @@ export class ProduceRequestView {
   #topicsStart = 0;
   #topicsLeft = 0;
   #partitionsLeft = 0;
-  /** Between a topic's last partition and its end lie its tagged fields. */
+  /** Whether the current topic's trailing tagged fields are still unread. */
   #insideTopic = false;
 
   open(bytes: Uint8Array, start: number, end: number, version: number): void {
@@ -67,7 +67,7 @@ export class ProduceRequestView {
     this.rewind();
   }
 
-  /** Back to before the first topic. */
+  /** Restarts the iteration over topics. */
   rewind(): void {
     this.#reader.position = this.#topicsStart;
     this.#topicsLeft = this.#count(this.#topicMinBytes());

@@ -5,7 +5,7 @@ const flexibleFrom = 9;
 const leaderTagFrom = 10;
 const topicIdsFrom = 13;
 
-/** An address by which a client reaches a leader that it was told of (KIP-951). */
+/** The endpoint of a leader referenced in a response (KIP-951). */
 export interface NodeEndpoint {
   readonly nodeId: number;
   readonly host: string;
@@ -14,8 +14,8 @@ export interface NodeEndpoint {
 }
 
 /**
- * Writes a ProduceResponse (versions 3 to 13) as its parts become known, without an object a partition:
- * `begin`, then for each topic `topic` and `partition` as often as was announced, then `end`.
+ * Writes a ProduceResponse (versions 3 to 13) incrementally, without per-partition objects. Call `begin`, then `topic`
+ * and `partition` the declared number of times, then `end`.
  */
 export class ProduceResponseWriter {
   #writer!: Writer;
@@ -32,8 +32,7 @@ export class ProduceResponseWriter {
   }
 
   /**
-   * The next topic: its name is the `nameBytes` bytes at `start` up to version 12, its id the 16 bytes there from
-   * version 13 on, as the request view gives them.
+   * Starts a topic. As in the request view, `start` is the position of its name, or from version 13 of its 16-byte ID.
    */
   topic(bytes: Uint8Array, start: number, nameBytes: number, partitionCount: number): void {
     this.#leaveTopic();
@@ -45,8 +44,8 @@ export class ProduceResponseWriter {
   }
 
   /**
-   * The next partition of the topic. `leaderId` and `leaderEpoch` tell the client where the leader is now, -1 where
-   * there is nothing to tell; versions before 10 leave them out.
+   * Writes a partition. `leaderId` and `leaderEpoch` identify the current leader, or are -1. They are omitted before
+   * version 10.
    */
   partition(
     partition: number,

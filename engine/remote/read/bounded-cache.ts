@@ -38,7 +38,7 @@ export class BoundedCache {
     return this.heldBytes;
   }
 
-  /** Takes room for a read, until `release`. False: there is none now. */
+  /** Reserves memory for a read until `release`. Returns false if none is available. */
   reserve(bytes: number): boolean {
     if (!this.makeRoom(bytes) && this.heldBytes > 0) return false;
     this.heldBytes += bytes;
@@ -56,7 +56,7 @@ export class BoundedCache {
     this.sweepLater();
   }
 
-  /** The entry has served its purpose, and stays only as long as there is room. */
+  /** Marks an entry as used, which makes it evictable. */
   use(entry: Cached): void {
     if (this.unused.delete(entry) || this.used.delete(entry)) this.used.set(entry, this.clock.monotonicMs());
   }

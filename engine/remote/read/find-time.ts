@@ -4,10 +4,10 @@ import type { AgreedSegment, PartitionCatalog } from '../partition-catalog.ts';
 import type { RequestingLog, TimeRequest } from './requests.ts';
 import type { SegmentRange, SegmentReader } from './segment-reader.ts';
 
-/** The time index leads close to the record, so little is read at a time. */
+/** The time index points close to the record, so reads can be small. */
 const scanBytes = 256 * 1024;
 
-/** The first record in the tier with this time or a later one. The catalog tells which segments cannot have it. */
+/** Finds the first remote record at or after a timestamp, using the catalog to skip segments. */
 export async function findTime(
   reader: SegmentReader,
   codecs: RecordCodecs,

@@ -19,7 +19,7 @@ export interface Workers {
   readonly uploader: SegmentUploader;
   readonly remover: Remover;
   readonly trimmer: Trimmer;
-  /** Bounds how many logs are opened and looked at together. */
+  /** Limits how many logs are opened and inspected concurrently. */
   readonly looks: Semaphore;
 }
 
@@ -53,7 +53,7 @@ export class ReplicaTask {
     this.workers = workers;
   }
 
-  /** True if there is more to do at once. */
+  /** Returns true if another round should follow immediately. */
   async round(): Promise<boolean> {
     assert(!this.isInRound, 'tiered storage: the rounds of a replica must not overlap');
     this.isInRound = true;

@@ -18,7 +18,7 @@ import type { EpochStart } from '../log/epoch-checkpoint.ts';
 export const segmentState = { copyStarted: 0, copyFinished: 1, deleteStarted: 2, deleteFinished: 3 } as const;
 export type SegmentState = (typeof segmentState)[keyof typeof segmentState];
 
-/** The topic's id and the number identify it; the name is part of the names of its objects. */
+/** The topic ID and partition number are the identity. The topic name is part of the object keys. */
 export interface TieredPartition {
   readonly topic: string;
   readonly topicId: TopicId;
@@ -30,7 +30,7 @@ export interface RemoteSegment extends TieredPartition {
   /** New for each attempt to upload a segment. */
   readonly segmentId: Uuid;
   readonly startOffset: number;
-  /** The last offset that it covers, not the one after. */
+  /** Inclusive. */
   readonly endOffset: number;
   readonly maxTimestampMs: number;
   /** The size of its `.log` file. */

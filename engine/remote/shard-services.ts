@@ -1,4 +1,4 @@
-/** What the remote thread asks a shard about its tiered partitions, and what a shard tells the thread. */
+/** The RPCs between the remote thread and the shards about tiered partitions. */
 import type { LogConfig } from '../base/log-config.ts';
 import type { Backlog, SealedSegment, SegmentBounds } from '../log/sealed-segments.ts';
 import type { BrokerConfigs } from '../metadata/delta.ts';
@@ -54,7 +54,7 @@ export const nextSealed: Service<PartitionInEpoch, SealedSegment | null> = { nam
 /** Whether the replica still leads and, if one is named, still has the segment. */
 export const confirm: Service<PartitionInEpoch & { readonly segment?: SegmentBounds }, boolean> = { name: 'confirm' };
 
-/** Has a leader verify and repair a segment. */
+/** Asks a leader to verify and repair a segment. */
 export const suspectSegment: Service<PartitionInEpoch & { readonly baseOffset: number }, boolean> = {
   name: 'suspectSegment',
 };
@@ -64,7 +64,7 @@ export const raiseLogStart: Service<PartitionInEpoch & { readonly offset: number
   name: 'raiseLogStart',
 };
 
-/** Gives a leader's log the epochs before its first one, which it has lost. True if it has taken them. */
+/** Restores the lost epochs before a leader's first epoch. Returns whether the log accepted them. */
 export const recoverEpochs: Service<PartitionInEpoch & Pick<Lineage, 'epochs'>, boolean> = { name: 'recoverEpochs' };
 
 /** `disabled`: this node leads the partition, and its topic is not tiered. */

@@ -73,7 +73,7 @@ export class Sweeper {
     return own.filter((partition) => this.provenOf(partition) !== undefined);
   }
 
-  /** True if there is more to do at once. */
+  /** Returns true if more segments can be deleted immediately. */
   empty(partition: TieredPartition): Promise<boolean> {
     const proven = this.provenOf(partition);
     const segments = this.parts.metadata.partition(partition)?.segments ?? [];

@@ -26,13 +26,13 @@ export interface TierMetadataOptions {
   readonly health: TierHealth;
   /** How long a write waits until it is read back. */
   readonly waitMs: number;
-  /** The first pause after a failure. */
+  /** The initial retry backoff. */
   readonly retryMs: number;
   readonly onLoaded: () => void;
 }
 
 const longestRetryMs = 5000;
-/** While a cluster starts, the topic has no leaders. That is no problem to report. */
+/** The topic has no leaders while a cluster starts, so failures are not reported during this time. */
 const startGraceMs = 30_000;
 
 type PartitionName = Omit<TieredPartition, 'topic'>;
@@ -159,7 +159,7 @@ export class TierMetadata {
     }
   }
 
-  /** Loads from the start if records were deleted before they were read, or if the topic is another one now. */
+  /** Reloads from the start if unread records were deleted or the topic was recreated. */
   private async check(shape: () => MetadataTopicShape): Promise<void> {
     const { topic } = this.options;
     let length = await topic.partitionCount();

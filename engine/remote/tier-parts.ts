@@ -13,7 +13,7 @@ import type { MetadataTopic } from './metadata-topic.ts';
 import type { TieredPartition } from './segment-metadata.ts';
 import type { TierMetadata } from './tier-metadata.ts';
 
-/** The world around the remote thread, injected. */
+/** The injected dependencies of the remote thread. */
 export interface TierEnvironment extends RecordCodecs {
   readonly clock: Clock;
   readonly random: Random;
@@ -32,7 +32,7 @@ export interface TierParts extends TierEnvironment {
   readonly metadata: TierMetadata;
   readonly health: TierHealth;
   readonly counts: TierCounts;
-  /** The broker's values as they are now. */
+  /** The broker's current configuration. */
   readonly settings: () => ConfigValues;
 }
 

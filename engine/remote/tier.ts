@@ -19,7 +19,7 @@ import { TierMetadata } from './tier-metadata.ts';
 import { intervalMs, nameOf, type TierEnvironment, type TierParts } from './tier-parts.ts';
 import { Trimmer } from './trimmer.ts';
 
-/** Changes that come within this time are looked at together. */
+/** Changes within this window are handled together. */
 const gatherMs = 100;
 
 /** A broker's tiered storage: all that the remote thread does. `links` has one for each shard. */
@@ -79,7 +79,7 @@ export class Tier {
     this.surveyIn(intervalMs(this.parts));
   }
 
-  /** Begins nothing more. What is under way is left as a crash would leave it. */
+  /** Stops scheduling work. Work in progress is abandoned, as in a crash. */
   close(): void {
     this.isClosed = true;
     this.timer?.cancel();
@@ -125,7 +125,7 @@ export class Tier {
     this.configure(dynamicConfigs);
     this.assign(survey.replicas);
     if (!metadata.isReady) {
-      // The topic is made when it is first needed, because all brokers have usually joined by then.
+      // The topic is created on first use, because all brokers have usually joined by then.
       if (hasTieredTopics || (await this.hasMetadataTopic())) {
         metadata.start(() => this.metadataSettings.shape(this.brokerCount));
       }
@@ -137,7 +137,7 @@ export class Tier {
     this.once('trim', () => this.workers.trimmer.trim(ledMetadataPartitions));
   }
 
-  /** No topic is tiered, so a listener that does not serve yet is no problem: the next survey asks again. */
+  /** Errors are harmless while no topic is tiered. The listener may not be ready yet, and the next survey retries. */
   private async hasMetadataTopic(): Promise<boolean> {
     try {
       return (await this.parts.topic.partitionCount()) > 0;
@@ -177,7 +177,7 @@ export class Tier {
     }
   }
 
-  /** Repeats `step` while it says that there is more to do. */
+  /** Repeats `step` as long as it returns true. */
   private work(partition: TieredPartition, step: () => Promise<boolean> | undefined): void {
     const repeat = async (): Promise<void> => {
       let hasMore: boolean | undefined = true;
@@ -192,7 +192,7 @@ export class Tier {
     void this.attempt(subject, task).then(() => this.busy.delete(key));
   }
 
-  /** The next survey tries again. A shard that is starting is no problem of the tier. */
+  /** The next survey retries failures. A shard that is still starting is not reported as a tiered storage problem. */
   private async attempt(subject: string, task: () => Promise<void>): Promise<void> {
     const { health, logger } = this.parts;
     try {

@@ -1,10 +1,10 @@
 import type { Clock, Timer } from '../base/clock.ts';
 import { type StopSignal, StoreError } from '../base/object-store.ts';
 
-/** A store that does nothing for this long hangs, as a network file system can. */
+/** A store that makes no progress for this long is considered hung, as can happen with a network file system. */
 const stalledMs = 5 * 60_000;
 
-/** Ends calls of a store that make no progress. */
+/** Aborts store calls that make no progress. */
 export class Watchdog implements StopSignal {
   aborted = false;
   private readonly clock: Clock;
@@ -34,7 +34,7 @@ export class Watchdog implements StopSignal {
     }
   }
 
-  /** For a wait that is not the store's. */
+  /** Pauses the timeout while waiting for something other than the store. */
   suspend(): void {
     this.timer?.cancel();
     this.timer = undefined;

@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts';
 import type { ArenaDescription, ChunkRef } from './arena.ts';
 import { arenaStartBytes, bytesOfArena, chunkRef, slabUnused } from './layout.ts';
 
-/** Another thread's arena, for reading: code that holds a count on a chunk may read it. */
+/** A read-only view of another thread's arena. A chunk may be read while a reference to it is held. */
 export class ArenaView {
   readonly bytes: Uint8Array;
   private readonly smallestBytes: number;

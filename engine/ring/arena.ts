@@ -25,9 +25,9 @@ export interface ArenaDescription {
 }
 
 export interface ArenaOptions extends ArenaLimits {
-  /** Threads (and other holders) that counts are kept for: 0 … holders-1. */
+  /** The number of threads and other holders for which references are counted: 0 … holders-1. */
   readonly holders: number;
-  /** The owner's own number among them. */
+  /** The owner's holder index. */
   readonly self: number;
   /** Memory that was allocated before its owner started: see `allocateArena`. */
   readonly buffer?: SharedArrayBuffer;
@@ -41,7 +41,7 @@ export interface ArenaStats {
   readonly slabs: number;
   readonly freeSlabs: number;
   readonly liveChunks: number;
-  /** Counts held, over all chunks and holders. */
+  /** The total reference count over all chunks and holders. */
   readonly heldCounts: number;
   /** By arena class. */
   readonly slabsByClass: readonly number[];
@@ -55,10 +55,10 @@ export function allocateArena(limits: ArenaLimits): ArenaDescription {
 }
 
 /**
- * The memory of one thread, which all threads may read, and write to if they are told to. Only the owner calls this
- * class. Others have an ArenaView, and give counts back by descriptor. A slab belongs to one class and is split into
- * chunks of one size; it returns to the pool when its last chunk is free. Everything is reused last in, first out, so
- * that few pages are ever touched.
+ * One thread's allocator for shared memory, which all threads may read, and write when asked to. Only the owner uses
+ * this class. Other threads have an ArenaView, and release references by descriptor. A slab belongs to one class, is
+ * split into chunks of one size, and returns to the pool when its last chunk is freed. Reuse is LIFO, so that few pages
+ * are ever touched.
  */
 export class Arena {
   readonly bytes: Uint8Array;
@@ -95,8 +95,8 @@ export class Arena {
   }
 
   /**
-   * A chunk of at least `minBytes`, with one count of the owner's; -1 if the class cannot get one now, or `minBytes`
-   * exceeds the largest chunk.
+   * Allocates at least `minBytes`, with one reference for the owner. Returns -1 if the class is out of memory or
+   * `minBytes` exceeds the largest chunk.
    */
   alloc(minBytes: number, klass: ArenaClass): ChunkRef {
     const wanted = this.sizeClassOf(minBytes);
@@ -118,15 +118,12 @@ export class Arena {
     return this.counts.first(index, this.self);
   }
 
-  /**
-   * Adds `n` counts for `holder`. To be called before a descriptor, an operation or a write that names the chunk is
-   * passed on.
-   */
+  /** Adds `n` references for `holder`. Call this before passing the chunk to a descriptor, an operation or a write. */
   hold(ref: ChunkRef, holder: number, n = 1): void {
     this.counts.hold(ref, holder, n);
   }
 
-  /** Gives back `n` of `holder`'s counts. True: that was the last one, and the chunk is free. */
+  /** Releases `n` of `holder`'s references. Returns true if that freed the chunk. */
   release(ref: ChunkRef, holder: number, n = 1): boolean {
     const isFree = this.counts.release(ref, holder, n);
     if (isFree) this.free(ref & chunkRef.indexMask);
@@ -166,7 +163,7 @@ export class Arena {
     return this.bytes.subarray(offset + from, offset + to);
   }
 
-  /** Counts on the chunk, of all holders. */
+  /** The chunk's reference count over all holders. */
   countOf(ref: ChunkRef): number {
     return this.counts.totalOf(ref);
   }

@@ -2,11 +2,11 @@ import { assert } from '../base/assert.ts';
 import { chunkRef } from './layout.ts';
 
 /**
- * Counts by (chunk, holder), kept by the owner alone. A chunk is identified by the index of its first smallest unit, so
- * the tables are sparse if chunks are large, and the pages in between are never touched.
+ * Reference counts by (chunk, holder), kept only by the owner. A chunk is identified by the index of its first unit, so
+ * the tables are sparse for large chunks, and the pages in between are never touched.
  */
 export class ChunkCounts {
-  /** Over all chunks and holders. */
+  /** The total reference count over all chunks and holders. */
   held = 0;
   private readonly holders: number;
   private readonly counts: Int32Array;
@@ -21,7 +21,7 @@ export class ChunkCounts {
     this.generations = new Int16Array(chunks);
   }
 
-  /** The ref of a chunk just allocated, with one count of `holder`'s. */
+  /** Gives `holder` the first reference to a newly allocated chunk, and returns its ref. */
   first(index: number, holder: number): number {
     assert(this.totals[index] === 0, 'arena: a chunk on the free list is held');
     this.totals[index] = 1;
@@ -39,7 +39,7 @@ export class ChunkCounts {
     this.held += n;
   }
 
-  /** True: that was the last count, and the chunk must be freed. */
+  /** Returns true if the last reference was released, so that the chunk must be freed. */
   release(ref: number, holder: number, n: number): boolean {
     this.assertLive(ref);
     const index = ref & chunkRef.indexMask;
@@ -50,7 +50,7 @@ export class ChunkCounts {
     return this.lower(index, n);
   }
 
-  /** Drops all of `holder`'s counts on the chunk. True: free it. */
+  /** Drops all of `holder`'s references to the chunk. Returns true if the chunk must be freed. */
   sweep(index: number, holder: number): boolean {
     const at = index * this.holders + holder;
     const n = this.counts[at];

@@ -3,10 +3,9 @@ import { chunkReturnWord, descriptorKind, descriptorWord, refsPerReturn } from '
 import type { PeerSender } from './peer-sender.ts';
 
 /**
- * Counts on one peer's chunks that this thread no longer needs, and that are being returned. Control descriptors carry
- * many at a time; what does not fit now goes in a later turn. A ref may be added as often as it was held. The peer does
- * not ring when it makes room, and may be waiting for these very chunks. So a thread with pending counts takes another
- * turn soon instead of sleeping.
+ * References to one peer's chunks that this thread is returning. Control descriptors carry them in batches, and any
+ * overflow waits for a later turn. A ref may be added once for each time that it was held. The peer does not signal
+ * when the ring has room, and may be waiting for these chunks, so a thread with pending returns must not sleep.
  */
 export class ChunkReturns {
   private readonly refs: Int32Array;
@@ -26,7 +25,7 @@ export class ChunkReturns {
     this.refs[this.count++] = ref;
   }
 
-  /** Reserves descriptors for as many counts as fit, latest first; the caller publishes. False: some are left. */
+  /** Writes as many returns as fit, newest first, for the caller to publish. Returns false if some remain. */
   flush(sender: PeerSender): boolean {
     while (this.count > 0) {
       const position = sender.reserveControl();
@@ -45,12 +44,12 @@ export class ChunkReturns {
   }
 }
 
-/** Releases counts: the owner's arena. */
+/** Implemented by the owner's arena. */
 export interface CountOwner {
   release(ref: number, holder: number): void;
 }
 
-/** The owner's side: gives the counts of a chunk return descriptor at `position` back to `owner`. */
+/** Releases, on the owner's thread, the references in the chunk return descriptor at `position`. */
 export function applyChunkReturn(words: Int32Array, position: number, owner: CountOwner, holder: number): void {
   const n = words[position + chunkReturnWord.count];
   assert(n >= 0 && n <= refsPerReturn, 'chunk return: count out of range');

@@ -7,8 +7,8 @@ export function createDoorbells(threads: number): SharedArrayBuffer {
 }
 
 /**
- * Wakes `thread` if it said that it sleeps. To be called after publishing. True if a wake-up was sent, which costs tens
- * of microseconds; for a thread that is awake this costs one load. `wake` is needed if threads have tokens.
+ * Wakes `thread` if it is asleep. Call this after publishing. Returns true if a wake-up was sent, which costs tens of
+ * microseconds, compared with one load for a running thread. `wake` is required if threads have tokens.
  */
 export function ringDoorbell(words: Int32Array, thread: number, wake?: (token: number) => void): boolean {
   const position = thread * doorbellStrideWords;

@@ -5,10 +5,9 @@ import { descriptorWord } from './layout.ts';
 import { RingProducer, releaseEvery } from './ring.ts';
 
 /**
- * The sending end of the ring to one peer. Its room is divided between requests (ours, on our credits), completions (of
- * the peer's requests, on its credits) and control, so that a completion never finds the ring full. Both ends use the
- * same numbers. A descriptor is written into `words` at the returned position; then follow `publish` and the peer's
- * doorbell.
+ * The sending end of the ring to one peer. Its capacity is divided between our requests (our credits), completions of
+ * the peer's requests (its credits) and control, so that a completion never finds the ring full. Both ends use the same
+ * limits. Write a descriptor into `words` at the reserved position, then call `publish` and ring the peer's doorbell.
  */
 export class PeerSender {
   readonly words: Int32Array;
@@ -59,7 +58,7 @@ export class PeerSender {
     this.credits.release(token);
   }
 
-  /** Shows the peer the reserved descriptors. True: ring its bell. */
+  /** Makes the reserved descriptors visible to the peer. Returns true if its doorbell must be rung. */
   publish(): boolean {
     return this.producer.publish();
   }

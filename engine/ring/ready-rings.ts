@@ -16,7 +16,10 @@ export class ReadyRings {
   private readonly words: Int32Array;
   private readonly ownAt: number;
   private readonly ownMask: number;
-  /** Rings to look at again. At first all, because a thread that this one replaces may have cleared their bits. */
+  /**
+   * The rings to check again. Initially that is all of them, because this thread's predecessor may have cleared their
+   * bits.
+   */
   private kept = -1;
 
   constructor(doorbells: Int32Array, self: number) {

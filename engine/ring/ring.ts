@@ -2,9 +2,8 @@ import { assert } from '../base/assert.ts';
 import { descriptorWords, ringBytes, ringWord } from './layout.ts';
 
 /**
- * A single-producer single-consumer ring of descriptors. Indexes are int32 and wrap; an index's difference to another
- * is always taken modulo 2^32. Descriptor words are plain: the store of `tail` publishes them, the store of `head`
- * gives them back.
+ * A single-producer, single-consumer ring of descriptors. Indexes are wrapping int32s, whose differences are taken
+ * modulo 2^32. Descriptor words are non-atomic: storing `tail` publishes them, and storing `head` releases them.
  */
 export function createRing(slots: number, firstIndex = 0): SharedArrayBuffer {
   assert(slots >= 2 && slots <= 1 << 20 && (slots & (slots - 1)) === 0, 'ring slots must be a power of two');
@@ -39,8 +38,8 @@ export class RingProducer {
   }
 
   /**
-   * Word position of the next descriptor, or -1: full. It never waits. The words hold what an earlier descriptor left;
-   * nothing is seen by the consumer before `publish`.
+   * Returns the next descriptor's word position, or -1 if the ring is full. It never blocks. The words are not cleared,
+   * and the consumer sees nothing before `publish`.
    */
   reserve(): number {
     if (((this.tail - this.seenHead) | 0) >= this.slots) {
@@ -52,7 +51,7 @@ export class RingProducer {
     return position;
   }
 
-  /** Shows the consumer everything reserved so far. False if there was nothing new. */
+  /** Makes all reserved descriptors visible to the consumer. Returns false if there were none. */
   publish(): boolean {
     if (this.tail === this.publishedTail) return false;
     Atomics.store(this.words, ringWord.tail, this.tail);
@@ -71,7 +70,7 @@ export class RingProducer {
     return this.tail;
   }
 
-  /** Index (int32) below which the consumer has given everything back, as last seen. */
+  /** The last observed index (int32) below which the consumer has released all slots. */
   returnedIndex(): number {
     return this.seenHead;
   }
@@ -104,7 +103,7 @@ export class RingConsumer {
     this.seenTail = this.head;
   }
 
-  /** Word position of the oldest descriptor, or -1: empty. Its words hold until `advance`. */
+  /** Returns the oldest descriptor's word position, or -1 if the ring is empty. Its words are valid until `advance`. */
   peek(): number {
     if (this.head === this.seenTail) {
       this.release();
@@ -117,14 +116,14 @@ export class RingConsumer {
     return ringWord.descriptors + (this.head & this.mask) * descriptorWords;
   }
 
-  /** Done with the descriptor that `peek` showed. Slots go back to the producer in batches, or by `release`. */
+  /** Consumes the descriptor that `peek` returned. Slots are released in batches, or by `release`. */
   advance(): void {
     assert(this.head !== this.seenTail, 'ring: advance without peek');
     this.head = (this.head + 1) | 0;
     if (((this.head - this.releasedHead) | 0) >= this.releaseEvery) this.release();
   }
 
-  /** Gives the producer every slot that was read. A drained ring has done so by itself. */
+  /** Releases all consumed slots to the producer. This happens automatically when the ring is drained. */
   release(): void {
     if (this.head === this.releasedHead) return;
     Atomics.store(this.words, ringWord.head, this.head);

@@ -3,9 +3,9 @@ import { tableLimits } from '../base/limits.ts';
 import { DeferredReuse } from './deferred-reuse.ts';
 
 /**
- * Immutable byte strings in shared memory, named by an int32 ref: topic names, configs, replica lists. One thread
- * writes, all read. Bytes are plain: they are published by the atomic store of a table's word that names them, and are
- * reused only when all readers have acknowledged the image that dropped them.
+ * Immutable byte strings in shared memory, identified by an int32 ref: topic names, configs and replica lists. One
+ * thread writes, and all read. The bytes are non-atomic: the atomic store of their ref into a table publishes them.
+ * They are reused only when all readers have acknowledged the image that dropped them.
  */
 export interface BytesDescription {
   readonly segmentBytes: number;
@@ -15,7 +15,7 @@ export interface BytesDescription {
 /** No bytes. Readers treat it as an empty string. */
 export const noBytes = -1;
 
-/** An entry starts at a multiple of this with its length as an int32. */
+/** The alignment of entries, each of which starts with its int32 length. */
 const unitBytes = 16;
 const headerBytes = 4;
 
@@ -40,7 +40,7 @@ export class SharedBytes {
     return this.buffers.length;
   }
 
-  /** Adds a segment that was made here or received. A known segment is no error. */
+  /** Adds a newly allocated or received segment, unless it is already known. */
   addSegment(index: number, buffer: SharedArrayBuffer): void {
     if (index < this.buffers.length) return;
     assert(index === this.buffers.length, 'shared bytes: segments must come in order');
@@ -53,7 +53,7 @@ export class SharedBytes {
     return { segmentBytes: this.segmentBytes, segments: [...this.buffers] };
   }
 
-  /** Whether the ref names memory that this thread has been given. */
+  /** Whether this thread has the segment that the ref points to. */
   has(ref: number): boolean {
     return ref === noBytes || (ref >= 0 && ref >>> this.unitShift < this.bytes.length);
   }
@@ -62,7 +62,7 @@ export class SharedBytes {
     return ref === noBytes ? 0 : this.wordsOf(ref)[this.startOf(ref) >> 2];
   }
 
-  /** The bytes in place. Not to be kept beyond the turn. */
+  /** Returns a view that is valid only for this turn. */
   view(ref: number): Uint8Array {
     if (ref === noBytes) return new Uint8Array(0);
     const from = this.startOf(ref) + headerBytes;
@@ -133,7 +133,7 @@ export class SharedBytesWriter extends SharedBytes {
   /** Free entries by size class. */
   private readonly free: number[][] = [];
 
-  /** `onSegment` gets each new segment, which every reader must have before an entry in it is named. */
+  /** `onSegment` receives each new segment. Every reader must have it before any entry in it is referenced. */
   constructor(segmentBytes: number, onSegment: (index: number, buffer: SharedArrayBuffer) => void) {
     super({ segmentBytes, segments: [] });
     assert(segmentBytes <= tableLimits.bytesSegmentBytes, 'shared bytes: segment too large');
@@ -178,10 +178,7 @@ export class SharedBytesWriter extends SharedBytes {
     });
   }
 
-  /**
-   * Makes segments so that entries of these sizes (`entryBytes`) can be added, in any order, without another one being
-   * made.
-   */
+  /** Preallocates enough segments to add entries of these sizes (`entryBytes`) in any order. */
   reserve(entries: readonly number[]): void {
     let small = 0;
     let ahead = 0;

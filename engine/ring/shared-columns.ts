@@ -3,18 +3,18 @@ import { rowReadTries, tableLimits } from '../base/limits.ts';
 import { rowWord } from './layout.ts';
 
 /**
- * A table in shared memory: rows of a fixed number of words, in segments of 65,536 rows, which are made when needed and
- * handed to the other threads. A row's columns lie side by side, a cache line or two, because readers want several
- * columns of one row; one thread writes a given row, all read it.
+ * A table in shared memory, with fixed-width rows in segments of 65,536. Segments are allocated on demand and sent to
+ * the other threads. A row's columns are contiguous, in one or two cache lines, because readers need several at once.
+ * Each row has one writer, and all threads may read it.
  *
- * A row is a seqlock. Its first word is odd while the writer is at work. Only reads of a whole row need
- * that, because each column is written in one atomic store. An int64 takes an even column and the next one, and is a
- * number within ±2^53 outside.
+ * Each row is a seqlock, whose first word is odd during a write. Only whole-row reads need it, because each column is
+ * written with one atomic store. An int64 occupies an even column and the next, and is exposed as a number within
+ * ±2^53.
  */
 export interface TableShape {
   /** Words in a row, its sequence included; rows of different writers should not share a cache line (16 words). */
   readonly rowWords: number;
-  /** A power of two; tests take few. */
+  /** A power of two. Tests use small values. */
   readonly rowsPerSegment: number;
 }
 
@@ -52,7 +52,7 @@ export class SharedTable {
     return row >= 0 && row >>> this.segmentShift < this.segments.length;
   }
 
-  /** Adds a segment that was made here or received. A known segment is no error. */
+  /** Adds a newly allocated or received segment, unless it is already known. */
   addSegment(index: number, buffer: SharedArrayBuffer): void {
     if (index < this.segments.length) return;
     assert(index === this.segments.length, 'table: segments must come in order');
@@ -61,7 +61,7 @@ export class SharedTable {
     this.wideSegments.push(new BigInt64Array(buffer));
   }
 
-  /** Makes one more segment, all zero. */
+  /** Allocates another zeroed segment. */
   grow(): { index: number; buffer: SharedArrayBuffer } {
     const index = this.segments.length;
     assert(index < tableLimits.maxSegments, 'table: too many segments');
@@ -94,13 +94,15 @@ export class SharedTable {
     return this.wordsOf(row)[this.baseOf(row) + column]!;
   }
 
-  /** One int64 column. It is readable even if the writer is at work in the row, or has died there. */
+  /** Reads an int64 column, even if the row's writer is in the middle of a write or died during one. */
   readInt64(row: number, column: number): number {
     const index = this.wideIndexOf(row, column);
     return Number(Atomics.load(this.wideSegments[row >>> this.segmentShift], index));
   }
 
-  /** Copies the row, sequence included, as it was at one moment. False: the writer was at work in every try. */
+  /**
+   * Copies a consistent snapshot of the row, including its sequence. Returns false if every attempt raced with a write.
+   */
   read(row: number, into: Int32Array): boolean {
     const words = this.wordsOf(row);
     const base = this.baseOf(row);
@@ -115,22 +117,22 @@ export class SharedTable {
   }
 
   /**
-   * The same, but it waits for a writer that is at work, so it cannot fail. Only the coordinator thread locks rows, and
-   * the process ends if that thread dies.
+   * Like `read`, but spins until it succeeds. Only the coordinator thread locks rows, and the process exits if that
+   * thread dies.
    */
   readWhole(row: number, into: Int32Array): Int32Array {
     while (!this.read(row, into));
     return into;
   }
 
-  /** Changes with every write of the row. Odd: the writer is at work. */
+  /** Changes with every write of the row, and is odd during a write. */
   sequenceOf(row: number): number {
     return Atomics.load(this.wordsOf(row), this.baseOf(row) + rowWord.sequence);
   }
 
-  // --- writing: begin, set what changes, end; by the row's one writer, without returning to the event loop in between
+  // --- writing: the row's only writer calls begin, the setters and end, without yielding to the event loop
 
-  /** A writer that died within a row left it odd; its successor's `begin` continues from there. */
+  /** A writer that died mid-write left the sequence odd, and its successor's `begin` continues from there. */
   begin(row: number): void {
     const words = this.wordsOf(row);
     const position = this.baseOf(row) + rowWord.sequence;
@@ -153,7 +155,7 @@ export class SharedTable {
   writeNew(row: number, values: Int32Array): void {
     const words = this.wordsOf(row);
     const base = this.baseOf(row);
-    // The next even number marks a new tenant, even if the last writer died while it wrote.
+    // Advance to the next even sequence to mark the row as reused, even if the last writer died mid-write.
     words[base + rowWord.sequence] = ((words[base + rowWord.sequence]! | 1) + 1) | 0;
     for (let i = rowWord.first + 1; i < this.rowWords; i++) words[base + i] = values[i]!;
     Atomics.store(words, base + rowWord.first, values[rowWord.first]!);

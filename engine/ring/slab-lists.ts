@@ -71,7 +71,7 @@ export class SlabLists {
     return slab;
   }
 
-  /** A chunk of a slab that has one. */
+  /** Takes a chunk from a slab that is not full. */
   take(slab: number, klass: number, size: number): number {
     assert(this.slabClass[slab] === klass && this.slabSize[slab] === size, 'arena: slab of another class');
     let index = this.freeHead[slab];

@@ -16,7 +16,7 @@ export class Sleeper {
   private readonly words: Int32Array;
   private readonly position: number;
   private readonly rung: () => void;
-  /** A wait is pending in the engine. It continues over turns that have another cause, so that waits do not pile up. */
+  /** An `Atomics.waitAsync` is pending. It is reused across turns with other causes, so that waits do not pile up. */
   private waiting = false;
   private readonly hasToken: boolean;
 
@@ -41,7 +41,7 @@ export class Sleeper {
     };
   }
 
-  /** From now on producers ring. Check every inbound ring after this and before `sleep`. */
+  /** Asks producers to ring the doorbell. Check every inbound ring after this and before `sleep`. */
   prepareToSleep(): void {
     Atomics.store(this.words, this.position, doorbellState.asleep);
   }

@@ -11,7 +11,7 @@ import { requestHead } from '../protocol/request-head.ts';
 import { LostConnection, type RpcAuthentication } from './rpc-authentication.ts';
 
 export interface RpcClientOptions {
-  /** Makes a connection. If that fails, `events.closed` is called and `connected` never is. */
+  /** Opens a connection. On failure, `events.closed` is called instead of `connected`. */
   readonly connect: (events: TransportEvents, connected: () => void) => Transport;
   readonly clock: Clock;
   readonly clientId: string;
@@ -45,17 +45,18 @@ interface Call {
 }
 
 /**
- * Sends requests to one node over one connection. The connection is made with the first request, and again with the
- * first one after it was lost, but not at once after a failure. Requests are pipelined, and responses arrive in order.
- * Callers must know which versions the node serves.
+ * Sends pipelined requests to one node over one connection, and receives the responses in order. It connects and
+ * reconnects on demand, with a backoff after failures. Callers must know which versions the node supports.
  */
 export class RpcClient implements RequestSender {
   readonly #options: RpcClientOptions;
   #connection: Connection | null = null;
-  /** Requests that are not on a connection yet: one is being made, or it is too early to try again. */
+  /** Requests that are waiting for the connection or for the reconnect backoff. */
   #queue = new Set<Call>();
   #retry: Timer | null = null;
-  /** An unreachable host does not respond, and the kernel would go on trying for minutes, at ever longer intervals. */
+  /**
+   * The connection timeout. Without it, the kernel would retry an unreachable host for minutes, at growing intervals.
+   */
   #setUpLimit: Timer | null = null;
   #failures = 0;
   #isClosed = false;
@@ -130,7 +131,7 @@ export class RpcClient implements RequestSender {
     this.#giveUp(connection.isOpen ? pending : [...pending, ...this.#takeQueue()]);
   }
 
-  /** If the peer has responded since the last failure, the next try is made at once. */
+  /** Reconnects immediately if the peer has responded since the last failure. */
   #backOff(): void {
     const { reconnectBackoffMs, reconnectBackoffMaxMs } = rpcLimits;
     const delayMs = this.#failures === 0 ? 0 : reconnectBackoffMs * 2 ** Math.min(10, this.#failures - 1);
@@ -303,7 +304,7 @@ class Connection implements TransportEvents {
     this.#events.lost();
   }
 
-  // Calls of the transport
+  // Transport events
 
   /** A large response is received in its final buffer; everything else in the connection's own. */
   landing(): Uint8Array {

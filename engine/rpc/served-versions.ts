@@ -11,7 +11,7 @@ export interface SpokenVersions {
 /** Gets the version to use: null if the peer did not respond, -1 if no version is known to both. */
 export type Chosen = (version: number | null) => void;
 
-/** The versions that the node at the other end serves: asked when first needed, and again after `forget`. */
+/** The peer's supported API versions, which are requested on first use and again after `forget`. */
 export class ServedVersions {
   readonly #client: RequestSender;
   readonly #softwareVersion: string;

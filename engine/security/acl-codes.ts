@@ -66,7 +66,7 @@ export const clusterName = 'kafka-cluster';
 export const wildcard = '*';
 export const everyUser = 'User:*';
 
-/** Makes `TRANSACTIONAL_ID` of `TransactionalId`, as commands and the HTTP API name codes. */
+/** Converts `TransactionalId` to `TRANSACTIONAL_ID`, the form that commands and the HTTP API use. */
 export function constantOf(name: string): string {
   return name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_').toUpperCase();
 }

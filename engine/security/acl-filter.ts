@@ -65,7 +65,7 @@ function matchesPattern(filter: AclBindingFilter, acl: StandardAcl): boolean {
   return name === acl.resourceName || acl.resourceName === wildcard;
 }
 
-/** The reason why an ACL is invalid; null if it is valid but for a network that it may name. */
+/** Returns why an ACL is invalid, or null. A CIDR host is not validated here. */
 export function aclProblem(acl: AclContent): string | null {
   if (!resources.has(acl.resourceType)) return `Invalid resourceType ${acl.resourceType}`;
   if (!patterns.has(acl.patternType)) return `Invalid patternType ${acl.patternType}`;

@@ -1,8 +1,8 @@
 import { addressBytes, type HostLookup, plainAddress } from '../base/host-address.ts';
 
 /**
- * The limits of addresses, whose entities may be written in any spelling or name a host. If several entities are the
- * same address, the lowest limit counts.
+ * Per-IP quotas. An entity may be an address in any notation or a host name. If several resolve to the same address,
+ * the lowest limit applies.
  */
 export class AddressQuotas {
   private readonly lookUp: HostLookup;

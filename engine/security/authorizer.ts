@@ -36,7 +36,7 @@ export class Authorizer {
   /** By address and principal, and by the identity object of each connection. */
   private readonly clients = new Map<string, ClientAccess>();
   private readonly identities = new WeakMap<Identity, ClientAccess>();
-  /** Clients with kept decisions, and the number of these decisions. */
+  /** The clients with cached decisions, and the number of those decisions. */
   private readonly keepers = new Set<ClientAccess>();
   private keptCount = 0;
   private loaded = false;
@@ -88,7 +88,7 @@ export class Authorizer {
     return access;
   }
 
-  /** Decides without the kept decisions. */
+  /** Evaluates the ACLs, bypassing the cache. */
   decide(requester: Requester, operation: AclOperation, resource: AclResource, name: string): boolean {
     const { superUsers, allowsIfNoAclFound } = this.settings;
     if (superUsers.has(requester.principal)) return true;

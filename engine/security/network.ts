@@ -1,6 +1,6 @@
 import { addressBytes, isMappedIpv4 } from '../base/host-address.ts';
 
-/** The addresses that begin like `address`, for so many bits. */
+/** A CIDR block: the addresses that share the first `prefixBits` bits of `address`. */
 export interface Network {
   /** Four bytes for IPv4, sixteen for IPv6. */
   readonly address: Uint8Array;
@@ -12,7 +12,7 @@ export function isNetworkText(host: string): boolean {
   return host.includes('/');
 }
 
-/** The network, or the reason why there is none, as Apache Kafka's CidrUtils words it. */
+/** Parses a CIDR block, or returns the error message of Apache Kafka's CidrUtils. */
 export function parseNetwork(text: string): Network | string {
   return text.includes(':') ? parseIpv6(text) : parseIpv4(text);
 }
@@ -48,7 +48,7 @@ function parseIpv6(text: string): Network | string {
   const host = text.slice(0, slash);
   const address = addressBytes(host);
   if (address === null || host.endsWith('%')) return notParsed(host);
-  // Clients with such an address count as clients of IPv4.
+  // Clients with IPv4-mapped addresses are treated as IPv4 clients.
   return isMappedIpv4(address) ? `${notParsed(host)} - not an IPv6 address` : { address, prefixBits };
 }
 

@@ -11,7 +11,7 @@ export interface PrincipalRules {
 /** If the name is rejected, the client is disconnected. */
 export type MappedName = { readonly name: string } | { readonly error: string };
 
-/** Null: the rule is not for this subject. */
+/** Returns null if the rule does not match the subject. */
 type Rule = (subject: string) => MappedName | null;
 
 export const principalRulesKey = 'ssl.principal.mapping.rules';
@@ -81,8 +81,8 @@ function compile(text: string): JavaPattern {
 }
 
 /**
- * Fills groups into a replacement: `$1` or `${name}`. A text says why that is impossible. Unless `isStrict`, a number
- * above those of all groups stands for itself if there are any groups, as in Apache Kafka's rules for certificates.
+ * Compiles a replacement with `$1` or `${name}` references, or returns an error message. Unless `isStrict`, an
+ * out-of-range group number is a literal if the pattern has any groups, as in Apache Kafka's certificate rules.
  */
 export function replacementOf(
   replacement: string,
@@ -108,7 +108,7 @@ export function replacementOf(
   return (groups) => parts.map((part) => (typeof part === 'string' ? part : (groups[part] ?? ''))).join('');
 }
 
-/** How many of the digits name a group. Further ones are text. */
+/** How many of the digits form a group number. The rest are literals. */
 function digitsOfGroup(digits: string, groupCount: number): number {
   let length = 0;
   while (length < digits.length && Number(digits.slice(0, length + 1)) <= groupCount) length++;

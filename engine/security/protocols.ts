@@ -23,15 +23,15 @@ export function protocolOf(map: ProtocolMap, listenerName: string): SecurityProt
 
 const clientAuth = 'ssl.client.auth';
 
-/** The keys of TLS for https addresses of `millrace.http.listeners` can begin with `listener.name.http.`. */
+/** TLS configs for the https addresses in `millrace.http.listeners` may have the prefix `listener.name.http.`. */
 export const httpListener = 'http';
 
 /**
- * The configuration as it holds for one listener: `listener.name.NAME.KEY`, wherever that is set, comes before `KEY`.
- * With `mechanism`, `listener.name.NAME.MECHANISM.KEY` comes before both. An invalid dynamic value is ignored.
+ * One listener's effective configuration. `listener.name.NAME.KEY` overrides `KEY` from any source, and with
+ * `mechanism`, `listener.name.NAME.MECHANISM.KEY` overrides both. Invalid dynamic values are ignored.
  *
- * `ssl.client.auth` without a listener's name is for listeners with SSL only. With SASL_SSL, clients have passwords or
- * tokens, and usually no certificates. For the same reason, rules for the names in certificates are for SSL only.
+ * An unprefixed `ssl.client.auth` applies only to SSL listeners, because SASL_SSL clients have passwords or tokens and
+ * usually no certificates. For the same reason, principal mapping rules apply only to SSL.
  */
 export function listenerValues(
   { fixed, dynamic, values }: Pick<EffectiveBrokerConfig, 'fixed' | 'dynamic' | 'values'>,
@@ -62,7 +62,7 @@ function isUsable(key: ConfigKey, text: string): boolean {
   return key.name !== principalRulesKey || principalRulesError(text) === null;
 }
 
-/** Settings that hold for fewer listeners than one may think: one sentence each, for the log at start. */
+/** Returns a startup warning for each setting that applies to fewer listeners than expected. */
 export function protocolWarnings(config: BrokerConfig): string[] {
   const { values, listeners, originals } = config;
   const asked = values.text(clientAuth);

@@ -1,23 +1,21 @@
 import { quotaLimits } from '../base/limits.ts';
 import { textHash } from '../base/text-hash.ts';
 
-/**
- * The words of a cell: the clients that it belongs to (0: none), and the time until which they have used their quota.
- */
+/** A cell's words: the entity that owns it (0 for none), and the time until which its quota is spent. */
 const cellWords = 2;
 const owner = 0;
 const spentUntil = 1;
 const usPerMs = 1000;
 
 /**
- * The use of each quota, shared by all threads of a node. A cell holds a time: at the allowed rate, everything that its
- * clients did would have taken until then. If it lies in the future, the clients must wait for it. If it lies in the
- * past, they can catch up at once, but by no more than `savedMs`.
+ * Quota usage, shared by all of a node's threads. A cell holds the time at which its clients' usage would end at the
+ * allowed rate. If that is in the future, they are throttled until then. If it is in the past, they may burst, but by
+ * no more than `savedMs`.
  */
 export class QuotaCells {
   private readonly cells: BigInt64Array;
   readonly nowMs: () => number;
-  /** How long unused time is kept. */
+  /** The burst allowance, as a duration. */
   readonly savedMs: number;
   private readonly savedUs: bigint;
 
@@ -33,7 +31,7 @@ export class QuotaCells {
     return new SharedArrayBuffer(quotaLimits.cells * cellWords * BigInt64Array.BYTES_PER_ELEMENT);
   }
 
-  /** Uses `amount`, and returns how long the clients must wait, in milliseconds. A negative amount gives it back. */
+  /** Records `amount` and returns the throttle time in milliseconds. A negative amount is a refund. */
   use(sharedBy: string, amount: number, perSecond: number): number {
     const costUs = BigInt(Math.round(Math.min((amount / perSecond) * 1e6, quotaLimits.longestWaitUs)));
     const nowUs = this.nowUs();
@@ -47,7 +45,7 @@ export class QuotaCells {
     }
   }
 
-  /** How long the clients must wait because of their earlier use. */
+  /** The remaining throttle time from earlier usage. */
   wait(sharedBy: string): number {
     const nowUs = this.nowUs();
     return this.msUntil(Atomics.load(this.cells, this.cellOf(sharedBy, nowUs - this.savedUs) + spentUntil), nowUs);
@@ -62,8 +60,8 @@ export class QuotaCells {
   }
 
   /**
-   * The position of the clients' cell. A cell whose clients have saved the maximum holds no information, so others can
-   * take it. If all places for the clients are taken, they share one with others.
+   * Finds an entity's cell. A cell with a full burst allowance holds no information, so it can be reassigned. If all
+   * candidate cells are in use, the entity shares one.
    */
   private cellOf(sharedBy: string, earliestUs: bigint): number {
     const { cells } = this;

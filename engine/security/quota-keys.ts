@@ -18,7 +18,7 @@ const ofClients: ReadonlySet<string> = new Set<QuotaKey>([
 ]);
 const ofAddresses: ReadonlySet<string> = new Set<QuotaKey>(['connection_creation_rate']);
 
-/** The keys that an entity may have, or the reason why there is no such entity. */
+/** The quota keys that an entity may have, or an error message for an invalid entity. */
 export function keysOfEntity(types: readonly string[]): ReadonlySet<string> | string {
   if (types.length === 0) return 'Invalid empty client quota entity';
   for (const [index, type] of types.entries()) {
@@ -32,8 +32,8 @@ export function keysOfEntity(types: readonly string[]): ReadonlySet<string> | st
 }
 
 /**
- * Whether a host can have this name or address. A network cannot have a quota. Apache Kafka's controller also refuses
- * names that it does not find; here each broker says so when it looks them up.
+ * Whether this is a valid host name or address. A network cannot have a quota. Apache Kafka's controller also rejects
+ * unresolvable names, whereas here each broker reports them when it resolves them.
  */
 export function isHost(name: string): boolean {
   if (addressBytes(name) !== null) return true;
@@ -42,7 +42,7 @@ export function isHost(name: string): boolean {
   return isShort || (/^[\w.-]{1,253}$/.test(name) && !/^[\d.]+$/.test(name));
 }
 
-/** The largest value of keys that are whole numbers. */
+/** The maximum values of the integer quotas. */
 const maxOf: Readonly<Record<string, { readonly max: number; readonly type: string }>> = {
   producer_byte_rate: { max: 2 ** 63, type: 'LONG' },
   consumer_byte_rate: { max: 2 ** 63, type: 'LONG' },

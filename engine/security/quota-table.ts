@@ -13,7 +13,7 @@ export interface QuotaClient {
 /** A limit, and the clients that share it. */
 export interface QuotaLimit {
   readonly perSecond: number;
-  /** The same text for all clients that share the limit. */
+  /** A key that is the same for all clients that share the limit. */
   readonly sharedBy: string;
 }
 
@@ -84,7 +84,7 @@ export class QuotaTable {
   }
 }
 
-/** The address that an entity consists of; null for all others. The only key of addresses is their connection rate. */
+/** The address of an IP entity, or null for other entities. IP entities have only a connection rate quota. */
 function addressIn(entity: QuotaEntity): string | null {
   const [type, name] = entity[0]!;
   return type === ipType ? name : null;

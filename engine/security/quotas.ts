@@ -41,19 +41,19 @@ export class Quotas {
     return this.table.has(key);
   }
 
-  /** Counts what a client did, and returns for how long it must be held back, in milliseconds. */
+  /** Records a client's usage, and returns its throttle time in milliseconds. */
   use(key: QuotaKey, client: QuotaClient, amount: number): number {
     const limit = this.table.has(key) ? this.limitOf(key, client) : null;
     return limit === null ? 0 : this.cells.use(limit.sharedBy, amount, limit.perSecond);
   }
 
-  /** How long a client must be held back because of its earlier use. */
+  /** A client's remaining throttle time from earlier usage. */
   wait(key: QuotaKey, client: QuotaClient): number {
     const limit = this.table.has(key) ? this.limitOf(key, client) : null;
     return limit === null ? 0 : this.cells.wait(limit.sharedBy);
   }
 
-  /** A new connection from an address; returns how long it must wait. */
+  /** Records a new connection from an address, and returns its throttle time. */
   connect(address: string): number {
     const limit = this.table.has('connection_creation_rate') ? this.table.limitOfAddress(address) : null;
     return limit === null ? 0 : this.cells.use(limit.sharedBy, 1, limit.perSecond);

@@ -55,7 +55,7 @@ function listOf(text: string): string[] {
     .filter((each) => each !== '');
 }
 
-/** Suites of TLS 1.3 have the same names in both. */
+/** TLS 1.3 cipher suites have the same names in Java and OpenSSL. */
 function isOfTls13(suite: string): boolean {
   return /^TLS_(AES|CHACHA20)_/.test(suite);
 }

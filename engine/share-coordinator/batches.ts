@@ -6,7 +6,7 @@ import type { StateBatch } from '../protocol/share-state.ts';
  * are joined.
  */
 
-/** Makes any batches tidy, without the records below `startOffset`. */
+/** Sorts and merges arbitrary batches, dropping the records below `startOffset`. */
 export function tidied(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
   if (batches.length <= 1) return combined(batches, [], startOffset);
   const half = batches.length >> 1;
@@ -43,9 +43,7 @@ function isBelow({ firstOffset, lastOffset }: StateBatch, from: number): boolean
   return lastOffset < from || lastOffset < firstOffset;
 }
 
-/**
- * The last offset from `from` on at which nothing changes for this batch: the one before it begins, or its last one.
- */
+/** The last offset before the batch's next boundary: the offset before it starts, or its own last offset. */
 function endOfPiece({ firstOffset, lastOffset }: StateBatch, from: number): number {
   return firstOffset > from ? firstOffset - 1 : lastOffset;
 }

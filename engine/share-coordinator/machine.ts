@@ -72,13 +72,13 @@ export class ShareStateMachine
   readonly states = new Map<string, ShareState>();
   tailLength = -1;
   private readonly options: ShareStateOptions;
-  /** Where the last snapshot of each state lies, the oldest first. */
+  /** The offset of each state's latest snapshot, oldest first. */
   private readonly snapshots = new Map<string, number>();
   private lastSnapshotOffset = 0;
   private prunedOffset = 0;
   private waiting = new Fifo<Task>();
   private writing: Batch | null = null;
-  /** The append takes too long: callers are refused until it is decided. */
+  /** The append has timed out, and calls are rejected until its outcome is known. */
   private isLate = false;
   /** Lowered while batches are too large for the topic. */
   private maxRecords = Number.POSITIVE_INFINITY;
@@ -134,7 +134,7 @@ export class ShareStateMachine
     const { partitionCount, config } = this.options;
     const { updatesPerSnapshot } = config;
     const reply: StateResult[] = [];
-    // Tasks end in their order.
+    // Tasks complete in order.
     const done = (result: StateResult): void => {
       if (reply.push(result) === steps.length) this.effects.push({ kind: 'response', waiter, reply });
     };
@@ -231,7 +231,7 @@ export class ShareStateMachine
     this.effects.push({ kind: 'append', id: 0, records });
   }
 
-  /** Refuses all callers. The records that are under way still count if they are committed. */
+  /** Fails all callers. In-flight records still take effect if they commit. */
   private giveUp(code: number): void {
     this.isLate = true;
     for (const task of [...(this.writing?.tasks.splice(0) ?? []), ...this.takeWaiting()]) task.done(stateResult(code));

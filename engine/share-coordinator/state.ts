@@ -3,7 +3,7 @@ import type { ShareKey } from '../protocol/share-state.ts';
 import { combined, tidied } from './batches.ts';
 import type { StateRecord, StateSnapshot } from './records.ts';
 
-/** A share partition, as its records leave it. The object is immutable. */
+/** The immutable state of a share partition after replaying its records. */
 export interface ShareState {
   readonly key: ShareKey;
   /** The last snapshot with the updates after it. */

@@ -13,7 +13,7 @@ export interface StepFacts {
   partitionCount(topicId: string): number;
 }
 
-/** The result counts when the record is committed. */
+/** The result takes effect when the record is committed. */
 export interface StepDecision {
   readonly result: StateResult;
   readonly record?: StateRecord;
@@ -119,7 +119,7 @@ function timesOf({ wallMs }: StepFacts) {
   return { createTimestamp: BigInt(wallMs), writeTimestamp: BigInt(wallMs) };
 }
 
-/** Repeats a state at the end of the log, so that the records before it can be deleted. */
+/** Rewrites a state as a snapshot at the end of the log, so that earlier records can be deleted. */
 export function repeated({ key, value }: ShareState, wallMs: number): StateRecord {
   return {
     kind: 'snapshot',

@@ -2,7 +2,7 @@ import type { Acquired } from '../protocol/share-calls.ts';
 import type { Batches } from './batches.ts';
 import { type InFlightBatch, recordState, type Span, type Spans, sizeOf } from './spans.ts';
 
-/** What one member asks of one partition. */
+/** One member's fetch from one partition. */
 export interface Demand {
   readonly memberId: string;
   readonly maxRecords: number;
@@ -81,7 +81,8 @@ export class Acquisition {
       if (isLastDelivery) max = 1;
       if (span === suspect) {
         const part = Math.max(1, Math.floor(inFlightBatch.size / 2 ** (span.deliveryCount - this.suspectFrom + 1)));
-        // As in Apache Kafka, the part is no limit if the records before the suspect have filled it already.
+        // As in Apache Kafka, the reduced size does not apply if the records before the suspect have already reached
+        // it.
         if (taken < part) max = Math.min(max, part);
       }
       if (taken >= max) break;

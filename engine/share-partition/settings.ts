@@ -7,10 +7,10 @@ export interface ShareSettings {
   readonly readsCommitted: boolean;
   /** Where a share partition without state begins: at the start or end of the log, or this many milliseconds ago. */
   readonly reset: 'earliest' | 'latest' | number;
-  /** The pause after the first failed delivery; 0 for none. */
+  /** The backoff after the first failed delivery, or 0 for none. */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
-  /** Null: records that are given up are only archived. */
+  /** If null, undeliverable records are only archived. */
   readonly deadLetterTopic: string | null;
   /** Dead letters for this topic are dropped if they would otherwise stall their partition. */
   readonly bestEffortTopic: string | null;
@@ -22,7 +22,7 @@ export interface ShareSettings {
   readonly copiesDeadLetters: boolean;
 }
 
-/** The pause doubles with each delivery that failed. */
+/** The backoff doubles with each failed delivery. */
 export function pauseMs({ backoffMs, backoffMaxMs }: ShareSettings, deliveryCount: number): number {
   return deliveryCount === 0 ? 0 : Math.min(backoffMs * 2 ** (deliveryCount - 1), backoffMaxMs);
 }

@@ -79,7 +79,7 @@ export class SharePartition {
     return this.spans.start;
   }
 
-  /** The first offset that was never handed out. */
+  /** The first offset that has never been delivered. */
   get endOffset(): number {
     return this.spans.end;
   }
@@ -162,7 +162,7 @@ export class SharePartition {
     }
   }
 
-  /** Ends the locks and pauses that are due. Returns the number of records whose locks ran out. */
+  /** Expires acquisition locks and backoffs. Returns the number of records whose locks expired. */
   expire(nowMs: number): number {
     let count = 0;
     this.nextDueMs = Number.POSITIVE_INFINITY;
@@ -212,7 +212,7 @@ export class SharePartition {
     return this.spans.list.filter(({ state }) => state === recordState.deadLetter).map((span) => ({ ...span }));
   }
 
-  /** The dead letters of these records are written. */
+  /** Archives records once their dead letters have been written. */
   archive(first: number, last: number): void {
     for (const span of this.spans.between(first, last)) {
       if (span.state === recordState.deadLetter) this.change(span, recordState.archived);

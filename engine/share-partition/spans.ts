@@ -178,7 +178,7 @@ export class Spans {
     return index + 1;
   }
 
-  /** The spans that consist of exactly these records, as far as they lie between start and end. */
+  /** Splits and returns the spans that cover exactly this range, clamped to `start` and `end`. */
   between(first: number, last: number): Span[] {
     return this.list.slice(this.split(first), this.split(last + 1));
   }

@@ -2,13 +2,13 @@ import type { LoggerName } from '../base/log-levels.ts';
 import { type Logger, loggerOf } from '../base/logger.ts';
 import { textHash } from '../base/text-hash.ts';
 
-/** How many lines a minute may share: */
+/** The maximum number of similar log lines per minute. */
 const linesAMinute = {
-  /** message, client and reason */
+  /** With the same message, client and reason. */
   same: 1,
-  /** message and client, or the message of a line that names no client */
+  /** With the same message and client, or the same message and no client. */
   ofClient: 6,
-  /** message */
+  /** With the same message. */
   ofMessage: 20,
 } as const;
 
@@ -20,11 +20,11 @@ const firstCount = 2;
 const counters = 4096;
 
 /**
- * The log for lines that clients can cause. A client that fails in a loop, or means harm, gets a few lines a minute.
- * Further lines go to the debug level, and their number is logged when the minute is over. Lines name the client in the
- * field `client`, and what it did in `reason`.
+ * A rate-limited logger for lines that clients can trigger. A looping or malicious client gets a few lines per minute.
+ * Further lines are demoted to debug, and their count is logged when the minute ends. Lines identify the client in
+ * `client`, and the cause in `reason`.
  *
- * All threads of a process count in the same shared memory, whose size does not depend on what clients do.
+ * All threads count in the same fixed-size shared memory.
  */
 export class ClientLog implements Logger {
   private readonly words: Int32Array;
@@ -62,7 +62,7 @@ export class ClientLog implements Logger {
     this.logger[this.mayWrite(fields, message) ? 'error' : 'debug'](fields, message);
   }
 
-  /** Begins a new minute when the last one is over. To be called now and then, so that the last count is logged too. */
+  /** Starts a new minute if the last has ended. Call it periodically, so that the final count is logged too. */
   tick(): void {
     const { words } = this;
     const minute = Math.floor(this.nowMs() / minuteMs) | 0;

@@ -1,9 +1,9 @@
-/** The start data of the thread that serves HTTP beside the broker. */
+/** The startup data of the gateway thread. */
 export interface GatewayTask {
   readonly properties: ReadonlyMap<string, string>;
-  /** This node's own listener for brokers. The gateway reads and writes schemas there, in the node's name. */
+  /** This node's inter-broker listener, through which the gateway reads and writes schemas as the node's principal. */
   readonly ofBrokers: GatewayPeer;
-  /** The listeners for the requests of callers, in their own names. Empty if all require client certificates. */
+  /** The listeners for requests made with the callers' own credentials. Empty if all require client certificates. */
   readonly ofCallers: readonly CallerPeer[];
   /** The key with which the gateway signs the addresses of its callers. */
   readonly incarnationId: string;

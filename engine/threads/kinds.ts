@@ -1,6 +1,6 @@
 import { descriptorKind } from '../ring/layout.ts';
 
-/** What descriptors between this program's threads mean. */
+/** The kinds of descriptor that threads exchange. */
 export const kind = {
   chunkReturn: descriptorKind.chunkReturn,
   /** A message, encoded, in a chunk of the sender's arena. */
@@ -9,12 +9,9 @@ export const kind = {
   produceOne: 16,
   /** Append several; the entries lie in a list chunk, which holds the results too. */
   produceMany: 17,
-  /**
-   * The results. If the request waits for replicas, they may carry a name for the wait; then `produceCompleted`
-   * follows.
-   */
+  /** The results. If the request awaits replication, they may carry a wait ID, and `produceCompleted` follows. */
   produceDone: 18,
-  /** A wait that has a name is over. */
+  /** The replication wait with this ID has completed. */
   produceCompleted: 19,
   /** Report what a fetch can read in its partitions, and watch them. The entries lie in a list chunk. */
   fetchProbe: 20,

@@ -1,9 +1,9 @@
 import { limits } from '../base/limits.ts';
 
 /**
- * Whether a request or a response on this node finds no memory, in an arena or in the budget outside the arenas. All
- * shards share one word that says when that last happened, because connections of any shard may hold the memory that
- * one shard lacks. A request that waits for memory tries again at least once a second.
+ * Tracks whether allocations for requests or responses are failing, in an arena or the heap budget. All shards share
+ * one word with the time of the last failure, because any shard's connections may hold the memory that another needs. A
+ * request that waits for memory retries at least once a second.
  */
 export class MemoryShortage {
   /** The result of the last `look`. */
@@ -21,7 +21,7 @@ export class MemoryShortage {
     return new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT);
   }
 
-  /** Notes that there was no memory for something. */
+  /** Records a failed allocation. */
   note(): void {
     Atomics.store(this.word, 0, this.nowSecond);
   }
@@ -32,7 +32,7 @@ export class MemoryShortage {
     this.isNow = last !== 0 && this.nowSecond - last <= limits.shortageSeconds;
   }
 
-  /** Never 0, which means never. */
+  /** Starts at 1, because 0 means that no allocation has failed. */
   private get nowSecond(): number {
     return 1 + Math.floor(this.nowMs() / 1000);
   }

@@ -14,14 +14,14 @@ import { RingConsumer } from '../ring/ring.ts';
 import { kind } from './kinds.ts';
 import { OversizeRegion } from './oversize.ts';
 
-/** What joins two threads, as seen by one of them. */
+/** One thread's view of its link to another. */
 export interface LinkDescription {
   readonly thread: ThreadIndex;
   readonly outbound: SharedArrayBuffer;
   readonly inbound: SharedArrayBuffer;
   readonly arena: ArenaDescription;
   readonly oversize: SharedArrayBuffer;
-  /** Grows whenever one of the two threads dies: the same number names the same rings. */
+  /** Increases whenever either thread dies, so it identifies the pair of rings. */
   readonly epoch: number;
 }
 
@@ -52,7 +52,7 @@ export interface MeshOptions {
 /** A control message, or a part of one. */
 interface ControlPiece {
   readonly bytes: Uint8Array;
-  /** The message goes on with the next piece. */
+  /** The message continues in the next piece. */
   readonly isPart: boolean;
 }
 
@@ -74,11 +74,9 @@ export class Link {
   readonly arenaWords: Int32Array;
   readonly oversize: SharedArrayBuffer;
   readonly returns: ChunkReturns;
-  /** What our outstanding requests are about, by the slot of their token. */
+  /** The context of each outstanding request, by token slot. */
   readonly pending: (unknown | undefined)[];
-  /**
-   * Our produces that the peer responded to before their wait for replicas was over, by the peer's name for the wait.
-   */
+  /** Our produces that the peer has appended and that still await replication, by the peer's wait ID. */
   readonly written = new FreshMap<number, unknown>();
   /** How many more of the peer's produces may wait for replicas without a response. */
   pendingWaitsLeft: number = limits.pendingWaitsPerPeer;
@@ -129,7 +127,7 @@ export class Mesh {
   readonly arenaWords: Int32Array;
   readonly links: Link[];
   readonly oversize: OversizeRegion;
-  /** Called when something was written that its reader sees only after `publish`. */
+  /** Called after a write that needs a `publish` to become visible. */
   onWrote: () => void = () => {};
   private readonly byThread: (Link | undefined)[] = [];
   private readonly handlers: (DescriptorHandler | undefined)[] = [];
@@ -160,9 +158,9 @@ export class Mesh {
   }
 
   /**
-   * The peer died and was started again. Chunks of this thread that the dead peer held are free. Returns the dead link:
-   * callers fail the requests that they had sent by it. Undefined: these rings are in use already (both threads died,
-   * and this one was given the new rings at its start).
+   * Replaces the link to a restarted peer, and frees the chunks that its predecessor held. Returns the dead link, whose
+   * requests the caller must fail. Returns undefined if the new rings are already in use, because both threads died and
+   * this one started with them.
    */
   renew(description: LinkDescription): Link | undefined {
     const dead = this.link(description.thread);
@@ -222,8 +220,7 @@ export class Mesh {
   }
 
   /**
-   * Shows the peers what this turn wrote, and wakes those that sleep. True: there was no room for something, and it
-   * waits.
+   * Publishes this turn's writes, and wakes sleeping peers. Returns true if some data did not fit and is still queued.
    */
   publish(): boolean {
     const { unpublished } = this;
@@ -237,7 +234,7 @@ export class Mesh {
     return waitingCount > 0;
   }
 
-  /** False: something found no room. */
+  /** Returns false if some data did not fit. */
   private publishLink(link: Link): boolean {
     const areReturned = link.returns.flush(link.sender);
     const areSmallSent = this.flushSmall(link);
@@ -277,7 +274,7 @@ export class Mesh {
     this.wroteTo(link);
   }
 
-  /** Remembers what a request is about until its completion comes. */
+  /** Stores a request's context until its completion arrives. */
   remember(link: Link, token: number, about: unknown): void {
     link.pending[token & 0xffff] = about;
   }
@@ -294,14 +291,14 @@ export class Mesh {
     return link.sender.reserveRequest();
   }
 
-  /** This thread is done with a chunk of the peer's. */
+  /** Releases this thread's reference to one of the peer's chunks. */
   giveBack(link: Link, chunk: ChunkRef): void {
     if (link.isDead) return;
     link.returns.add(chunk);
     this.wroteTo(link);
   }
 
-  /** What the completed request was about; its credit is free again. */
+  /** Releases a completed request's credit, and returns its context. */
   complete(link: Link, token: number): unknown {
     const slot = token & 0xffff;
     const about = link.pending[slot];
@@ -379,7 +376,7 @@ export class Mesh {
     return true;
   }
 
-  /** Passes this thread's count on a chunk to the peer. A dead peer gets none, since it would never give it back. */
+  /** Transfers this thread's reference to a chunk to the peer, unless the peer is dead and could never release it. */
   handOver(chunk: ChunkRef, link: Link): void {
     if (!link.isDead) this.arena.hold(chunk, link.thread);
     this.arena.release(chunk, this.self);

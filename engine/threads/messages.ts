@@ -10,7 +10,7 @@ export interface ForwardOrigin {
 /** The origin of requests that the broker makes itself: they come from no connection. */
 export const ownOrigin: ForwardOrigin = { clientId: null, identity: ownIdentity };
 
-/** A request that the controller decides, as its shard received it or made it. */
+/** A request for the controller, which a shard has received or originated. */
 export interface ForwardMessage extends ForwardOrigin {
   readonly type: 'forward';
   readonly id: number;
@@ -34,7 +34,7 @@ export interface ForwardReply {
   readonly body: Uint8Array | null;
 }
 
-/** A request to the thread that owns something; the response has the same id. */
+/** A request to the thread that owns a resource. The response has the same ID. */
 export interface AskMessage {
   readonly type: 'ask';
   readonly id: number;

@@ -1,7 +1,7 @@
 import { limits } from '../base/limits.ts';
 import type { Link } from './mesh.ts';
 
-/** In place of a chunk: the bytes lie in the sending thread's oversize region. */
+/** A special chunk ref for bytes in the sending thread's oversize region. */
 export const oversizeChunk = -2;
 
 /** Shared memory that grows to the size of the largest batch that did not fit a chunk. Most threads never use it. */
@@ -10,8 +10,9 @@ export function allocateOversize(): SharedArrayBuffer {
 }
 
 /**
- * Takes batches that are larger than any chunk to another thread, one at a time. That thread copies the batch out at
- * once and says so. Such batches are rare: two copies and a wait cost less than larger slabs in every arena.
+ * Transfers batches that fit in no chunk to another thread, one at a time. The receiver copies each batch out
+ * immediately and acknowledges it. Such batches are rare, so two copies and a wait cost less than larger slabs in every
+ * arena.
  */
 export class OversizeRegion {
   private readonly buffer: SharedArrayBuffer;
@@ -25,7 +26,7 @@ export class OversizeRegion {
     return this.takenFor === undefined || this.takenFor.isDead;
   }
 
-  /** Puts bytes there for a thread that is told so by the next descriptor. The region must be free. */
+  /** Copies bytes into the region, which must be free. The next descriptor notifies the receiver. */
   put(link: Link, bytes: Uint8Array): void {
     this.takenFor = link;
     if (this.buffer.byteLength < bytes.length) this.buffer.grow(bytes.length);

@@ -11,8 +11,8 @@ const pulseWord = { beats: 0, doing: 1, loadPermille: 2 } as const;
 export const activity = { waiting: 0, rings: 1, appending: 2, responding: 3, command: 4, request: 1000 } as const;
 
 /**
- * A thread's sign of life in shared words: a count that grows in every turn and on a timer, and what the thread is
- * doing.
+ * A thread's heartbeat in shared memory: a counter that increases in every turn and on a timer, and its current
+ * activity.
  */
 export class Pulse {
   private readonly words: Int32Array;
@@ -44,7 +44,7 @@ export class Pulse {
 
 interface MonitoredShard {
   beats: number;
-  /** When the beats were last seen to have moved; undefined while there is no such thread. */
+  /** When the counter was last seen to advance. Undefined while the thread is not running. */
   movedAtMs: number | undefined;
   isLate: boolean;
 }
@@ -57,10 +57,7 @@ export class PulseMonitor {
   private readonly logger: Logger;
   private readonly stuckAfterMs: number;
   private checkedAtMs: number;
-  /**
-   * A shard has been silent for so long that it counts as gone: the controller gets no more heartbeats until it
-   * continues.
-   */
+  /** A shard has stalled for too long. The broker stops heartbeating to the controller until it resumes. */
   isStuck = false;
 
   constructor(buffer: SharedArrayBuffer, shards: number, stuckAfterMs: number, clock: Clock, logger: Logger) {
@@ -72,7 +69,7 @@ export class PulseMonitor {
     this.shards = Array.from({ length: shards }, () => ({ beats: 0, movedAtMs: undefined, isLate: false }));
   }
 
-  /** The shard is alive from now on. */
+  /** Starts monitoring a shard. */
   begin(shard: ThreadIndex): void {
     this.shards[shard] = { beats: this.beatsOf(shard), movedAtMs: this.clock.monotonicMs(), isLate: false };
   }
@@ -82,7 +79,7 @@ export class PulseMonitor {
     this.shards[shard] = { beats: 0, movedAtMs: undefined, isLate: false };
   }
 
-  /** How long ago the shard last gave a sign of life, as of the last check. Undefined: there is no such thread. */
+  /** The time since the shard's last observed heartbeat. Undefined if its thread is not running. */
   silentMs(shard: ThreadIndex): number | undefined {
     const { movedAtMs } = this.shards[shard]!;
     return movedAtMs === undefined ? undefined : this.clock.monotonicMs() - movedAtMs;
@@ -94,7 +91,7 @@ export class PulseMonitor {
     return Atomics.load(this.words, shard * strideWords + pulseWord.loadPermille) / 1000;
   }
 
-  /** Whether a shard has given no sign of life for a while. */
+  /** Whether any shard's heartbeat is overdue. */
   get isAnyLate(): boolean {
     return this.shards.some(({ isLate }) => isLate);
   }

@@ -1,4 +1,4 @@
-/** The start data of the threads for tiered storage and for mirroring. */
+/** The startup data of the tiered storage and mirror threads. */
 export interface RemoteTask {
   readonly properties: ReadonlyMap<string, string>;
   /** The listener through which the thread is a client of the cluster, and this node's `host:port` on it. */

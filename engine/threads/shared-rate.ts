@@ -51,7 +51,7 @@ export class SharedRate {
     }
   }
 
-  /** `count` windows of `windowSeconds` each; if that is very many, fewer and longer ones. */
+  /** Returns `count` windows of `windowSeconds` each, or fewer and longer windows if `count` exceeds the limit. */
   static windows(count: number, windowSeconds: number): RateWindows {
     const kept = Math.min(count, limits.rateWindows);
     return { count: kept, windowMs: (windowSeconds * 1000 * count) / kept };
@@ -71,7 +71,7 @@ export class SharedRate {
     cells[this.current + 1]! += bytes;
   }
 
-  /** There is one window more than counts, so that no shard reads the window that is being reset. */
+  /** There is one spare window, so that no shard reads the window that is being reset. */
   private advance(nowMs: number): void {
     if (this.cells[this.current]! >= 0) this.current += windowCells;
     if (this.current === this.end) this.current = this.start;
@@ -79,7 +79,7 @@ export class SharedRate {
     this.cells[this.current] = nowMs;
   }
 
-  /** The rate since the oldest window that counts began, but over the length of one window at least. */
+  /** The rate since the start of the oldest active window, measured over at least one window length. */
   bytesPerSecond(): number {
     const { cells } = this;
     const { count, windowMs } = this.windows;

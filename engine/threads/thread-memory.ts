@@ -32,7 +32,7 @@ export class ProcessMemory {
   private readonly arenas: ArenaDescription[];
   private readonly oversize: SharedArrayBuffer[];
   private readonly doorbells: SharedArrayBuffer;
-  /** By sender, then receiver. A ring is made when one of its threads starts. */
+  /** By sender, then receiver. A ring is allocated when either of its threads starts. */
   private readonly rings: (SharedArrayBuffer | undefined)[][];
   /** How often each thread died. The rings between two threads are renewed when either dies. */
   private readonly deaths: number[];
@@ -82,7 +82,7 @@ export class ProcessMemory {
     };
   }
 
-  /** Makes new rings and a new arena for a thread that died. */
+  /** Allocates new rings and a new arena for a thread that died. */
   renew(thread: ThreadIndex): void {
     this.deaths[thread]! += 1;
     this.oversize[thread] = allocateOversize();

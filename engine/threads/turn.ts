@@ -7,9 +7,9 @@ import { activity, type Pulse } from './pulse.ts';
 export type TurnWork = () => boolean;
 
 /**
- * The rhythm of a thread. Every event (bytes on a socket, a ring of the doorbell, a finished disk operation) asks for a
- * turn. The turn comes once the events at hand have been taken, does a bounded amount of work, and publishes what it
- * wrote. After a turn with nothing left to do the thread says that it sleeps.
+ * Schedules a thread's work. Every event (socket data, the doorbell, a completed disk operation) requests a turn. The
+ * turn runs after the pending events, does a bounded amount of work and publishes its writes. If no work is left, the
+ * thread marks itself as asleep.
  */
 export class Turn {
   private readonly mesh: Mesh;
@@ -46,7 +46,7 @@ export class Turn {
     this.defer(this.run);
   }
 
-  /** For work that a turn under way does itself, or reports as left: no further turn is needed then. */
+  /** Requests a turn unless one is running. Use it for work that the running turn will do or report as remaining. */
   ensure(): void {
     if (!this.isTaking) this.request();
   }
@@ -59,7 +59,7 @@ export class Turn {
     try {
       const more = this.mesh.drain(limits.descriptorsPerTurn);
       const isLeft = this.work();
-      // No doorbell rings when a ring has room again, so what found no room asks for another turn.
+      // No doorbell signals free ring space, so data that did not fit needs another turn.
       const waiting = this.mesh.publish();
       this.isTaking = false;
       this.pulse?.doing(activity.waiting);

@@ -1,6 +1,6 @@
 /**
- * Callbacks that wait for a credit or for memory on one thread. Each turn tries them again. Every completion brings a
- * turn by itself, and `freed` asks for one when memory came back in another way (a socket took what it was given).
+ * Callbacks that wait for a credit or memory on one thread, and are retried in every turn. Each completion triggers a
+ * turn, and `freed` requests one when memory is released in another way, such as by a socket write.
  */
 export class Waiters {
   private waiting: (() => void)[] = [];
@@ -22,7 +22,7 @@ export class Waiters {
     if (this.waiting.length > 0) this.requestTurn();
   }
 
-  /** A step of every turn. A callback that again finds no credit or memory adds itself again. */
+  /** Runs in every turn. A callback that still lacks a credit or memory must add itself again. */
   retry(): void {
     if (this.waiting.length === 0) return;
     const waiting = this.waiting;

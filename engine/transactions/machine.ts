@@ -35,9 +35,9 @@ type Effect = MachineEffect<TransactionReply, TransactionRecord, TransactionMark
 type Machine = TopicMachine<TransactionCall, TransactionReply, TransactionRecord, TransactionMarkers>;
 
 /**
- * The transactional ids of one partition of `__transaction_state`. A call decides on the next value of a transaction
- * (transitions.ts), which counts when its record is committed. The markers in the partitions are written by others: the
- * machine says which (`send`), and is told when they are there (`markersWritten`).
+ * The transaction coordinator for one partition of `__transaction_state`. A call decides a transaction's next state
+ * (transitions.ts), which takes effect when its record commits. The state machine does not write markers: it requests
+ * them with `send`, and is notified by `markersWritten`.
  */
 export class TransactionMachine implements Machine {
   readonly entries = new Map<string, TransactionEntry>();
@@ -57,7 +57,7 @@ export class TransactionMachine implements Machine {
   private toExpire: Iterator<TransactionEntry> | null = null;
   private readonly open = new Set<TransactionEntry>();
   private readonly blocked = new Set<TransactionEntry>();
-  /** Ids whose end could not be recorded; tried again soon. */
+  /** Transactions whose completion could not be written, and will be retried soon. */
   private readonly unrecorded = new Set<TransactionEntry>();
   private readonly recording = new Deadline(() => this.recordAgain());
   /** Set while commits wait for a backup. */
@@ -92,7 +92,7 @@ export class TransactionMachine implements Machine {
     // The topic has no transactional records.
   }
 
-  /** The next leader may lack the records that follow, so calls wait for them as for a change that is under way. */
+  /** The next leader may lack the following records, so calls wait for them as for a pending transition. */
   beginTail(): void {
     this.tail = new Set();
   }
@@ -101,7 +101,7 @@ export class TransactionMachine implements Machine {
     return this.tail === null ? -1 : 0;
   }
 
-  /** An end that is committed is carried out: another leader would do the same. */
+  /** Resumes the prepared commits and aborts, which are now durable, as any other leader would. */
   tailCommitted(now: Moment): void {
     this.now = now;
     if (this.tail === null) return;
@@ -152,7 +152,7 @@ export class TransactionMachine implements Machine {
     this.now = now;
     this.pending.delete(id);
     const { entry, next } = pending;
-    // What was read lies below this record, so it is committed too.
+    // The loaded records precede this one, so they are committed too.
     if (code === 0) this.tailCommitted(now);
     entry.pending = null;
     if (code === 0 && next === null) this.forget(entry);
@@ -164,7 +164,7 @@ export class TransactionMachine implements Machine {
   }
 
   topicsDeleted(): void {
-    // The marker writer finds out, and leaves these partitions out.
+    // The marker writer detects deleted partitions and skips them.
   }
 
   advance(now: Moment): void {
@@ -188,7 +188,7 @@ export class TransactionMachine implements Machine {
     this.blocked.clear();
   }
 
-  /** Decides on a call, or lets it wait while another change of the same id is under way. */
+  /** Decides a call, or queues it while the transactional ID has a pending transition. */
   private decide(call: WaitableCall, waiter: Waiter, untilMs: number): void {
     const entry = this.entryFor(call);
     if (typeof entry === 'number') {
@@ -222,7 +222,7 @@ export class TransactionMachine implements Machine {
     return pending === null && !isEnding(transaction) && !this.tail?.has(id);
   }
 
-  /** The id's entry; only InitProducerId makes one. */
+  /** Finds the transactional ID's entry. Only InitProducerId creates one. */
   private entryFor(call: WaitableCall): TransactionEntry | number {
     const known = this.entries.get(call.transactionalId);
     if (known !== undefined) return known;
@@ -247,7 +247,7 @@ export class TransactionMachine implements Machine {
     }
   }
 
-  /** The change that they waited for has happened. The first of them may begin another one. */
+  /** Runs the queued calls after a transition. The first of them may start another transition. */
   private decideWaiting(entry: TransactionEntry): void {
     if (!this.isSettled(entry)) return;
     const waiting = entry.waiting.splice(0);
@@ -255,7 +255,7 @@ export class TransactionMachine implements Machine {
     for (const { call, waiter, untilMs } of waiting) this.decide(call, waiter, untilMs);
   }
 
-  /** A hold is never prolonged, so no commit waits for more than one. */
+  /** A hold is never extended, so no commit waits longer than one hold. */
   private holdCommits(holdMs: number): void {
     if (holdMs === 0) {
       this.deadlines.cancel(this.hold);
@@ -343,7 +343,7 @@ export class TransactionMachine implements Machine {
     for (const entry of this.open) if (entry.pending === null && isEnding(entry.transaction)) this.end(entry);
   }
 
-  /** Ends an open transaction without its client, which is fenced. */
+  /** Aborts an open transaction and fences its producer. */
   private abort(entry: TransactionEntry, concluded: (code: number) => void = () => {}): void {
     const next = fenced(entry.transaction, this.config().clusterVersion, this.now.wallMs);
     this.record(entry, next, concluded);

@@ -3,7 +3,7 @@ import { noEpoch, noProducerId, type Transaction } from './transaction.ts';
 import { decideAddPartitions, decideEnd, decideInit, type TransactionDecision } from './transitions.ts';
 import type { TransactionEntry, WaitableCall } from './types.ts';
 
-/** What a request means for a transaction that has no change under way. */
+/** Decides a request for a transaction that has no pending transition. */
 export function decisionOn(
   transaction: Transaction,
   call: WaitableCall,
@@ -45,7 +45,7 @@ export function markersOf({ id, transaction }: TransactionEntry): TransactionMar
   };
 }
 
-/** A client whose epochs are used up gets the next producer id already with the response to its last end. */
+/** A producer whose epochs are exhausted gets its next producer ID in the response to its last EndTxn. */
 function clientsId({ producerId, nextProducerId }: Transaction): bigint {
   return nextProducerId === noProducerId ? producerId : nextProducerId;
 }

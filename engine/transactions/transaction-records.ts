@@ -75,7 +75,7 @@ function decodeValue(reader: Reader): Transaction {
     producerId: value.producerId,
     previousProducerId: value.previousProducerId,
     nextProducerId: value.nextProducerId,
-    // Earlier versions of Millrace raised the last epoch, too. It became negative, and partitions refused its marker.
+    // Earlier versions of Millrace bumped even the maximum epoch. It overflowed, and partitions rejected the marker.
     epoch: value.producerEpoch < 0 ? maxEpoch : value.producerEpoch,
     lastEpoch: noEpoch,
     timeoutMs: value.transactionTimeoutMs,

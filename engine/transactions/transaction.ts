@@ -7,19 +7,19 @@ export const noPartitions: TransactionPartitions = new Map();
 
 export const noProducerId = -1n;
 export const noEpoch = -1;
-/** Clients get epochs up to the one before this, which is left for fencing the last of them. */
+/** Clients never get this epoch, which is reserved for fencing the one before it. */
 export const maxEpoch = 32_767;
 
-/** What the coordinator knows of a transactional id: an immutable value, as one record holds it. */
+/** The immutable state of a transactional ID, as stored in one record. */
 export interface Transaction {
   readonly producerId: bigint;
-  /** The one before, if the epochs of that were used up. */
+  /** The previous producer ID, if its epochs were exhausted. */
   readonly previousProducerId: bigint;
-  /** The one that follows when the transaction that is being ended has ended. */
+  /** The producer ID that takes over when the current transaction completes. */
   readonly nextProducerId: bigint;
   /** -1 before the first InitProducerId is recorded. */
   readonly epoch: number;
-  /** The epoch before the last raise, by which a repeated request is known. Not recorded. */
+  /** The epoch before the last bump, which identifies a retried request. It is not persisted. */
   readonly lastEpoch: number;
   readonly timeoutMs: number;
   readonly state: TransactionState;
@@ -27,11 +27,11 @@ export interface Transaction {
   /** Wall clock; -1 before the first transaction. */
   readonly startMs: number;
   readonly updatedMs: number;
-  /** 2: the client's epoch rises with each transaction (KIP-890). */
+  /** With version 2, the epoch is bumped with each transaction (KIP-890). */
   readonly clientVersion: number;
 }
 
-/** From this version of the transactions protocol on the epoch rises with each transaction. */
+/** The first transaction protocol version that bumps the epoch with each transaction. */
 export const versionWithEpochs = 2;
 
 export function isEpochUsedUp(epoch: number): boolean {
@@ -56,7 +56,7 @@ export function joined(partitions: TransactionPartitions, more: TransactionParti
   return all;
 }
 
-/** What must hold of every change that a coordinator decides, or records of a transaction are lost or never decided. */
+/** Asserts the invariants of a transition. Violating them would lose a transaction's records or leave them hanging. */
 export function assertFollows(before: Transaction, next: Transaction): void {
   const isAsPrepared =
     !isEnding(before) || next.state === (before.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort');

@@ -1,7 +1,7 @@
 /**
- * What the coordinator decides on a request, by the rules of Apache Kafka's (KIP-98, KIP-360, KIP-890). All functions
- * are pure: they return the next value of the transaction, which counts when its record is committed, or an error code.
- * While a transaction is being ended, requests that change it wait, so `decide…` functions never see it in that state.
+ * The coordinator's state transitions, following Apache Kafka (KIP-98, KIP-360, KIP-890). All functions are pure: they
+ * return an error code or the next state, which takes effect when its record commits. Requests wait while a transaction
+ * is completing, so the `decide…` functions never see that state.
  */
 import { errorCode } from '../protocol/errors.ts';
 import {
@@ -18,23 +18,23 @@ import {
   versionWithEpochs,
 } from './transaction.ts';
 
-/** An id and epoch that a client has, or says it has. */
+/** The producer ID and epoch in a request. */
 export interface ProducerClaim {
   readonly producerId: bigint;
   readonly epoch: number;
 }
 
 export type TransactionDecision =
-  /** The transaction becomes this one. */
+  /** Transition to `next`. */
   | { readonly kind: 'next'; readonly next: Transaction }
-  /** Nothing changes; code 0: what was asked for is so already. */
+  /** Respond without a transition. Code 0 means that the request has already taken effect. */
   | { readonly kind: 'response'; readonly errorCode: number }
-  /** To be decided again with an unused producer id. */
+  /** Repeat the decision with a new producer ID. */
   | { readonly kind: 'needs-producer-id' }
   /** The open transaction is aborted first, under the epoch of `next`, which no client gets. */
   | { readonly kind: 'fence'; readonly next: Transaction };
 
-/** The next value has the present producer id as the previous one, also if that stays. */
+/** Always sets `previousProducerId` to the current producer ID, even if the ID does not change. */
 function changed(transaction: Transaction, changes: Partial<Transaction>, nowMs: number): Transaction {
   return { ...transaction, previousProducerId: transaction.producerId, ...changes, updatedMs: nowMs };
 }
@@ -60,7 +60,7 @@ export function newTransaction(producerId: bigint, timeoutMs: number, nowMs: num
   };
 }
 
-/** @param expected the identity of a client that continues after an error; null for one that begins. */
+/** @param expected the ID and epoch of a producer that is recovering from an error, or null for a new producer. */
 export function decideInit(
   transaction: Transaction,
   timeoutMs: number,
@@ -76,7 +76,7 @@ export function decideInit(
       changed(transaction, { state: 'Empty', partitions: noPartitions, startMs: -1, timeoutMs, ...changes }, nowMs),
     );
   };
-  // The client's last epoch was fenced when its transaction timed out. There is no higher one for it.
+  // A transaction timeout fenced the producer's last usable epoch, so it cannot be bumped again.
   const hasUsedLast = epoch === maxEpoch && expected?.epoch === lastEpoch;
   if (isEpochUsedUp(epoch) && (expected === null || expected.epoch === epoch || hasUsedLast)) {
     if (freshProducerId === null) return needsProducerId;
@@ -84,8 +84,8 @@ export function decideInit(
   }
   if (expected === null) return begin({ epoch: epoch + 1, lastEpoch: noEpoch });
   if (epoch === noEpoch || expected.epoch === epoch) return begin({ epoch: epoch + 1, lastEpoch: epoch });
-  // The response to an earlier request was lost. No other client has begun since: that would have cleared the last
-  // epoch.
+  // This is a retry after a lost response. No other producer has initialized since, or `lastEpoch` would have been
+  // cleared.
   if (expected.epoch === lastEpoch) return begin({});
   return refuse(errorCode.PRODUCER_FENCED);
 }
@@ -111,7 +111,7 @@ export function decideAddPartitions(
   return next(changed(transaction, { state: 'Ongoing', partitions: all, startMs, clientVersion }, nowMs));
 }
 
-/** Whether a producer may write to a partition now: asked by the partition's leader, about clients of version 1. */
+/** Verifies for a partition's leader that a version 1 producer may write to the partition. */
 export function verifyPartition(
   transaction: Transaction,
   { producerId, epoch }: ProducerClaim,
@@ -130,7 +130,9 @@ export interface EndRequest extends ProducerClaim {
   readonly clientVersion: number;
 }
 
-/** @param clusterVersion `transaction.version`. Below 2, records do not tell for sure which version ended a transaction. */
+/**
+ * @param clusterVersion `transaction.version`. Below 2, records do not reliably show which version ended a transaction.
+ */
 export function decideEnd(
   transaction: Transaction,
   request: EndRequest,
@@ -153,12 +155,12 @@ function decideEndWithoutEpochs(transaction: Transaction, request: EndRequest, n
   return refuse(codeOfRepeated(transaction, isCommit));
 }
 
-/** What an end that was asked for before gets. */
+/** The error code for a retried EndTxn. */
 function codeOfRepeated({ state }: Transaction, isCommit: boolean): number {
   return state === (isCommit ? 'CompleteCommit' : 'CompleteAbort') ? errorCode.NONE : errorCode.INVALID_TXN_STATE;
 }
 
-/** The same epoch means the next transaction here, and one less a request that is repeated. */
+/** The current epoch refers to the next transaction, and the previous epoch indicates a retry. */
 function decideEndWithEpochs(
   transaction: Transaction,
   request: EndRequest,
@@ -175,7 +177,7 @@ function decideEndWithEpochs(
     return refuse(errorCode.INVALID_PRODUCER_ID_MAPPING);
   const isCurrent = transaction.epoch === epoch;
   const isComplete = state === 'CompleteCommit' || state === 'CompleteAbort';
-  // An end by a client of an older version raised no epoch. So that client has the epoch, and has fenced this one.
+  // An older client's EndTxn does not bump the epoch, so that client owns the current epoch and has fenced this one.
   const isOfOther = transaction.clientVersion < versionWithEpochs && clusterVersion >= versionWithEpochs;
   if (!isCurrent && !(isComplete && isRepeated && !isOfOther)) return refuse(errorCode.PRODUCER_FENCED);
   if (isRepeated) {
@@ -185,7 +187,7 @@ function decideEndWithEpochs(
     if (freshProducerId === null) return needsProducerId;
     return next(changed(transaction, { producerId: freshProducerId, epoch: 0, lastEpoch: epoch }, nowMs));
   }
-  // An abort without any partition is recorded too, so that the epoch rises. There is nothing to commit in this case.
+  // An abort without partitions is still recorded, to bump the epoch. A commit without partitions is invalid.
   if (state !== 'Ongoing' && isCommit) return refuse(errorCode.INVALID_TXN_STATE);
   if (isEpochUsedUp(transaction.epoch) && freshProducerId === null) return needsProducerId;
   const nextProducerId = isEpochUsedUp(transaction.epoch) ? freshProducerId! : noProducerId;
@@ -207,9 +209,9 @@ function prepared(
 }
 
 /**
- * An open transaction is aborted by the coordinator, because it timed out or another client has begun with its id. That
- * raises the epoch, so the client that had the transaction is fenced. If epochs rise with each transaction, it can
- * continue with InitProducerId and the epoch that it had, unless another client has begun by then.
+ * Aborts an open transaction because it timed out or another producer initialized its ID. The epoch bump fences the old
+ * producer. With per-transaction epochs, that producer can recover by sending InitProducerId with its old epoch, unless
+ * another has initialized first.
  */
 export function fenced(transaction: Transaction, clientVersion: number, nowMs: number): Transaction {
   const epoch = raisedEpoch(transaction.epoch);
@@ -217,12 +219,12 @@ export function fenced(transaction: Transaction, clientVersion: number, nowMs: n
   return changed(transaction, { state: 'PrepareAbort', epoch, lastEpoch, clientVersion }, nowMs);
 }
 
-/** A partition takes the marker of the last epoch, although that is not higher. */
+/** Partitions accept a marker with the maximum epoch even though it was not bumped. */
 function raisedEpoch(epoch: number): number {
   return Math.min(epoch + 1, maxEpoch);
 }
 
-/** All partitions have the marker. */
+/** Completes a transaction once all of its partitions have the marker. */
 export function completed(transaction: Transaction, nowMs: number): Transaction {
   const { nextProducerId, clientVersion } = transaction;
   const isNew = clientVersion >= versionWithEpochs && nextProducerId !== noProducerId;

@@ -30,14 +30,14 @@ export type WaitableCall = Extract<
 /** A transactional id. */
 export interface TransactionEntry {
   readonly id: string;
-  /** As the newest committed record has it, or a new one that is not recorded yet. */
+  /** The last committed state, or the initial state of an ID that is not persisted yet. */
   transaction: Transaction;
   /**
    * Monotonic: when the open transaction is aborted. Changes of the wall clock do not affect it.
    */
   abortAtMs: number;
-  /** What is being recorded. Nothing else is decided meanwhile. */
+  /** The transition that is being written. No other decision is made meanwhile. */
   pending: Transaction | null;
-  /** Calls that wait for that, or for the end of the transaction. Oldest first. */
+  /** Calls waiting for the pending transition or the transaction's completion, oldest first. */
   readonly waiting: WaitingCall[];
 }

@@ -13,7 +13,7 @@ export interface ReadLimits {
   readonly windowMs: number;
 }
 
-/** How many reads of the tier run and wait on a node, and how many bytes they may get from the store. */
+/** Limits a node's concurrent and queued remote reads, and their byte rate. */
 export class ReadLimiter {
   private readonly limits: () => ReadLimits;
   private readonly slots = new Semaphore(() => this.limits().atOnce);
@@ -32,7 +32,7 @@ export class ReadLimiter {
     return this.rateLimiter.waitMs() > this.limits().windowMs;
   }
 
-  /** Counts bytes that are asked of the store. */
+  /** Charges bytes requested from the store against the quota. */
   charge(bytes: number): void {
     this.rateLimiter.record(bytes);
   }

@@ -17,7 +17,7 @@ export function segmentWith(
   return found !== undefined && found.segment.startOffset <= offset ? found : undefined;
 }
 
-/** Reads from the segment `first`, which has the offset. A page ends with its segment at the latest. */
+/** Reads a page from `first`, which contains the offset. A page never extends beyond its segment. */
 export async function readPage(
   reader: SegmentReader,
   catalog: PartitionCatalog,

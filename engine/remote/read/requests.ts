@@ -1,4 +1,4 @@
-/** What shards ask the remote thread about records in the tier. */
+/** The shards' requests to the remote thread for tiered records. */
 import type { EpochStart } from '../../log/epoch-checkpoint.ts';
 import type { OffsetAndTimestamp } from '../../log/offset-lookup.ts';
 import type { AbortedTransaction } from '../../log/transaction-index.ts';
@@ -6,7 +6,7 @@ import type { Lineage } from '../lineage.ts';
 import type { Service } from '../link.ts';
 import type { TieredPartition } from '../segment-metadata.ts';
 
-/** The replica that asks. */
+/** The requesting replica. */
 export interface RequestingLog extends TieredPartition, Lineage {
   readonly logStartOffset: number;
   readonly localLogStartOffset: number;
@@ -18,7 +18,7 @@ export const searchBytes = 8 * 1024;
 export interface TieredPageRequest {
   readonly log: RequestingLog;
   readonly offset: number;
-  /** No record from this offset on is read. */
+  /** The exclusive upper bound on the offsets to read. */
   readonly bound: number;
   /** The first batch is read however large it is. */
   readonly maxBytes: number;
@@ -63,7 +63,7 @@ export interface BeginningRequest extends TieredPartition {
   readonly epoch: number;
 }
 
-/** The state of a log after the segment that has that record. */
+/** The log's state at the end of the segment that contains the requested record. */
 export interface TierBeginning {
   readonly localLogStartOffset: number;
   readonly epochs: readonly EpochStart[];
@@ -71,7 +71,7 @@ export interface TierBeginning {
 }
 
 export const pageService: Service<TieredPageRequest, ReadPage | ReadRejection> = { name: 'read.page' };
-/** Offset -1: no record below the local start has such a time. */
+/** Returns offset -1 if no record below the local log start offset matches the timestamp. */
 export const timeService: Service<TimeRequest, OffsetAndTimestamp | ReadRejection> = { name: 'read.time' };
 export const beginningService: Service<BeginningRequest, TierBeginning | ReadRejection> = { name: 'read.beginning' };
 /** The highest offset in the tier; -1 if it has none. */

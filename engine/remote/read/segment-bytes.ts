@@ -12,12 +12,12 @@ const maxKeptBytes = 64 * mib;
 /** The cache may exceed its size by this much for reads that a consumer is waiting for. */
 const spareBytes = 16 * mib;
 
-/** Bytes of a segment that are here, or on their way. */
+/** A byte range of a segment that is cached or being fetched. */
 interface Span extends Cached {
   readonly startBytes: number;
   readonly endBytes: number;
   readonly bytes: Promise<Uint8Array>;
-  /** Its memory is free when the cache and all readers have let go of it. */
+  /** The span's memory is freed when the cache and all readers have released it. */
   holderCount: number;
   letGo(): void;
 }
@@ -40,7 +40,7 @@ export class SegmentBytes {
     this.cache = new BoundedCache(clock, { maxBytes: () => maxKeptBytes, promisedMs: 5000, keptMs: () => 30_000 });
   }
 
-  /** A copy of the bytes in this range, which ends with the segment at the latest. It lies in `into` if it fits. */
+  /** Copies a byte range, clamped to the segment's end, using `into` if it is large enough. */
   async read(segment: RemoteSegment, startBytes: number, lengthBytes: number, into: Uint8Array | null = null) {
     const endBytes = Math.min(startBytes + lengthBytes, segment.sizeBytes);
     const spans: Span[] = [];
@@ -68,7 +68,7 @@ export class SegmentBytes {
     }
   }
 
-  /** Begins to read this range, in several requests at once, as far as memory and quota allow. False: they do not. */
+  /** Prefetches a range with parallel requests. Returns false if memory or the quota runs out. */
   readAhead(segment: RemoteSegment, startBytes: number, lengthBytes: number): boolean {
     const endBytes = Math.min(startBytes + lengthBytes, segment.sizeBytes);
     for (let at = startBytes; at < endBytes; ) {
@@ -84,7 +84,7 @@ export class SegmentBytes {
     return true;
   }
 
-  /** Its bytes are damaged. The next read asks the store again. */
+  /** Evicts a corrupt segment's bytes, so that the next read fetches them again. */
   forget(segment: RemoteSegment): void {
     for (const span of this.spans.get(segment.segmentId) ?? []) this.cache.drop(span);
   }
@@ -126,7 +126,7 @@ export class SegmentBytes {
       else this.cache.add(span);
       if (reservedBytes === 0) this.cache.use(span);
     };
-    // A failure is reported by the reader that needs these bytes: it waits for them now, or asks again later.
+    // Failures are reported by the reader that needs these bytes, either now or when it requests them again.
     span.bytes.then(
       () => ended(true),
       () => ended(false),

@@ -20,13 +20,13 @@ const maxRememberedEnds = 4096;
 /** Whole batches of one segment, whose checksums and offsets were checked. */
 export interface CheckedBatches {
   readonly bytes: Uint8Array;
-  /** The offset at which a reader goes on. */
+  /** The next offset to read. */
   readonly upTo: number;
   readonly hasDelayMarks: boolean;
   readonly hasTransactions: boolean;
 }
 
-/** The offsets from `offset` to before `bound` of a segment. */
+/** A segment's offsets from `offset` (inclusive) to `bound` (exclusive). */
 export interface SegmentRange {
   readonly segment: RemoteSegment;
   readonly offset: number;
@@ -38,7 +38,10 @@ export class SegmentReader {
   readonly bytes: SegmentBytes;
   readonly indexes: TieredIndexes;
   private readonly checksum: Checksum;
-  /** Where recent reads ended, by segment and offset: a reader that goes on there needs no index and no search. */
+  /**
+   * The end positions of recent reads, by segment and offset, which let sequential readers skip the index and the
+   * search.
+   */
   private readonly ends = new Map<string, number>();
 
   constructor(bytes: SegmentBytes, indexes: TieredIndexes, checksum: Checksum) {
@@ -62,7 +65,7 @@ export class SegmentReader {
   ): Promise<CheckedBatches> {
     const { segment, offset } = range;
     const isIndexed = fromBytes > 0 && this.ends.get(`${segment.segmentId}/${offset}`) !== fromBytes;
-    // One request brings the batches that are skipped and most of the others.
+    // One request fetches the batches to skip and most of those to return.
     let window = await this.bytes.read(segment, fromBytes, maxBytes + searchBytes, into);
     let windowAt = fromBytes;
     let position = fromBytes;

@@ -30,12 +30,12 @@ import { damaged, SegmentBytes } from './segment-bytes.ts';
 import { SegmentReader } from './segment-reader.ts';
 import { TieredIndexes } from './tiered-indexes.ts';
 
-/** Apache Kafka keeps a gibibyte of indexes on disk. Here they lie in memory, so there is a lower limit, too. */
+/** Apache Kafka caches 1 GiB of indexes on disk. This cache is in memory, so it has an additional, smaller cap. */
 const maxIndexBytes = 64 * 1024 * 1024;
 
 const loading: ReadRejection = { error: 'loading' };
 
-/** What reads need of the remote thread. */
+/** The parts of the remote thread that reads use. */
 export type ReadHost = Pick<
   TierParts,
   'store' | 'clock' | 'settings' | 'health' | 'counts' | 'spent' | 'checksum' | 'compression'
@@ -165,7 +165,7 @@ export class TierReads {
     return bytes;
   }
 
-  /** Runs a read in its turn. A failure is counted and logged here; the shard only learns that there was one. */
+  /** Runs a read under the concurrency limit. Failures are counted and logged here, and the shard gets no details. */
   private async limited<T>(
     { topic }: TieredPartition,
     failures: 'fetchErrors' | 'auxStateErrors',

@@ -3,8 +3,8 @@ import { assert } from '../../base/assert.ts';
 const unitBytes = 64 * 1024;
 
 /**
- * Memory that reads use again and again. V8 starts a full collection for every few megabytes of new buffers, which costs
- * more than the reads themselves. The memory is taken when it is first needed.
+ * A lazily allocated buffer pool for reads. V8 runs a major GC for every few megabytes of new buffers, which costs more
+ * than the reads themselves.
  */
 export class Slab {
   private readonly isTaken: Uint8Array;
@@ -18,12 +18,12 @@ export class Slab {
     this.isTaken = new Uint8Array(Math.ceil(sizeBytes / unitBytes));
   }
 
-  /** What a piece of this length takes. */
+  /** The memory that an allocation of this length occupies. */
   static sizeFor(lengthBytes: number): number {
     return Math.ceil(lengthBytes / unitBytes) * unitBytes;
   }
 
-  /** The first free piece that is long enough, with whatever it held before; null if there is none. */
+  /** Allocates by first fit, without zeroing. Returns null if there is no room. */
   take(lengthBytes: number): Uint8Array | null {
     const count = Math.ceil(lengthBytes / unitBytes);
     for (let first = this.isTaken.indexOf(0); first >= 0 && first + count <= this.isTaken.length; ) {

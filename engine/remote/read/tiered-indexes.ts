@@ -60,7 +60,7 @@ export class TieredIndexes {
       const bytes = (await this.store.fetchIndex(segment, kind)) ?? new Uint8Array(0);
       const { entryBytes } = index.table;
       if (bytes.length % entryBytes !== 0) throw damaged(segment, `its ${kind} index ends within an entry`);
-      // The copy does not keep a larger response of the store alive.
+      // Copy the bytes, so that the store's larger response can be collected.
       index.table.adopt(new Uint8Array(bytes));
       // Apache Kafka may upload an index before it has trimmed the zeros that it had reserved.
       const isBlank = (at: number) =>

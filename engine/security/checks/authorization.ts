@@ -11,7 +11,10 @@ export interface Permission {
   readonly isInHandler?: true;
 }
 
-/** What a client needs to send requests of one API, and the check of it. docs/reference/apis.md is made from `needs`. */
+/**
+ * The permissions that an API requires, and the check that enforces them. docs/reference/apis.md is generated from
+ * `needs`.
+ */
 export interface Authorization {
   readonly needs: readonly Permission[];
   readonly check: AnyCheck;

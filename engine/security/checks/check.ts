@@ -4,7 +4,7 @@ import type { Access } from '../access.ts';
 import type { AclOperation } from '../acl-codes.ts';
 import type { Principal } from '../principal.ts';
 
-/** Facts for a check besides the request. */
+/** The inputs of an authorization check, besides the request. */
 export interface CheckContext {
   readonly access: Access;
   /** The sender. */

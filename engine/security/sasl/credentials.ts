@@ -9,7 +9,7 @@ import { type ScramCredential, saltPassword, scramCredential } from './scram-key
 import type { ScramUser, ScramUsers } from './scram-server.ts';
 import { tokenHmac } from './tokens.ts';
 
-/** How many tokens have their credentials remembered. To compute one takes a few milliseconds of another thread. */
+/** The size of the token credential cache. Computing a credential takes a few milliseconds on another thread. */
 const rememberedTokens = 10_000;
 
 /** Users and delegation tokens that can authenticate with SCRAM. */

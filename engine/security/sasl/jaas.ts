@@ -12,8 +12,8 @@ export class JaasError extends Error {}
 const flags: ReadonlySet<string> = new Set(['REQUIRED', 'REQUISITE', 'SUFFICIENT', 'OPTIONAL']);
 
 /**
- * Reads MODULE FLAG KEY=VALUE ... ; one or several times. As in Apache Kafka, values may be in double or single quotes
- * with Java's escapes, and must be if they contain blanks or any of = ; / ' ". Throws JaasError.
+ * Parses one or more `MODULE FLAG KEY=VALUE ... ;` entries. As in Apache Kafka, values may be single- or double-quoted
+ * with Java's escapes, and must be quoted if they contain whitespace or any of = ; / ' ". Throws JaasError.
  */
 export function parseJaas(text: string): LoginModule[] {
   const tokens = new Tokens(text);
@@ -105,7 +105,7 @@ class Tokens {
     this.at = end <= this.at ? this.text.length : end;
   }
 
-  /** A quoted text ends at the latest with its line. */
+  /** An unterminated string ends at the end of its line. */
   private quoted(quote: string): string {
     let text = '';
     for (this.at++; this.at < this.text.length; ) {

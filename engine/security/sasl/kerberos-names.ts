@@ -15,7 +15,7 @@ interface KerberosName {
 
 export type ShortNamer = (principal: string, defaultRealm: string) => MappedName;
 
-/** Null: the rule is not for this name. */
+/** Returns null if the rule does not match the name. */
 type Rule = (name: KerberosName, defaultRealm: string) => MappedName | null;
 
 const ruleSyntax = /^RULE:\[(\d{1,9}):([^\]]*)\](?:\(([^)]*)\))?(?:s\/([^/]*)\/([^/]*)\/(g)?)?\/?([LU])?$/;

@@ -22,7 +22,7 @@ export function serviceKeyOf(options: Options): ServiceKey {
   throw new JaasError('Krb5LoginModule needs useKeyTab=true and a principal');
 }
 
-/** As in Java, the ticket cache comes before the keytab. Throws JaasError. */
+/** As in Java, the ticket cache takes precedence over the keytab. Throws JaasError. */
 export function credentialsOf(options: Options): KerberosCredentials {
   const usesKeytab = isSet(options, 'useKeyTab');
   if (isSet(options, 'useTicketCache')) {

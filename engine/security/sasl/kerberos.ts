@@ -1,4 +1,4 @@
-/** What GSSAPI needs of a Kerberos library. engine/io/kerberos.ts implements it. */
+/** The Kerberos library interface for GSSAPI, implemented in engine/io/kerberos.ts. */
 import { SaslRejection } from './exchange.ts';
 
 /** The key with which a listener decrypts tickets. */

@@ -68,7 +68,10 @@ export function ownService(config: SaslConfig, listenerName: string): { name: st
   return name === undefined || host === undefined ? undefined : { name, host };
 }
 
-/** For a client that begins at this node's own listener on `ownHost`. `own` is the result of `ownService`. */
+/**
+ * Adapts SASL for a client that bootstraps from this node's own listener on `ownHost`. `own` is the result of
+ * `ownService`.
+ */
 export function localClients(
   clients: SaslClients | undefined,
   own: ReturnType<typeof ownService>,

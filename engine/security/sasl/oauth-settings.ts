@@ -5,22 +5,22 @@ export type OauthValues = Pick<ConfigValues, 'textOrNull' | 'list'>;
 
 /** How the tokens of one listener are checked. */
 export interface OauthSettings {
-  /** Where the keys of the provider are: an http, https or file URL. */
+  /** The provider's JWKS endpoint: an http, https or file URL. */
   readonly keysUrl: string;
-  /** Null: tokens of any issuer are accepted, or for any audience. */
+  /** Null accepts any issuer or audience. */
   readonly issuer: string | null;
   readonly audiences: readonly string[] | null;
   readonly nameClaim: string;
   readonly clockSkewSeconds: number;
   readonly refreshMs: number;
-  /** The first pause after a failed fetch of the keys. Each further one is twice as long, up to the maximum. */
+  /** The initial and maximum exponential backoff after a failed JWKS fetch. */
   readonly retryBackoffMs: number;
   readonly retryBackoffMaxMs: number;
 }
 
 const allowedUrlsKey = 'org.apache.kafka.sasl.oauthbearer.allowed.urls';
 
-/** Returns a text if the configuration is refused, with the reason for the log. */
+/** Returns an error message for the log if the configuration is invalid. */
 export function oauthSettings(values: ConfigValues): OauthSettings | string {
   const keysUrl = values.textOrNull('sasl.oauthbearer.jwks.endpoint.url');
   const issuer = values.textOrNull('sasl.oauthbearer.expected.issuer');
@@ -48,7 +48,7 @@ export function oauthSettings(values: ConfigValues): OauthSettings | string {
   };
 }
 
-/** Only URLs that are listed one by one are read, because several people may write to a configuration. */
+/** Only explicitly allowed URLs are read, because several people may be able to alter the configuration. */
 export function urlError(key: string, url: string, values: OauthValues): string | null {
   if (!/^(https?|file):\/\/./.test(url)) return `${key} is not an http, https or file URL`;
   return values.list(allowedUrlsKey).includes(url) ? null : `${key} is a URL that is not in ${allowedUrlsKey}`;

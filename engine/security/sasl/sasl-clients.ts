@@ -9,7 +9,7 @@ import { oauthClient } from './oauth-client.ts';
 import { plainClient } from './plain.ts';
 import { ScramClient } from './scram-client.ts';
 
-/** Makes the client's side of a SASL exchange with a server on `host`. It can be used once. */
+/** Creates a single-use SASL client for a server on `host`. */
 export type SaslClients = (host: string) => Promise<SaslClient>;
 
 export interface ClientAuthentication {
@@ -68,7 +68,7 @@ function gssapiClients({ jaas, kerberos, serviceName = null, wasRefused }: Clien
   return (host) => gssapiClient(kerberos, credentials, `${name}@${host}`, wasRefused);
 }
 
-/** Several modules may be configured. The one of Apache Kafka for the mechanism is used, otherwise the first. */
+/** Selects Apache Kafka's login module for the mechanism, or else the first configured module. */
 function moduleFor(mechanism: string, modules: readonly LoginModule[]): LoginModule {
   const kind = mechanism.split('-')[0]!.toLowerCase();
   return modules.find(({ name }) => name.toLowerCase().endsWith(`.${kind}loginmodule`)) ?? modules[0]!;

@@ -43,7 +43,7 @@ interface Mechanism {
   readonly maxSessionMs: number;
 }
 
-/** The mechanisms of each listener. They are made again when the configuration changes. */
+/** Each listener's mechanisms, which are rebuilt when the configuration changes. */
 export class SaslListeners {
   private readonly options: SaslListenersOptions;
   private config: SaslConfig | null = null;

@@ -74,5 +74,5 @@ export class ScramClient implements SaslClient {
   }
 }
 
-/** Other servers may use more than Kafka allows. More than this would only waste the client's CPU time. */
+/** Other servers may use more iterations than Kafka allows. This cap protects the client's CPU. */
 const maxIterations = 1_000_000;

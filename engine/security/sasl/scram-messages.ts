@@ -13,10 +13,10 @@ export interface ClientFirst {
   readonly extensions: ReadonlyMap<string, string>;
 }
 
-/** `m=` in front would announce an extension that the receiver must know. There is none, so it is refused. */
+/** A leading `m=` announces a mandatory extension. None is supported, so it is rejected. */
 const clientFirstForm = /^(n,(?:a=([^,]+))?,)(n=([^,]*),r=([!-+\--~]+)((?:,[A-Za-z]+=[^,]*)*))$/;
 
-/** Null if the text is not such a message. */
+/** Returns null for a malformed message. */
 export function parseClientFirst(text: string): ClientFirst | null {
   const match = clientFirstForm.exec(text);
   if (match === null) return null;
@@ -37,7 +37,7 @@ export interface ClientFinal {
 
 const clientFinalForm = /^(c=([A-Za-z0-9+/=]+),r=([!-+\--~]+)(?:,[A-Za-z]+=[^,]*)*),p=([A-Za-z0-9+/=]+)$/;
 
-/** Null if the text is not such a message. */
+/** Returns null for a malformed message. */
 export function parseClientFinal(text: string): ClientFinal | null {
   const match = clientFinalForm.exec(text);
   const proof = match === null ? null : fromBase64(match[4]!);
@@ -53,7 +53,7 @@ export interface ServerFirst {
 
 const serverFirstForm = /^r=([!-+\--~]+),s=([A-Za-z0-9+/=]+),i=([0-9]{1,9})(?:,[A-Za-z]+=[^,]*)*$/;
 
-/** Null if the text is not such a message. */
+/** Returns null for a malformed message. */
 export function parseServerFirst(text: string): ServerFirst | null {
   const match = serverFirstForm.exec(text);
   const salt = match === null ? null : fromBase64(match[2]!);

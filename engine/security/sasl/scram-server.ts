@@ -19,7 +19,7 @@ export interface ScramUser {
 export interface ScramUsers {
   /** Undefined if the user does not exist, or has no credential for this mechanism. */
   find(mechanism: ScramMechanism, name: string): ScramUser | undefined;
-  /** The same for the id of a delegation token. */
+  /** Like `find`, for a delegation token ID. */
   findToken(mechanism: ScramMechanism, id: string): Promise<ScramUser | undefined>;
   /** A credential for a name that does not exist. It is the same in each attempt, and looks like a real one. */
   decoy(mechanism: ScramMechanism, name: string): ScramCredential;

@@ -7,7 +7,7 @@ export interface Checksum {
    * earlier sum.
    */
   crc32c(bytes: Uint8Array, initial?: number, start?: number, end?: number): number;
-  /** The same with CRC-32 (ISO-HDLC), as in gzip; old record formats use it. */
+  /** Like `crc32c`, but with gzip's CRC-32 (ISO-HDLC), which the legacy record formats use. */
   crc32(bytes: Uint8Array, initial?: number, start?: number, end?: number): number;
 }
 

@@ -82,7 +82,7 @@ export const transactionLimits = {
 
 /** Partitions of internal topics that keep state (engine/shard/topic-machines). */
 export const topicMachineLimits = {
-  /** A shard that misses a deadline by this much was stalled. Deadlines are then extended by the stall plus this. */
+  /** The lateness that indicates a stalled shard. Deadlines are then extended by the stall plus this margin. */
   heldUpMs: 1000,
   /** The retry delay after a partition failed to load. Calls are rejected in the meantime. */
   loadRetryMs: 10_000,

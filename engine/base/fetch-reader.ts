@@ -11,7 +11,7 @@ export interface FetchReader {
   readonly exposesControlRecords: boolean;
   /** The consumer is another cluster's mirror, which also gets delayed records and their marks. */
   readonly isMirror?: boolean;
-  /** For a consumer that should read in its own rack: that rack (see `rackHash`); otherwise 0. */
+  /** The consumer's rack (see `rackHash`) if it should fetch from a replica there, otherwise 0. */
   readonly rack: number;
 }
 

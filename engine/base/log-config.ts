@@ -31,7 +31,7 @@ export interface LogConfig {
   readonly isTiered: boolean;
   /** remote.log.copy.disable */
   readonly isCopyDisabled: boolean;
-  /** local.retention.ms, or what its -2 resolves to; -1 keeps for ever. */
+  /** local.retention.ms, with -2 already resolved. -1 means unlimited. */
   readonly localRetentionMs: number;
   /** local.retention.bytes, or what its -2 resolves to; -1 is without limit. */
   readonly localRetentionBytes: number;

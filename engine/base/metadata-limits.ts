@@ -8,7 +8,7 @@ export const metadataLogLimits = {
   batchBytes: 8 * mib,
   /** Bytes written and not yet committed; beyond this, appends are refused. */
   uncommittedBytes: 64 * mib,
-  /** One read of the log or a snapshot; larger batches are read alone. */
+  /** The read size for the log and snapshots. Larger batches are read individually. */
   readBytes: mib,
   /**
    * The read size for the log's listeners, and how many committed records they get at a time, because replay is

@@ -10,7 +10,7 @@ import { transactionTopic } from './transaction-requests.ts';
 export interface CoordinatorTopic extends InternalTopic {
   /** The prefix of the topic's configuration keys. */
   readonly keys: string;
-  /** What cannot be coordinated without the topic, for log lines. */
+  /** The entities that the topic's coordinator manages, for log messages. */
   readonly subject: string;
 }
 

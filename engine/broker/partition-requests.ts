@@ -11,7 +11,7 @@ export type PartitionRequest =
       readonly readCommitted: boolean;
       /** As in a Fetch: only consumers are limited to committed records, and a `comparer` may ask any replica. */
       readonly replicaId: number;
-      /** For a lookup in the tier. Absent or 0: the broker's own limit. */
+      /** The timeout for a lookup in tiered storage. If absent or 0, the broker's limit applies. */
       readonly timeoutMs?: number;
     }
   | { readonly kind: 'epochEnds'; readonly items: readonly EpochEndItem[] }

@@ -107,7 +107,7 @@ export interface ProducePort {
 }
 
 export interface FetchCall {
-  /** Its ready partitions are visited, and get the results. */
+  /** The session whose ready partitions are read, and receive the results. */
   readonly session: FetchSession;
   readonly reader: FetchReader;
   readonly minBytes: number;

@@ -82,7 +82,7 @@ export class Authentication implements SaslAuthentication {
         return;
       }
       if (this.mechanism === 'GSSAPI' && this.peer.authentication !== this) {
-        // Clients of this mechanism expect no reply to their last frame.
+        // GSSAPI clients expect no reply to their last frame.
         exchange.respond([]);
         return;
       }

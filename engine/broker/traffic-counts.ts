@@ -7,7 +7,7 @@ import type { FetchPartition } from './fetch-partition.ts';
 import type { Request } from './request.ts';
 
 export const trafficLimits = {
-  /** For each shard. Further partitions are not counted, and further clients are counted as one. */
+  /** Per-shard limits. Further partitions are not counted, and further clients are counted as one. */
   partitions: 50_000,
   clients: 1000,
   /** Longer client ids are truncated. */

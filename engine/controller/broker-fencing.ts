@@ -46,7 +46,7 @@ export class BrokerFencing {
     if (this.#leaving.length === 1) this.#fenceNext();
   }
 
-  /** The next part follows when this one is committed, and after heartbeats and other voters had their turn. */
+  /** Each part waits for the previous one to commit, and yields to heartbeats and other voters' requests. */
   #fenceNext(): void {
     const { log, clock, image, awaitingCommit, isActive } = this.#options;
     for (let broker = this.#leaving[0]; broker !== undefined; broker = this.#leaving[0]) {

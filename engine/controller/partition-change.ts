@@ -18,7 +18,7 @@ export interface PartitionTarget {
   readonly removingReplicas?: readonly NodeId[];
   readonly addingReplicas?: readonly NodeId[];
   readonly leaderRecoveryState?: number;
-  /** The directory that a replica lies in (KIP-858). */
+  /** A replica's log directory (KIP-858). */
   readonly directory?: { readonly broker: NodeId; readonly id: DirectoryId };
   /** A broker whose log may lack acknowledged records, so that it is no longer an eligible leader. */
   readonly uncleanBroker?: NodeId | undefined;

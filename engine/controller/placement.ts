@@ -172,8 +172,8 @@ function placeOne(racks: Rack[], replicationFactor: number): NodeId[] {
 }
 
 /**
- * What is wrong with a replica list from a client, or null. `size`: the number of replicas of earlier partitions, -1 if
- * there are none yet.
+ * Validates a manual replica assignment, and returns an error or null. `size` is the replication factor of earlier
+ * partitions, or -1.
  */
 export function manualAssignmentProblem(image: WrittenView, replicas: readonly NodeId[], size: number): string | null {
   if (replicas.length === 0) return 'The manual partition assignment includes an empty replica list.';

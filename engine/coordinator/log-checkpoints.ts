@@ -56,7 +56,7 @@ export class LogCheckpoints {
     this.logger = logger;
   }
 
-  /** Rows that were created since the start lie in segments of their own. */
+  /** Adds the shared memory segments of rows created since startup. */
   addSegments(segments: readonly SegmentMessage[]): void {
     for (const segment of segments) this.metadata.addSegment(segment);
   }

@@ -24,7 +24,7 @@ export interface NodeDirectory {
   readonly path: string;
   readonly disk: Disk;
   readonly stateWord: SharedArrayBuffer;
-  /** One shared word: how many logs lie in the directory. */
+  /** A shared counter of the logs in the directory. */
   readonly logsWord: SharedArrayBuffer;
   /** Whether the last process closed the directory properly. */
   isClean: boolean;

@@ -32,7 +32,7 @@ export interface LogFinderOptions {
 const maxStraysLogged = 10;
 /** How many logs are registered per turn, because heartbeats and the metadata quorum share this thread. */
 const logsAtOnce = 500;
-/** How many lines of checkpoint files, and rows of partitions, are looked at in one turn. */
+/** How many checkpoint lines and partition rows are scanned per turn. */
 const linesAtOnce = 50_000;
 const rowsAtOnce = 250_000;
 

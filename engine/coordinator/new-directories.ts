@@ -48,7 +48,7 @@ export function withAdvice(error: unknown, { config, file }: Pick<NodeOptions, '
   return new KraftStorageError(error.reason, `${error.message} ${advice}`);
 }
 
-/** The directories that hold replicas of the node, as far as the controller was told (KIP-858). */
+/** The directories to which the controller has this node's replicas assigned (KIP-858). */
 export function directoriesOfReplicas(
   image: Pick<CommittedView, 'topics' | 'partitions'>,
   nodeId: NodeId,

@@ -30,7 +30,7 @@ export class QuorumMonitor {
   readonly #options: QuorumMonitorOptions;
   #timer: Timer | null = null;
   #leaderless = 0;
-  /** What was logged last; empty: nothing is wrong. */
+  /** The last logged problem, or empty if there is none. */
   #logged = '';
   #isAsking = false;
   #isClosed = false;

@@ -279,7 +279,7 @@ export class GroupMachine
     if (appended === undefined) return;
     const { records, producerId } = appended;
     this.now = now;
-    // The records that were read lie below this append, so they are committed too.
+    // The loaded records precede this append, so they are committed too.
     if (code === 0) this.tailCommitted(now);
     this.#pending.delete(id);
     this.#late.delete(id);
@@ -304,7 +304,7 @@ export class GroupMachine
     }
   }
 
-  /** This node no longer leads the partition: all waiting clients are told to look for the new coordinator. */
+  /** Fails all waiting requests with NOT_COORDINATOR when this node loses the partition's leadership. */
   unload(now: Moment): void {
     this.now = now;
     this.isServing = false;
@@ -345,13 +345,13 @@ export class GroupMachine
   }
 
   whenDecided(run: (errorCode: number) => void): void {
-    // The newest append may have failed at once, while earlier ones are still under way.
+    // The newest append may have failed immediately while earlier ones are still in flight.
     const last = this.#pending.get(this.#nextAppend - 1) ?? [...this.#pending.values()].at(-1);
     if (last === undefined) run(this.#late.size === 0 ? 0 : errorCode.REQUEST_TIMED_OUT);
     else last.after.push(run);
   }
 
-  /** Checks a limited number of offsets at a time, so that other work has its turn in between. */
+  /** Checks a limited number of offsets at a time, so that it does not block other work. */
   #expire(): void {
     if (this.#toExpire.length === 0) this.#toExpire = [...this.groups.keys(), ...this.batched.keys()];
     expireOffsets(this, this.#toExpire);

@@ -18,7 +18,7 @@ import {
 import type { Cause } from './rebalances.ts';
 import type { GroupContext } from './types.ts';
 
-/** From this version on a leader can be told that all members already have an assignment. */
+/** The first version that supports SkipAssignment. */
 const skipAssignmentSince = 9;
 
 /** A static member was restarted: the new process replaces it, and the old one is fenced (KIP-345). */

@@ -38,7 +38,7 @@ const hotCell = {
   failedFetchRequests: scalarCell.failedFetchRequests,
 } as const;
 
-/** For threads that know no topics: every topic row may have changed its topic. */
+/** The topic check for threads without metadata, which treats every topic row as reused. */
 const noTopics = (): boolean => false;
 
 /**

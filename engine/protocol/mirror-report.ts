@@ -71,7 +71,7 @@ export interface SyncReport {
   readonly count: number;
   /** Why the last run failed as a whole; null if it did not. */
   readonly error: string | null;
-  /** What the last run left out, and why: at most 100 sentences. */
+  /** Up to 100 messages that explain what the last run skipped. */
   readonly skipped: readonly string[];
   /** The entries of `skipped` that block a promotion. */
   readonly blockers?: readonly string[] | undefined;

@@ -4,7 +4,7 @@
  */
 export type { SilentHost } from './generated/broker-heartbeat-request.js';
 
-/** It is never finalized: it only tells brokers that this controller reads the field. */
+/** This feature is never finalized. It only advertises to brokers that the controller reads the field. */
 export const silentHostsFeature = { name: 'millrace.silent.hosts', minSupportedVersion: 0, maxSupportedVersion: 1 };
 
 /** A node monitors no more hosts than this, and a heartbeat names no more. */

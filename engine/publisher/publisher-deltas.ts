@@ -93,7 +93,7 @@ export function incrementalDeltas(parts: DeltaParts, written: WrittenRows, chang
   return written.shards.map((rows) => ({ ...common, ...rows }));
 }
 
-/** Whether shards keep configs of this type, other than topic and broker configs. */
+/** Whether configs of this type are sent to shards in `resourceConfigs`. */
 function isShards(type: number): boolean {
   return type === configResourceType.group || type === configResourceType.clientMetrics;
 }

@@ -29,7 +29,7 @@ export interface RaftStart {
   readonly staticVoters: readonly Voter[];
   /** Voters records of the newest snapshot (at its last offset) and of the log after it, in order. */
   readonly votersInLog: readonly { readonly offset: Offset; readonly voters: readonly Voter[] }[];
-  /** The same for kraft.version records. */
+  /** Like `votersInLog`, for kraft.version records. */
   readonly kraftVersionsInLog: readonly { readonly offset: Offset; readonly version: number }[];
 }
 

@@ -185,7 +185,7 @@ export type RaftRequest =
 
 interface Response {
   readonly error: RaftError;
-  /** What the responding node knows about the quorum; every response contains it. -1 for no leader. */
+  /** The responder's current leader (-1 for none) and epoch, which every response includes. */
   readonly leaderId: NodeId;
   readonly epoch: LeaderEpoch;
 }

@@ -119,7 +119,7 @@ function ownVoterChange(
   if (!canBeVoter || endpoints.length === 0) return null;
   const own = core.ownVoter;
   const set = core.voters.latest;
-  // Each new leader must be told, because the log does not contain this.
+  // Each new leader needs this voter's details, because they are not in the log.
   if (core.voters.kraftVersion < 1) {
     return hasToldLeader || !set.has(local) ? null : { kind: 'update-voter', epoch: core.epoch, voter: own };
   }

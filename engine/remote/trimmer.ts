@@ -27,7 +27,7 @@ interface Usage {
 export class Trimmer {
   private readonly parts: TierParts;
   private usage = new Map<number, Usage>();
-  /** What may be deleted at the next trim. Readers that lag a little have got past it by then. */
+  /** The offsets for the next trim. The delay lets slightly lagging readers get past them. */
   private planned = new Map<number, number>();
   private readonly deleted = new Map<number, number>();
   private trimmedMs = Number.NEGATIVE_INFINITY;

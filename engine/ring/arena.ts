@@ -5,8 +5,8 @@ import { arenaBytes, arenaStartBytes, bytesOfArena, chunkRef, slabUnused } from 
 import { SlabLists } from './slab-lists.ts';
 
 /**
- * What a chunk is for. `replication` and `control` have slabs that the client classes can never take. `lists` are lists
- * of partitions that are fetched. They are small and held as long as the fetch waits, and would otherwise fragment the
+ * The allocation classes. `replication` and `control` have slabs that the client classes can never take. `lists` holds
+ * the partition lists of fetches, which are small but live as long as the fetch waits, and would otherwise fragment the
  * last slab for records.
  */
 export const arenaClass = { ingress: 0, fetch: 1, replication: 2, control: 3, lists: 4 } as const;

@@ -14,7 +14,7 @@ export class PeerSender {
   readonly credits: CreditWindow;
   private readonly producer: RingProducer;
   private readonly controlSlots: number;
-  /** Ring indexes of control descriptors that the peer has not given back, oldest first. */
+  /** The ring indexes of control descriptors that the peer has not released, oldest first. */
   private readonly controlIndexes: Int32Array;
   private controlOldest = 0;
   private controlCount = 0;

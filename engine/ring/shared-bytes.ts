@@ -162,10 +162,7 @@ export class SharedBytesWriter extends SharedBytes {
     return ref;
   }
 
-  /**
-   * The entry was dropped by the image at `offset`. Its bytes stay until `reclaim` is told that all readers have passed
-   * that.
-   */
+  /** Marks an entry as dropped by the image at `offset`. Its bytes stay valid until `reclaim` reaches that offset. */
   drop(ref: number, offset: number): void {
     if (ref !== noBytes) this.deferred.add(ref, offset);
   }

@@ -37,7 +37,7 @@ export function letterBytes({ key, value, headers }: Letter): number {
   return 26 + (key?.length ?? 0) + (value?.length ?? 0) + ofHeaders;
 }
 
-/** The dead letter of one record, with the headers and texts of KIP-1191. They say where the record is. */
+/** Builds one record's dead letter, with the KIP-1191 headers and texts that identify the original. */
 export function deadLetter(origin: Origin, offset: number, of: GivenUp, record: Letter | undefined): Letter {
   const texts = [
     [deadLetterHeader.topic, origin.topic],

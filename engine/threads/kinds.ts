@@ -5,9 +5,9 @@ export const kind = {
   chunkReturn: descriptorKind.chunkReturn,
   /** A message, encoded, in a chunk of the sender's arena. */
   control: descriptorKind.control,
-  /** Append one batch; the entry lies in the descriptor. */
+  /** Appends one batch, whose entry is in the descriptor. */
   produceOne: 16,
-  /** Append several; the entries lie in a list chunk, which holds the results too. */
+  /** Appends several batches. A list chunk holds their entries and results. */
   produceMany: 17,
   /** The results. If the request awaits replication, they may carry a wait ID, and `produceCompleted` follows. */
   produceDone: 18,

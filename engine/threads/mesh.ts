@@ -327,7 +327,7 @@ export class Mesh {
     return message;
   }
 
-  /** Copies out what a peer put into its oversize region, and tells the peer so. */
+  /** Copies the bytes out of a peer's oversize region, and acknowledges them. */
   takeOversize(link: Link, length: number): Uint8Array {
     const bytes = new Uint8Array(link.oversize, 0, length).slice();
     this.sendSmall(link, kind.oversizeTaken, 0);

@@ -1,7 +1,7 @@
 /** Control messages between the coordinator and the shards. Plain data, encoded by the mesh's codec. */
 import { type Identity, ownIdentity } from '../security/identity.ts';
 
-/** The client or broker that sent a request, as the controller is told. */
+/** The sender of a request, as reported to the controller. */
 export interface ForwardOrigin {
   readonly clientId: string | null;
   readonly identity: Identity;

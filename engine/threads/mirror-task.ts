@@ -6,7 +6,7 @@ export interface MirroredTopic {
   readonly name: string;
   readonly id: TopicId;
   readonly partitionCount: number;
-  /** Its own configs, without defaults. */
+  /** The topic's overrides, without defaults. */
   readonly configs: ReadonlyMap<string, string>;
   /** The leader epochs of the partitions that this broker leads, by partition. */
   readonly led: ReadonlyMap<number, number>;

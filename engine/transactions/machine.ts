@@ -363,7 +363,7 @@ export class TransactionMachine implements Machine {
     this.deadlines.set(this.timeouts, monotonicMs + this.config().abortIntervalMs);
   }
 
-  /** Checks a limited number of ids at a time, so that other work has its turn in between. */
+  /** Checks a limited number of transactional IDs at a time, so that it does not block other work. */
   private expireIds(): void {
     const { idExpirationMs, idExpirationIntervalMs } = this.config();
     const { wallMs, monotonicMs } = this.now;

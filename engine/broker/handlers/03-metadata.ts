@@ -103,7 +103,8 @@ function missingNames(request: MetadataRequest, context: Request, services: Brok
       context.access.allows('Describe', 'Topic', name, 'never') &&
       services.topics.findByNameString(name) < 0 &&
       topicNameProblem(name) === null &&
-      // These need their own settings: with the default retention, tiered segments would be forgotten after a week.
+      // Internal topics need their own settings. With the default retention, tiered segments would be forgotten after a
+      // week.
       !isBrokersTopic(name),
   );
 }

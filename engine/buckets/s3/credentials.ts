@@ -40,7 +40,7 @@ export function renewed(
       loading ??= renew().finally(() => (loading = null));
       if (!isInBackground || lease === null || hasExpired || nowMs() + rereadMs >= lease.validUntilMs)
         return (await loading).credentials;
-      // It rejects only once the lease has expired, and the next request then tries again and reports the error.
+      // The renewal rejects only once the lease has expired. The next request then retries and reports the error.
       loading.catch(() => undefined);
     }
     return lease.credentials;

@@ -26,7 +26,7 @@ export type ChannelOutcome =
 
 /** A request, in both forms: for this process's controller and for the network. */
 export interface ChannelRequest {
-  /** What goes over the network: the API itself, or an Envelope around it. */
+  /** The API key on the wire: the request's own, or Envelope's. */
   readonly apiKey: number;
   readonly minVersion: number;
   readonly maxVersion: number;

@@ -17,7 +17,7 @@ export class ServedShareGroup extends BatchedGroup {
    * current, heartbeats have nothing to do.
    */
   settled: ShareHead | null = null;
-  /** How many requests to initialise state are under way. */
+  /** The number of state initialization requests in flight. */
   initializations = 0;
   /** The monotonic time after which partitions that are still initializing are retried. */
   retriesFromMs = 0;
@@ -62,7 +62,7 @@ export class ServedShareGroup extends BatchedGroup {
     return errorCode.GROUP_ID_NOT_FOUND;
   }
 
-  /** Clients are told that there are no offsets. */
+  /** An offset fetch succeeds, but returns no offsets. */
   fetchError(): number {
     return 0;
   }

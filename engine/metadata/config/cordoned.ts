@@ -1,6 +1,6 @@
 import type { ConfigValues } from './values.ts';
 
-/** Whether a log directory takes no new replicas (cordoned.log.dirs; `*` stands for all). */
+/** Whether a log directory is listed in cordoned.log.dirs, where `*` means all. */
 export function isCordoned(values: ConfigValues, path: string): boolean {
   const cordoned = values.list('cordoned.log.dirs');
   return cordoned.includes('*') || cordoned.includes(path);

@@ -1,7 +1,7 @@
 import { type ResourceConfigs, resourceKey } from './states.ts';
 import type { OverlayStore, PendingWrite, WriteLog } from './write-log.ts';
 
-/** What a record does to a resource's configs. */
+/** One record's change to a resource's configs. */
 interface ConfigChange {
   readonly type: number;
   /** The resource name. */

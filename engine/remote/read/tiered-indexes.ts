@@ -8,7 +8,7 @@ import type { RemoteSegment } from '../segment-metadata.ts';
 import { BoundedCache, type CacheBounds, type Cached } from './bounded-cache.ts';
 import { damaged } from './segment-bytes.ts';
 
-/** What an entry of the cache costs besides its bytes. */
+/** The memory overhead of a cache entry. */
 const overheadBytes = 1024;
 
 interface Index {

@@ -230,7 +230,7 @@ static napi_value call_write(napi_env env, napi_callback_info info) {
   writer->piece_bytes = (size_t)piece_bytes;
   struct timespec longest = {(time_t)(longest_ms / 1000), (long)(longest_ms * 1e6) % 1000000000L};
   change(writer, ASKED);
-  return napi_get_boolean(env, is_done_within(writer, &longest), &returned) == napi_ok ? returned : NULL;
+  return napi_get_boolean(env, longest_ms > 0 && is_done_within(writer, &longest), &returned) == napi_ok ? returned : NULL;
 }
 
 static void await_end(napi_env env, void *data) {

@@ -72,7 +72,7 @@ async function saturatedRound(side: Side, { seconds }: RoundOptions): Promise<Fi
   const { usage, wakeUps, requests } = await produce(side, fullBatch, partitions, 0, seconds);
   return {
     ...cpuFigures(side, usage, 's/GB', 1e9 / (requests * requestBytes)),
-    'threads wake-ups/request': wakeUps / requests,
+    'broker wake-ups/request': wakeUps / requests,
   };
 }
 

@@ -37,6 +37,8 @@ export const diskLimits = {
   cache: { freshMs: 1000, coldMs: 30_000, readAheadBytes: 32 * mib },
   /** A shard waits no longer than this for its writer thread: one or two time slices of a busy CPU. */
   briefMs: 5,
+  /** Under bulk load, a write of this size overlaps with the shard's next turns. */
+  bulkWriteBytes: 8192,
   /** Copies of small writes: see RecentWrites. Later readers use the file, so that damage to it is noticed. */
   recentWrites: { ringBytes: mib / 2, maxWriteBytes: 8192, keptMs: 250 },
   /** When a directory is used synchronously: see SpeedPolicy. */

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { Clock } from '../../base/clock.ts';
 import type { DiskError, Done } from '../../base/disk.ts';
+import { diskLimits } from '../../base/io-limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { OperationWatch } from '../../base/operation-watch.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
@@ -37,6 +38,8 @@ export class DirectTransfers {
   private readonly isOneOfMany: boolean;
   /** Created when it is first needed; null without native code. */
   private gathered: GatheredWrites | null | undefined;
+  /** A second writer thread, for which the shard never waits, so that small writes do not queue behind large ones. */
+  private bulk: GatheredWrites | null | undefined;
 
   constructor(parts: DirectParts) {
     this.root = parts.root;
@@ -52,7 +55,8 @@ export class DirectTransfers {
 
   /** Whether this thread may make a call that has no deadline. */
   mayBlock(nowMs: number): boolean {
-    return !this.isOneOfMany && this.policy?.isDirect(nowMs) === true && this.gathered?.isLate !== true;
+    if (this.isOneOfMany || this.gathered?.isBusy === true || this.bulk?.isBusy === true) return false;
+    return this.policy?.isDirect(nowMs) === true;
   }
 
   /** Writes on this thread, or on the writer thread with the others of this turn. False: the pool has to do it. */
@@ -68,10 +72,19 @@ export class DirectTransfers {
       this.writeAlone(file, positionBytes, buffers, nowMs, done);
       return true;
     }
-    if (this.gathered === undefined) this.gathered = this.gatheredWrites();
-    if (this.gathered === null || this.gathered.isLate) return false;
-    this.gather(this.gathered, file, positionBytes, buffers, done);
+    const writer = this.writerFor(this.policy.isBulk(nowMs) && totalBytes(buffers) >= diskLimits.bulkWriteBytes);
+    if (writer === null) return false;
+    this.gather(writer, file, positionBytes, buffers, done);
     return true;
+  }
+
+  private writerFor(isBulk: boolean): GatheredWrites | null {
+    if (isBulk) {
+      if (this.bulk === undefined) this.bulk = this.gatheredWrites(0);
+      if (this.bulk !== null) return this.bulk;
+    }
+    if (this.gathered === undefined) this.gathered = this.gatheredWrites(diskLimits.briefMs);
+    return this.gathered?.isBusy === false ? this.gathered : null;
   }
 
   /** The pool cannot tell a busy CPU from a slow disk, so its times count only if there is no writer thread. */
@@ -93,6 +106,7 @@ export class DirectTransfers {
 
   flushWrites(): void {
     this.gathered?.flush();
+    this.bulk?.flush();
   }
 
   /** Writes at once, and blocks the thread for that. */
@@ -119,8 +133,9 @@ export class DirectTransfers {
     done(this.operations.verdict('write', file.path, error), written);
   }
 
-  private gatheredWrites(): GatheredWrites | null {
+  private gatheredWrites(waitMs: number): GatheredWrites | null {
     return GatheredWrites.open({
+      waitMs,
       timed: (blockedMs, bytes) => this.policy?.offloaded(blockedMs, bytes, this.clock.monotonicMs()),
       occupy: (run) => {
         // Writes that are under way are waited for even if the queue is full.

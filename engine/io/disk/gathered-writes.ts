@@ -32,7 +32,7 @@ class Batch {
   }
 
   /** Empties the batch and calls all callbacks. These may write again, into the other batch. */
-  tell(): void {
+  complete(): void {
     const { waiting, table } = this;
     this.count = 0;
     this.bytes = 0;
@@ -47,6 +47,8 @@ class Batch {
 
 /** The disk's part in these writes. */
 export interface WriteKeeper {
+  /** How long this thread waits for a batch before it continues with other work. */
+  readonly waitMs: number;
   /** A batch was written, and waited this long for the disk. */
   timed(blockedMs: number, bytes: number): void;
   /** Gets a slot in libuv's pool, for waiting there. */
@@ -64,7 +66,7 @@ export class GatheredWrites {
   #gathering = new Batch();
   #spare = new Batch();
   #isFlushing = false;
-  #isLate = false;
+  #isBusy = false;
   readonly #flushLater = (): void => this.flush();
 
   /** Null if there is no such writer. */
@@ -78,9 +80,9 @@ export class GatheredWrites {
     this.#keeper = keeper;
   }
 
-  /** The last batch has taken longer than the allowed wait. Nothing may be added meanwhile. */
-  get isLate(): boolean {
-    return this.#isLate;
+  /** The writer thread is still writing the last batch. Writes that are added meanwhile form the next one. */
+  get isBusy(): boolean {
+    return this.#isBusy;
   }
 
   /** Written with the next `flush`, or at the end of the current event. The memory of `buffers` is read until then. */
@@ -90,9 +92,9 @@ export class GatheredWrites {
   }
 
   flush(): void {
-    if (this.#isFlushing || this.#isLate) return;
+    if (this.#isFlushing || this.#isBusy) return;
     this.#isFlushing = true;
-    while (this.#gathering.count > 0 && !this.#isLate) this.#write();
+    while (this.#gathering.count > 0 && !this.#isBusy) this.#write();
     this.#isFlushing = false;
   }
 
@@ -100,18 +102,22 @@ export class GatheredWrites {
     const batch = this.#gathering;
     this.#gathering = this.#spare;
     this.#spare = batch;
-    if (this.#writer.write(batch.table, batch.count, batch.buffers, diskLimits.briefMs)) {
+    if (this.#writer.write(batch.table, batch.count, batch.buffers, this.#keeper.waitMs)) {
       this.#keeper.timed(this.#writer.blockedMs(), batch.bytes);
-      batch.tell();
+      batch.complete();
       return;
     }
-    this.#isLate = true;
+    this.#isBusy = true;
     this.#keeper.occupy((finished) =>
       this.#writer.finish(() => {
         finished();
-        this.#isLate = false;
+        this.#isBusy = false;
         this.#keeper.timed(this.#writer.blockedMs(), batch.bytes);
-        batch.tell();
+        // A flush by a callback would reuse the table whose results are still being read.
+        this.#isFlushing = true;
+        batch.complete();
+        this.#isFlushing = false;
+        this.flush();
       }),
     );
   }

@@ -37,7 +37,11 @@ export class SpeedPolicy {
   }
 
   isDirect(nowMs: number): boolean {
-    return nowMs >= this.quietUntilMs && nowMs >= this.bulkUntilMs;
+    return nowMs >= this.quietUntilMs && !this.isBulk(nowMs);
+  }
+
+  isBulk(nowMs: number): boolean {
+    return nowMs < this.bulkUntilMs;
   }
 
   /** Notes bytes that are about to be written. */

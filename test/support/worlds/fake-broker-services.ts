@@ -84,6 +84,7 @@ export class FakeExchange implements ExchangePort {
   readonly end: number;
   readonly receivedAtMs = 0;
   isOfReplica = false;
+  prioritize(): void {}
   readonly takesFiles = false;
   isGone = false;
   overlapsKey = -1;

@@ -4,7 +4,8 @@ import { readsToLogEnd } from '#engine/base/fetch-reader.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
-import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
+import type { Authorizer } from '#engine/security/authorizer.ts';
+import { FakeBroker, FakeExchange } from '../../../../support/worlds/fake-broker-services.ts';
 
 const unknownId = 'AAAAAAAAAAAAAAAAAAAAAQ';
 
@@ -243,4 +244,20 @@ test('the connection is closed if the log is truncated while its records are bei
   assert.equal(exchange.abortReason, undefined);
   truncate!();
   assert.match(exchange.abortReason!, /was truncated/);
+});
+
+test('only an authorized follower gets the priority of replication', async (t) => {
+  const { mock } = t.mock.method(FakeExchange.prototype, 'prioritize');
+  for (const [replicaId, isAllowed, calls] of [
+    [5, false, 0],
+    [-1, true, 0],
+    [5, true, 1],
+  ] as const) {
+    const allows = () => isAllowed;
+    const authorizer = { accessOf: () => ({ isFree: isAllowed, allows }) } as unknown as Authorizer;
+    const broker = new FakeBroker({ authorizer });
+    broker.addTopic('a');
+    await fetch(broker, 12, [{ topic: 'a', partitions: [0] }], { replicaId });
+    assert.equal(mock.callCount(), calls);
+  }
 });

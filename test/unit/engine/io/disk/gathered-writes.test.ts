@@ -38,6 +38,7 @@ function gathered() {
   const timed: number[] = [];
   let occupied = 0;
   const writes = new GatheredWrites(writer, {
+    waitMs: 0,
     timed: (_blockedMs, bytes) => timed.push(bytes),
     occupy: (run) => {
       occupied++;
@@ -71,7 +72,28 @@ it('goes on without a writer that is late, and hears of the end', () => {
   writer.isSlow = true;
   writes.add(3, 0, [new Uint8Array(5)], () => told++);
   writes.flush();
-  assert.deepEqual([writes.isLate, told, timed.length, occupied()], [true, 0, 0, 1]);
+  assert.deepEqual([writes.isBusy, told, timed.length, occupied()], [true, 0, 0, 1]);
   writer.end!();
-  assert.deepEqual([writes.isLate, told, timed.length, occupied()], [false, 1, 1, 0]);
+  assert.deepEqual([writes.isBusy, told, timed.length, occupied()], [false, 1, 1, 0]);
+});
+
+it('gathers the next batch while the writer is busy, and gives each write its own result', () => {
+  const { writer, writes, occupied } = gathered();
+  const results: number[] = [];
+  const add = (bytes: number, then = (): void => {}): void =>
+    writes.add(3, 0, [new Uint8Array(bytes)], (_error, written) => {
+      results.push(written);
+      then();
+      writes.flush();
+    });
+  writer.isSlow = true;
+  add(1, () => add(4, () => add(5)));
+  add(2);
+  writes.flush();
+  add(3);
+  writes.flush();
+  assert.deepEqual(writer.batches, [2]);
+  while (writer.end !== null) writer.end();
+  assert.deepEqual(writer.batches, [2, 2, 1]);
+  assert.deepEqual([results, occupied()], [[1, 2, 3, 4, 5], 0]);
 });

@@ -190,6 +190,7 @@ export class Controller {
 
   becameLeader(epoch: LeaderEpoch): void {
     const { image, bootstrap, clock, logger } = this.#options;
+    assert(epoch > this.#epoch, 'the controller must become active in a new epoch');
     this.#epoch = epoch;
     this.#admission.lead(this.#options.log.endOffset());
     if (image.inTransaction) this.#append(abortRecords());

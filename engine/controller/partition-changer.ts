@@ -1,8 +1,7 @@
-import { assert } from '../base/assert.ts';
 import type { NodeId, TopicId } from '../base/brands.ts';
 import { directoryCondition, isUnwritable } from '../base/directory-health.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
-import { noLeader, type PartitionState } from '../metadata/image/partition-state.ts';
+import type { PartitionState } from '../metadata/image/partition-state.ts';
 import { mergePartition } from '../metadata/image/replay.ts';
 import {
   hasDirectoryAssignment,
@@ -25,6 +24,7 @@ import {
   type PartitionTarget,
 } from './partition-change.ts';
 import { PartitionChangeCache } from './partition-change-cache.ts';
+import { assertValidChange } from './partition-invariants.ts';
 import { defaultDirectory, hasOnlineDirectory, isActive } from './placement.ts';
 import { type PartitionChange, partitionChangeRecord } from './records.ts';
 
@@ -80,8 +80,7 @@ export class PartitionChanger {
     const record = partitionChangeRecord(topicId, index, change, partitionRecordVersion(this.#metadataVersion));
     this.records.push(record);
     const after = mergePartition(partition, record.message);
-    // Other releases may have written an unsafe state, so assert only that this decision does not create one.
-    assert(isSafe(after) || !isSafe(partition), 'the leader must be in sync, and those in sync must be replicas');
+    assertValidChange(partition, after);
     let changed = this.#changed.get(topicId);
     if (changed === undefined) {
       changed = [];
@@ -166,9 +165,4 @@ function effectiveTopicConfig({ image, settings }: DecisionContext, topicId: Top
     image.configs(configResourceType.broker, String(settings.nodeId)).get(key) ??
     image.configs(configResourceType.broker, '').get(key)
   );
-}
-
-/** Without a leader that is in sync, or with a broker in sync that has no replica, acknowledged records can be lost. */
-function isSafe({ leader, isr, replicas }: PartitionState): boolean {
-  return (leader === noLeader || isr.includes(leader)) && isr.every((id) => replicas.includes(id));
 }

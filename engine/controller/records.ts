@@ -40,6 +40,10 @@ export function partitionRecord(
   leaderEpoch = 0,
 ): MetadataRecord {
   assert(isr.length > 0, 'a new partition must have a replica that can lead');
+  assert(
+    isr.every((id) => replicas.includes(id)),
+    'the ISR must be a subset of the replicas',
+  );
   const message = {
     partitionId,
     topicId,

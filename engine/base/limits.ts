@@ -234,6 +234,8 @@ export const limits = {
   waitingForProducerIds: 4096,
   /** Topics and partitions in one part of a response: under a millisecond. Longer responses take several turns. */
   describedAtOnce: 1024,
+  /** The partitions whose Metadata a shard caches, at about 150 bytes each. Smaller topics would gain nothing. */
+  cachedDescriptions: { max: 16_384, minPerTopic: 4 },
   /** How many windows a rate may have. */
   rateWindows: 1024,
 } as const;

@@ -1,5 +1,11 @@
+import { CachedList } from '../protocol/cached-list.ts';
+
 /** Visits every field `errorCode` of a response, at every level. */
 export function eachErrorCode(message: object, visit: (code: number) => void): void {
+  if (message instanceof CachedList) {
+    for (let index = 0; index < message.length; index++) visit(message[index].errorCode);
+    return;
+  }
   if (Array.isArray(message)) {
     if (typeof message[0] === 'number') return;
     for (let index = 0; index < message.length; index++) {

@@ -1,6 +1,7 @@
 import { assert } from '../base/assert.ts';
 import type { Uuid } from '../base/brands.ts';
 import { joinedBytes } from '../base/joined-bytes.ts';
+import { CachedList } from './cached-list.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { UnknownTaggedField } from './types.ts';
 import { encodeUtf8, maxStringBytes, utf8Bytes } from './utf8.ts';
@@ -325,7 +326,10 @@ export class Writer {
       return;
     }
     this.count(list === null ? -1 : list.length, compact);
-    if (list !== null) for (let i = 0; i < list.length; i++) write(this, list[i]!, version);
+    if (list instanceof CachedList) {
+      list.encodings[version] ??= encodeElements(list, write, version);
+      this.raw(list.encodings[version]);
+    } else if (list !== null) for (let i = 0; i < list.length; i++) write(this, list[i]!, version);
   }
 
   /** Starts a tagged field. Pass the result to `endTag`, which fills in the size. Nothing may be spliced in between. */
@@ -436,3 +440,13 @@ export const writeInt64 = (writer: Writer, value: bigint): void => writer.int64(
 export const writeUuid = (writer: Writer, value: Uuid): void => writer.uuid(value);
 export const writeString = (writer: Writer, value: string): void => writer.string(value, false);
 export const writeCompactString = (writer: Writer, value: string): void => writer.string(value, true);
+
+function encodeElements<T>(
+  list: readonly T[],
+  write: (writer: Writer, element: T, version: number) => void,
+  version: number,
+): Uint8Array {
+  const writer = new Writer();
+  for (const element of list) write(writer, element, version);
+  return writer.toBytes().slice();
+}

@@ -12,6 +12,7 @@ import type { Access } from '../../security/access.ts';
 import { clusterName } from '../../security/acl-codes.ts';
 import { divide } from '../../security/checks/check.ts';
 import { clusterBits, operationBits } from '../authorized-operations.ts';
+import { DescriptionCache } from '../description-cache.ts';
 import { endpointOf } from '../endpoint-of.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
@@ -195,6 +196,8 @@ class TopicDescriber {
   private readonly withOperations: boolean;
   private readonly leavesOutOffline: boolean;
   private readonly access: Access;
+  private readonly listener: string;
+  private readonly cache: DescriptionCache;
   private readonly reach: () => Reachability;
   /** Cached for the current part only. */
   private reachability: Reachability | undefined;
@@ -210,6 +213,8 @@ class TopicDescriber {
     this.lists = lists;
     this.withOperations = request.includeTopicAuthorizedOperations;
     this.access = context.access;
+    this.listener = identity.listenerName;
+    this.cache = DescriptionCache.of(services);
     this.leavesOutOffline = version === offlineLeftOut;
     this.reach = () => new Reachability(cluster, identity.listenerName, unreachable);
   }
@@ -255,10 +260,15 @@ class TopicDescriber {
       isInternal: topics.isInternal(row) || name === mirrorStateTopic,
       partitions:
         count <= limits.describedAtOnce
-          ? this.partitions(row, 0, count, reachability)
+          ? this.allPartitions(row, count, reachability)
           : this.lists.of(this.partitionsInParts(row, count)),
     };
     this.described.push(this.withBits(topic, name));
+  }
+
+  private allPartitions(row: TopicRow, count: number, reachability: Reachability): PartitionDescription[] {
+    if (this.leavesOutOffline) return this.partitions(row, 0, count, reachability);
+    return this.cache.partitions(row, count, this.listener, reachability);
   }
 
   private partitions(row: TopicRow, first: number, end: number, reachability: Reachability): PartitionDescription[] {

@@ -224,3 +224,17 @@ test('a replica is offline on a broker that is fenced, gone, or out of reach, or
   assert.deepEqual(await offline('lost', [2, 1], [lost, good]), [2]);
   assert.deepEqual(await offline('others', [5, 4, 3, 1], [good, good, good, good]), [5, 4, 3]);
 });
+
+test('encoded partitions are reused until a partition or a broker changes', async (t) => {
+  const broker = new FakeBroker({ brokers: [brokerView(1), brokerView(2)] });
+  broker.addTopic('a', { partitions: 4 });
+  const { mock } = t.mock.method(broker.services.partitions, 'wordsOf');
+  const leaders = async (version = 12): Promise<string> =>
+    (await metadata(broker, version, null)).topics[0].partitions.map(({ leaderId }) => leaderId).join();
+  for (const version of [12, 4, 12, 7, 4]) assert.equal(await leaders(version), '1,1,1,1');
+  assert.equal(mock.callCount(), 4);
+  broker.write('a', 3, { leader: 2, replicas: [2], isr: [2] });
+  assert.equal(await leaders(), '1,1,1,2');
+  broker.cluster = { ...broker.cluster, brokers: [brokerView(1), brokerView(2, { fenced: true })] };
+  assert.equal(await leaders(), '1,1,1,-1');
+});

@@ -15,12 +15,10 @@ export const produceEntry = {
   errorCode: 4,
   baseOffset: 5,
   logAppendTimeMs: 7,
-  /**
-   * In a request, the words for the error code and base offset hold a transactional batch's `Append.transactionVersion`
-   * and `Append.verifiedAtMs` (`putTime`).
-   */
+  /** In a request, the result's words hold these fields of a transactional batch's `Append`. The time takes two. */
   transactionVersion: 4,
   verifiedAtMs: 5,
+  verificationError: 7,
 } as const;
 
 /** A descriptor has 16 words, and nine are left for an entry. */

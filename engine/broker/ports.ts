@@ -63,11 +63,12 @@ export abstract class ProduceCall {
     return index;
   }
 
-  /** The coordinator has verified the batch: see `Append.verifiedAtMs` and `Append.transactionVersion`. */
-  protected verified(index: number, atMs: number, transactionVersion: number): void {
+  /** Records the result of the batch's verification by the transaction coordinator, for its `Append`. */
+  protected verified(index: number, atMs: number, transactionVersion: number, errorCode: number): void {
     const at = index * produceEntryWords;
     putTime(this.words, at + produceEntry.verifiedAtMs, atMs);
     this.words[at + produceEntry.transactionVersion] = transactionVersion;
+    this.words[at + produceEntry.verificationError] = errorCode;
   }
 
   /** The batch is in its leader's log and waits for replicas. */

@@ -120,7 +120,7 @@ export class AppendQueue {
   }
 
   private take(append: Append): void {
-    const refused = append.verifiedAtMs < 0 ? -append.verifiedAtMs : this.target.appendError(append);
+    const refused = append.verificationError || this.target.appendError(append);
     if (refused !== 0) {
       this.refuse(append, refused, this.target.appendErrorDetail?.(refused));
       return;

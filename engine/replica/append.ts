@@ -50,11 +50,14 @@ export class Append {
   /**
    * For transactional batches: when the verification that the partition is part of the transaction began, on the clock
    * that all threads share. If a marker has ended the transaction since then, the batch would start a hanging
-   * transaction. For markers: the current time. A negative value is a negated error code: the coordinator could not
-   * admit the batch yet. The partition rejects the batch, and so knows that the producer's later batches must wait for
-   * its retry.
+   * transaction. For markers: the current time.
    */
   verifiedAtMs = 0;
+  /**
+   * The retriable error with which verification failed, or 0. The partition rejects the batch itself, so that the
+   * producer's later batches wait for its retry.
+   */
+  verificationError = 0;
   /** Of transactional batches and markers: see `ProducerState.check`. */
   transactionVersion = 0;
   private isWritten = false;

@@ -59,6 +59,11 @@ interface ControlPiece {
 /** Handles a descriptor; it must read the descriptor's words before it returns. */
 export type DescriptorHandler = (link: Link, words: Int32Array, position: number) => void;
 
+/** The context of a request to another thread. `api` identifies the router that owns it. */
+export interface PendingRequest {
+  readonly api: 'produce' | 'fetch';
+}
+
 /** One peer: the ring to it and the ring back, its arena, and what waits to be sent to it. */
 export class Link {
   readonly thread: ThreadIndex;
@@ -75,7 +80,7 @@ export class Link {
   readonly oversize: SharedArrayBuffer;
   readonly returns: ChunkReturns;
   /** The context of each outstanding request, by token slot. */
-  readonly pending: (unknown | undefined)[];
+  readonly pending: (PendingRequest | undefined)[];
   /** Our produces that the peer has appended and that still await replication, by the peer's wait ID. */
   readonly written = new FreshMap<number, unknown>();
   /** How many more of the peer's produces may wait for replicas without a response. */
@@ -275,8 +280,8 @@ export class Mesh {
   }
 
   /** Stores a request's context until its completion arrives. */
-  remember(link: Link, token: number, about: unknown): void {
-    link.pending[token & 0xffff] = about;
+  remember(link: Link, token: number, request: PendingRequest): void {
+    link.pending[token & 0xffff] = request;
   }
 
   /** Position of a completion whose words are still to be filled in. */
@@ -299,13 +304,13 @@ export class Mesh {
   }
 
   /** Releases a completed request's credit, and returns its context. */
-  complete(link: Link, token: number): unknown {
+  complete(link: Link, token: number): PendingRequest {
     const slot = token & 0xffff;
-    const about = link.pending[slot];
-    assert(about !== undefined, 'mesh: a completion of nothing');
+    const request = link.pending[slot];
+    assert(request !== undefined, 'mesh: a completion of nothing');
     link.pending[slot] = undefined;
     link.sender.release(token);
-    return about;
+    return request;
   }
 
   /**

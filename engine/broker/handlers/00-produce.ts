@@ -187,7 +187,7 @@ class ServedProduce extends ProduceCall {
       const injected = request.exchange.injectedError?.(topics.nameOf(topicRow), view.partition) ?? 0;
       if (injected !== 0) {
         this.enter(result, shard, from, length);
-        this.verified(result.entry, -injected, 0);
+        this.verified(result.entry, 0, 0, injected);
       } else if (length >= batchHeaderBytes && batchIsTransactional(this.bytes, from)) {
         this.transactional = added(this.transactional, { result, shard, from, length });
       } else this.enter(result, shard, from, length);
@@ -243,13 +243,13 @@ class ServedProduce extends ProduceCall {
       const isSame = batchProducerId(bytes, from) === producerId && batchProducerEpoch(bytes, from) === epoch;
       const refused = errorOf(codes[index]!, participant, knowsAbortable);
       const code = isSame ? refused : errorCode.INVALID_PRODUCER_ID_MAPPING;
-      const mayComeAgain = code === errorCode.NOT_ENOUGH_REPLICAS || code === errorCode.CONCURRENT_TRANSACTIONS;
-      if (code !== 0 && !mayComeAgain) {
+      const isRetriable = code === errorCode.NOT_ENOUGH_REPLICAS || code === errorCode.CONCURRENT_TRANSACTIONS;
+      if (code !== 0 && !isRetriable) {
         result.errorCode = code;
         continue;
       }
       this.enter(result, shard, from, length);
-      this.verified(result.entry, mayComeAgain ? -code : verifiedAtMs, transactionVersion);
+      this.verified(result.entry, verifiedAtMs, transactionVersion, code);
     }
     const start = (): void => {
       services.produce.start(this, start);

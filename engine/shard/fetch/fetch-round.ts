@@ -33,6 +33,7 @@ export interface RoundOwner {
 
 /** The partitions of a round that one thread owns, or some of them if there are very many. */
 export class FetchPart {
+  readonly api = 'fetch';
   readonly round: FetchRound;
   readonly thread: ThreadIndex;
   readonly targets: readonly FetchPartition[];

@@ -8,7 +8,7 @@ import { Append } from '../../replica/append.ts';
 import { arenaClass, type ChunkRef } from '../../ring/arena.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
-import type { Link, Mesh } from '../../threads/mesh.ts';
+import type { Link, Mesh, PendingRequest } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { ProduceInPieces } from './produce-in-pieces.ts';
@@ -21,6 +21,7 @@ export interface LocalAppends {
 
 /** A request sent to another thread, as its sender remembers it. */
 interface SentProduce {
+  readonly api: 'produce';
   readonly call: ProduceCall;
   /** Index in the call of each entry sent, in order. */
   readonly entries: readonly number[];
@@ -210,7 +211,8 @@ export class ProduceRouter implements ProducePort, ResultSender {
     }
     if (chunk !== oversizeChunk) this.mesh.arena.hold(chunk, link.thread);
     link.produces += 1;
-    this.mesh.remember(link, token, { call, entries, chunk, list } satisfies SentProduce);
+    const sent: SentProduce = { api: 'produce', call, entries, chunk, list };
+    this.mesh.remember(link, token, sent);
   }
 
   private appendOne(link: Link, words: Int32Array, position: number): void {
@@ -326,6 +328,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
 function takeVerification(append: Append, words: Int32Array | readonly number[], at: number): void {
   append.transactionVersion = words[at + produceEntry.transactionVersion]!;
   append.verifiedAtMs = getTime(words, at + produceEntry.verifiedAtMs);
+  append.verificationError = words[at + produceEntry.verificationError];
 }
 
 function copyEntry(from: readonly number[], at: number, to: Int32Array, position: number): void {
@@ -336,6 +339,7 @@ function copyEntry(from: readonly number[], at: number, to: Int32Array, position
   to[position + produceEntry.transactionVersion] = from[at + produceEntry.transactionVersion]!;
   to[position + produceEntry.verifiedAtMs] = from[at + produceEntry.verifiedAtMs]!;
   to[position + produceEntry.verifiedAtMs + 1] = from[at + produceEntry.verifiedAtMs + 1]!;
+  to[position + produceEntry.verificationError] = from[at + produceEntry.verificationError];
 }
 
 function finishEntry(
@@ -377,6 +381,6 @@ function keepWritten(
   return { call, batches };
 }
 
-function isSentProduce(about: unknown): about is SentProduce {
-  return typeof about === 'object' && about !== null && 'entries' in about && 'call' in about;
+function isSentProduce(request: PendingRequest | undefined): request is SentProduce {
+  return request?.api === 'produce';
 }

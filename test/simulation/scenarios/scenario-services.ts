@@ -92,6 +92,7 @@ function appendAll(call: ProduceCall, replicas: ShardReplicas): boolean {
     const [from, length] = [words[at + produceEntry.from]!, words[at + produceEntry.length]!];
     const append = new Append(bytes, from, length, acks, call, index, timeoutMs);
     append.verifiedAtMs = getTime(words, at + produceEntry.verifiedAtMs);
+    append.verificationError = words[at + produceEntry.verificationError];
     replicas.append(words[at + produceEntry.row]!, words[at + produceEntry.topicGeneration]!, append);
   }
   return true;

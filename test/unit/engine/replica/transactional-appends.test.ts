@@ -42,21 +42,27 @@ function partition() {
     countAppended: () => {},
   };
   const queue = new AppendQueue(target as unknown as AppendTarget, host as unknown as ReplicaHost);
-  const push = (bytes: Uint8Array, verifiedAtMs: number, origin: AppendOrigin = 'client'): number => {
+  const push = (bytes: Uint8Array, verifiedAtMs: number, origin: AppendOrigin = 'client', error = 0): number => {
     let response = 0;
     const sink = appendSink((_tag, code) => {
       response = code;
     });
     const append = new Append(bytes, 0, bytes.length, -1, sink, 0);
     append.verifiedAtMs = verifiedAtMs;
+    append.verificationError = error;
     append.origin = origin;
     queue.push(append);
     return response;
   };
   return {
     target,
-    write: (baseSequence: number, verifiedAtMs: number) =>
-      push(testBatch({ producerId: 5n, producerEpoch: 0, baseSequence, isTransactional: true }), verifiedAtMs),
+    write: (baseSequence: number, verifiedAtMs: number, error = 0) =>
+      push(
+        testBatch({ producerId: 5n, producerEpoch: 0, baseSequence, isTransactional: true }),
+        verifiedAtMs,
+        'client',
+        error,
+      ),
     end: (atMs: number) => {
       const builder = new BatchBuilder({ producerId: 5n, producerEpoch: 0, isTransactional: true, isControl: true });
       const marker = builder.appendControl(0, controlRecordType.abort, endTxnMarkerValue(0)).build(checksum);
@@ -79,7 +85,7 @@ test('a batch begins a transaction only if it was verified since the last one en
 test('batches after one that could not be verified wait until it is retried', () => {
   const { write } = partition();
   const size = batchLastOffsetDelta(testBatch(), 0) + 1;
-  assert.equal(write(0, -errorCode.CONCURRENT_TRANSACTIONS), errorCode.CONCURRENT_TRANSACTIONS);
+  assert.equal(write(0, 0, errorCode.CONCURRENT_TRANSACTIONS), errorCode.CONCURRENT_TRANSACTIONS);
   assert.equal(write(size, 100), errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
   assert.equal(write(0, 101), 0);
   assert.equal(write(size, 102), 0);

@@ -11,6 +11,7 @@ import type { ThreadTls } from '../io/net/thread-tls.ts';
 import { cleanShutdownFileName } from '../log/checkpoints.ts';
 import { LogError } from '../log/log-error.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
+import { correctBitFlips } from '../quorum/correct-bit-flips.ts';
 import {
   formatStorage,
   isUnformatted,
@@ -113,6 +114,7 @@ export async function openQuorum(
     values.numberOrNull('internal.metadata.log.segment.bytes') ?? values.number('metadata.log.segment.bytes'),
     values.number('metadata.log.segment.ms'),
   );
+  await correctBitFlips({ disk, checksum, logger });
   const storage = await openRaftStorage(disk, checksum, logger, (logStartOffset) =>
     openMetadataLog(config, disk, environment, logConfig, logStartOffset),
   );

@@ -1,5 +1,7 @@
 /** `meta.properties`: the node and cluster that a log directory belongs to (KIP-631, directory ids since KIP-858). */
+import { eachFlip } from '../base/bit-flips.ts';
 import type { DirectoryId, NodeId, TimestampMs, Uuid } from '../base/brands.ts';
+import { textHash } from '../base/text-hash.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import { isUuid } from '../protocol/uuid.ts';
@@ -17,16 +19,23 @@ export class MetaPropertiesError extends Error {
   override readonly name = 'MetaPropertiesError';
 }
 
+/** A longer file has been edited. */
+const maxWrittenBytes = 512;
+
 const days = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
-/** Writes version 1 as Apache Kafka does, time stamp included. */
+/** Writes version 1 as Apache Kafka does, time stamp included. The first comment holds a checksum of the IDs. */
 export function encodeMetaProperties(properties: MetaProperties, nowMs: TimestampMs): Uint8Array {
   const date = new Date(nowMs);
   const two = (value: number): string => String(value).padStart(2, '0');
   const day = `${days[date.getUTCDay()]} ${months[date.getUTCMonth()]} ${two(date.getUTCDate())}`;
   const time = `${two(date.getUTCHours())}:${two(date.getUTCMinutes())}:${two(date.getUTCSeconds())}`;
-  const lines = ['#', `#${day} ${time} UTC ${date.getUTCFullYear()}`, `node.id=${properties.nodeId}`];
+  const lines = [
+    `#checksum ${checksumOf(properties)}`,
+    `#${day} ${time} UTC ${date.getUTCFullYear()}`,
+    `node.id=${properties.nodeId}`,
+  ];
   if (properties.directoryId !== null) lines.push(`directory.id=${properties.directoryId}`);
   lines.push('version=1', `cluster.id=${properties.clusterId}`, '');
   return utf8(lines.join('\n'));
@@ -34,6 +43,41 @@ export function encodeMetaProperties(properties: MetaProperties, nowMs: Timestam
 
 /** Reads version 1 and ignores unknown keys. Throws MetaPropertiesError. */
 export function decodeMetaProperties(bytes: Uint8Array): MetaProperties {
+  const intact = beforeFlip(bytes);
+  if (intact === null) return parse(bytes);
+  const { clusterId, directoryId } = intact;
+  const lines = `version=1, cluster.id=${clusterId}, directory.id=${directoryId} and this node's node.id`;
+  throw new MetaPropertiesError(`a bit is flipped; rewrite it with the lines ${lines}`);
+}
+
+/** node.id needs no checksum, because it is compared with the configuration. */
+function checksumOf({ clusterId, directoryId }: MetaProperties): number {
+  return textHash(`${clusterId} ${directoryId}`);
+}
+
+/** Operators edit this file, so a wrong checksum means corruption only if one flipped bit explains it. */
+function beforeFlip(stored: Uint8Array): MetaProperties | null {
+  const checksum = /^.checksum (\d+)/s.exec(decodeUtf8(stored, 0, stored.length))?.[1];
+  if (checksum === undefined || stored.length > maxWrittenBytes) return null;
+  const bytes = Uint8Array.from(stored);
+  const verified = (): MetaProperties | null => {
+    try {
+      const properties = parse(bytes);
+      return checksumOf(properties) === Number(checksum) ? properties : null;
+    } catch (error) {
+      if (error instanceof MetaPropertiesError) return null;
+      throw error;
+    }
+  };
+  if (verified() !== null) return null;
+  for (const _ of eachFlip(bytes)) {
+    const properties = verified();
+    if (properties !== null) return properties;
+  }
+  return null;
+}
+
+function parse(bytes: Uint8Array): MetaProperties {
   const entries = new Map<string, string>();
   for (const line of decodeUtf8(bytes, 0, bytes.length).split(/\r\n|\r|\n/)) {
     const text = line.trimStart();

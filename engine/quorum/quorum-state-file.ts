@@ -3,6 +3,7 @@ import { zeroUuid } from '../base/brands.ts';
 import { type Disk, DiskError } from '../base/disk.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
 import { promised } from '../base/promised.ts';
+import { textHash } from '../base/text-hash.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import { isUuid } from '../protocol/uuid.ts';
@@ -23,27 +24,34 @@ export function encodeQuorumState(
   const votedId = state.voted?.id ?? -1;
   if (kraftVersion === 0) {
     const currentVoters = voters.map(({ id }) => ({ voterId: id }));
-    return utf8(
-      JSON.stringify({
-        clusterId: '',
-        leaderId: state.leaderId,
-        leaderEpoch: state.epoch,
-        votedId,
-        appliedOffset: 0,
-        currentVoters,
-        data_version: 0,
-      }),
-    );
-  }
-  return utf8(
-    JSON.stringify({
+    return withChecksum({
+      clusterId: '',
       leaderId: state.leaderId,
       leaderEpoch: state.epoch,
       votedId,
-      votedDirectoryId: state.voted?.directoryId ?? zeroUuid,
-      data_version: 1,
-    }),
-  );
+      appliedOffset: 0,
+      currentVoters,
+      data_version: 0,
+    });
+  }
+  return withChecksum({
+    leaderId: state.leaderId,
+    leaderEpoch: state.epoch,
+    votedId,
+    votedDirectoryId: state.voted?.directoryId ?? zeroUuid,
+    data_version: 1,
+  });
+}
+
+/** Apache Kafka and older releases ignore the additional field. */
+function withChecksum(fields: object): Uint8Array {
+  return utf8(JSON.stringify({ ...fields, checksum: textHash(JSON.stringify(fields)) }));
+}
+
+/** Whether the file is exactly as `encodeQuorumState` wrote it. */
+export function isIntactQuorumState(bytes: Uint8Array): boolean {
+  const match = /^(.*),"checksum":(\d+)\}$/.exec(decodeUtf8(bytes, 0, bytes.length));
+  return match !== null && textHash(`${match[1]}}`) === Number(match[2]);
 }
 
 /** Throws QuorumStateError. */
@@ -55,7 +63,10 @@ export function decodeQuorumState(bytes: Uint8Array): ElectionState {
     throw new QuorumStateError(`quorum-state is not JSON: ${String(error)}`);
   }
   if (typeof parsed !== 'object' || parsed === null) throw new QuorumStateError('quorum-state is not a JSON object');
-  const fields = parsed as Record<string, unknown>;
+  const { checksum, ...fields } = parsed as Record<string, unknown>;
+  if (checksum !== undefined && checksum !== textHash(JSON.stringify(fields))) {
+    throw new QuorumStateError('quorum-state does not match its checksum; if you have edited it, remove that field');
+  }
   const version = integer(fields, 'data_version', undefined);
   if (version !== 0 && version !== 1) throw new QuorumStateError(`quorum-state has the unknown version ${version}`);
   const votedId = integer(fields, 'votedId', -1);

@@ -1,5 +1,6 @@
 import { DiskError } from '../base/disk.ts';
 import { LogError } from '../log/log-error.ts';
+import { isUnreadable } from '../log/scrub/segment-window.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { resignDamaged } from './damaged-logs.ts';
 import type { Partition } from './partition.ts';
@@ -9,6 +10,8 @@ const unreadableIntervalMs = 10_000;
 /** A replica that fetches the same records this often, and for this long, is rejecting them. */
 const stuckFetches = 3;
 const stuckMs = 500;
+/** So many I/O errors suggest a bad sector. */
+const suspiciousIoErrors = 3;
 const suspicionIntervalMs = 1000;
 
 interface LastFetch {
@@ -22,6 +25,7 @@ export class ReadFailures {
   private readonly partition: Partition;
   private saysUnreadableAtMs = Number.NEGATIVE_INFINITY;
   private suspectsAtMs = Number.NEGATIVE_INFINITY;
+  private ioErrorCount = 0;
   private hasMissedFile = false;
   private lastFetches: Map<number, LastFetch> | undefined;
 
@@ -45,7 +49,7 @@ export class ReadFailures {
         'a partition could not be read',
       );
     }
-    if (isBroken) this.suspect(offset);
+    if (isBroken || (isUnreadable(error) && ++this.ioErrorCount >= suspiciousIoErrors)) this.suspect(offset);
     else if (error instanceof DiskError && error.code === 'ENOENT') this.fileMissed();
     return isBroken && !this.partition.isDamaged ? errorCode.CORRUPT_MESSAGE : errorCode.KAFKA_STORAGE_ERROR;
   }

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { NodeClient, readAll } from '../support/clients/calls.ts';
+import { isTopicMade, listTopics, NodeClient, readAll } from '../support/clients/calls.ts';
+import { TestCluster } from '../support/nodes/cluster.ts';
 import { MillraceDidNotServe, startMillrace } from '../support/nodes/millrace.ts';
-import { byLength } from '../support/nodes/run-length.ts';
+import { byLength, longTest } from '../support/nodes/run-length.ts';
+import { eventually } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 
 const flipped = byLength(/(meta\.properties|\.log|quorum-state|partition\.metadata)$/, /./);
@@ -46,5 +48,38 @@ test('the node serves all records, or names the corrupt file and leaves it as it
         }
       });
     }
+  }
+});
+
+longTest('the documented ways out of metadata files that cannot be corrected work', async (t) => {
+  const properties = { 'metadata.log.max.snapshot.interval.ms': '1000' };
+  for (const ids of [[1], [1, 2, 3]]) {
+    const cluster = await TestCluster.start(
+      ids.map((id) => ({ id, properties })),
+      t,
+    );
+    const node = cluster.node(1);
+    const directory = join(node.directory, '__cluster_metadata-0');
+    const pathsOf = (pattern: RegExp) =>
+      readdirSync(directory)
+        .filter((name) => pattern.test(name))
+        .sort()
+        .map((name) => join(directory, name));
+    await eventually(() => isTopicMade(cluster.portOf(1), 'first'));
+    await eventually(() => pathsOf(/\.checkpoint$/).length > 1);
+    for (const [topic, pattern] of Object.entries({ snapshot: /\.checkpoint$/, state: /^quorum-state$/ })) {
+      await eventually(() => isTopicMade(cluster.portOf(1), topic));
+      await node.stop();
+      const path = pathsOf(pattern).at(-1)!;
+      const bytes = readFileSync(path);
+      writeFileSync(path, bytes.fill('x', bytes.length - 100, bytes.length - 90));
+      await assert.rejects(node.start(), ({ message }: Error) => message.includes(path.split('/').at(-1)!));
+      for (const each of ids.length > 1 && topic === 'snapshot' ? pathsOf(/^(?!quorum-state)/) : [path]) rmSync(each);
+      await node.start();
+      assert.ok((await listTopics(cluster.portOf(1))).includes(topic));
+    }
+    // The quorum now depends on the vote of the repaired node.
+    if (ids.length > 1) await cluster.node(3).stop();
+    await eventually(() => isTopicMade(cluster.portOf(1), 'last'));
   }
 });

@@ -1,4 +1,5 @@
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
+import { flipPaths } from './faults/bit-flips.ts';
 import { damagePaths } from './faults/damage.ts';
 import { faultKinds } from './faults/kinds.ts';
 import { sickDiskPaths } from './faults/sick-disks.ts';
@@ -28,6 +29,7 @@ export type SeedKind = Pick<
   | 'withHandoffs'
   | 'withMirror'
   | 'withDisks'
+  | 'withFlips'
 >;
 
 export interface SeedsResult {
@@ -84,7 +86,9 @@ function namesToBeSeen({
   withHandoffs,
   withMirror,
   withDisks,
+  withFlips,
 }: SeedKind): string[] {
+  if (withFlips === true) return flipPaths;
   if (withDisks === true && withHandoffs !== true) return [...sickDiskPaths];
   if (withMirror === true) return [...mirrorPaths];
   if (withHandoffs === true) {
@@ -122,6 +126,6 @@ export function describeFailure(result: SimulationResult): string {
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}${result.withDisks ? ' --disks' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}`;
+  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

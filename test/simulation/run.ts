@@ -24,6 +24,7 @@ Scenarios (default: only the quorum):
   --damage        a replica's files are deleted or truncated; alone or with --groups or --transactions
   --tiered        the topic is tiered to a faulty bucket; alone or with --damage, --groups or --transactions
   --disks         disks fill up and hang; alone or with --groups, --transactions or --handoffs
+  --flips         bits are flipped in the files of stopped nodes; alone or with --data, --delays or --groups
   --handoffs      shards hand off partitions; with any scenario except --hosts
   --mirror        a topic is mirrored from a faulty source; alone or with --handoffs`;
 
@@ -45,6 +46,7 @@ const { values } = parseArgs({
     handoffs: { type: 'boolean', default: false },
     mirror: { type: 'boolean', default: false },
     disks: { type: 'boolean', default: false },
+    flips: { type: 'boolean', default: false },
     hosts: { type: 'boolean', default: false },
     tiered: { type: 'boolean', default: false },
     delays: { type: 'boolean', default: false },
@@ -106,6 +108,7 @@ const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), 
   withDamage: values.damage,
   withHandoffs: values.handoffs,
   withMirror: values.mirror,
+  withFlips: values.flips,
   withDisks: values.disks,
   ...(values.verbose ? { echo: say } : {}),
 });

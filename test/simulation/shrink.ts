@@ -11,6 +11,7 @@ export async function shrink(failed: SimulationResult): Promise<Set<number>> {
     withShares,
     withTier,
     withDisks: failed.withDisks,
+    withFlips: failed.withFlips,
     withHosts,
     withDamage,
     withHandoffs,

@@ -16,6 +16,7 @@ import {
   withTiering,
 } from './cluster/setup.ts';
 import type { Coverage } from './coverage.ts';
+import { BitFlips } from './faults/bit-flips.ts';
 import { Damage } from './faults/damage.ts';
 import { drawPlan, type Fault, schedulePlan } from './faults/plan.ts';
 import { SickDisks, withSickDisks } from './faults/sick-disks.ts';
@@ -86,6 +87,8 @@ export interface SimulationOptions {
   readonly withMirror?: boolean;
   /** With `withData`, alone or with transactions or handoffs: disks fill up and hang. */
   readonly withDisks?: boolean;
+  /** Alone or with `withData`: bits are flipped in the files of stopped nodes. */
+  readonly withFlips?: boolean;
 }
 
 export interface SimulationResult {
@@ -100,6 +103,7 @@ export interface SimulationResult {
   readonly withHandoffs: boolean;
   readonly withMirror: boolean;
   readonly withDisks: boolean;
+  readonly withFlips: boolean;
   /** Null where every invariant held. */
   readonly failure: unknown;
   readonly plan: readonly Fault[];
@@ -157,6 +161,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withHandoffs: options.withHandoffs === true,
     withMirror: options.withMirror === true,
     withDisks: options.withDisks === true,
+    withFlips: options.withFlips === true,
     failure,
     plan: simulation instanceof Scenario ? [] : simulation.plan,
     coverage: world.coverage,
@@ -199,13 +204,19 @@ class Simulation {
     const drawn = options.withDamage === true ? withDamage(plain, world.chance()) : plain;
     const tiered = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
     const sharded = options.withHandoffs === true ? withHandoffs(tiered, world.chance()) : tiered;
-    const setup = options.withDisks === true ? withSickDisks(sharded, world.chance()) : sharded;
+    const sick = options.withDisks === true ? withSickDisks(sharded, world.chance()) : sharded;
+    const setup = options.withFlips === true ? { ...sick, hasFlips: true, faultsMs: 2 * sick.faultsMs } : sick;
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
+    // Records survive a power failure only if no other replica is down.
     const hasNoPlan =
-      setup.disks?.areOnlyFault === true || setup.hosts?.hasEpisodes === true || setup.handoffs?.isFaultless === true;
+      (setup.hasFlips === true && setup.dataPartitions > 0) ||
+      setup.disks?.areOnlyFault === true ||
+      setup.hosts?.hasEpisodes === true ||
+      setup.handoffs?.isFaultless === true;
     this.plan = hasNoPlan ? [] : drawPlan(world.chance(), setup);
     this.cluster = new Cluster(setup, world);
     if (setup.hosts !== undefined) world.hosts = new Hosts(this.cluster, world.chance());
+    if (setup.hasFlips === true) world.flips = new BitFlips(this.cluster, world.chance());
     if (setup.hasDamage === true) world.damage = new Damage(this.cluster, world.chance());
     if (setup.handoffs !== undefined) world.handoffs = new SlotMoves(this.cluster, world.chance());
     this.#client = new AdminClient(this.cluster);
@@ -236,6 +247,7 @@ class Simulation {
     schedulePlan(cluster, this.plan, this.#options.without);
     this.#world.hosts?.start();
     this.#world.damage?.start();
+    this.#world.flips?.start();
     this.#world.handoffs?.start();
     if (cluster.setup.handoffs !== undefined) keepRecreating(cluster, this.#client, this.#world.chance());
     if (cluster.setup.disks !== undefined) new SickDisks(cluster, this.#world.chance()).start();

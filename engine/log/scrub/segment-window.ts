@@ -5,16 +5,34 @@ import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
 import { isOldBatch, storedCrc, storedSum, uncheckedBytes } from '../../protocol/records/old-batches.ts';
 
 export const windowBytes = 1024 * 1024;
+/** The unit in which a disk fails, and to which direct I/O is aligned. */
+export const blockBytes = 4096;
 
 /** Returns exactly `lengthBytes`, valid until the next call. Bytes that are missing or unreadable are zeros. */
 export type ReadSegment = (positionBytes: number, lengthBytes: number) => Promise<Uint8Array>;
 
 export function readFromDisk(disk: Disk, file: DiskFile): ReadSegment {
+  const fill = async (bytes: Uint8Array, positionBytes: number): Promise<void> => {
+    try {
+      await nullIfMissing(promised<number>((done) => disk.read(file, positionBytes, bytes, false, done)));
+    } catch (error) {
+      if (!isUnreadable(error)) throw error;
+      const firstBytes = blockBytes - (positionBytes % blockBytes);
+      if (bytes.length <= firstBytes) return void bytes.fill(0);
+      for (let at = 0, end = firstBytes; at < bytes.length; at = end, end += blockBytes)
+        await fill(bytes.subarray(at, end), positionBytes + at);
+    }
+  };
   return async (positionBytes, lengthBytes) => {
     const bytes = new Uint8Array(lengthBytes);
-    await nullIfMissing(promised<number>((done) => disk.read(file, positionBytes, bytes, false, done)));
+    await fill(bytes, positionBytes);
     return bytes;
   };
+}
+
+/** Whether an error of a Disk or of node:fs may be due to a bad sector. */
+export function isUnreadable(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && error.code === 'EIO';
 }
 
 export function nullIfMissing<T>(operation: Promise<T>): Promise<T | null> {

@@ -18,7 +18,7 @@ import {
 } from '../../protocol/records/old-batches.ts';
 import { fileSuffix, offsetFileName } from '../file-names.ts';
 import { IndexCheck } from './index-check.ts';
-import { nullIfMissing, type ReadSegment, readFromDisk, SegmentWindow } from './segment-window.ts';
+import { isUnreadable, nullIfMissing, type ReadSegment, readFromDisk, SegmentWindow } from './segment-window.ts';
 import { TransactionCheck } from './transaction-check.ts';
 import type {
   CorruptRange,
@@ -47,11 +47,19 @@ export async function verifySegment(
   checksum: Checksum,
 ): Promise<SegmentFindings> {
   const { segment, transactions: history } = request;
-  const offsets = await files.readIndex(fileSuffix.offsetIndex);
-  const indexes = new IndexCheck(segment, offsets, await files.readIndex(fileSuffix.timeIndex));
-  const aborts = await files.readIndex(fileSuffix.transactionIndex);
+  let hasUnreadableIndex = false;
+  const readIndex = (suffix: string) =>
+    files.readIndex(suffix).catch((error: unknown) => {
+      if (!isUnreadable(error)) throw error;
+      hasUnreadableIndex = true;
+      return new Uint8Array(0);
+    });
+  const offsets = await readIndex(fileSuffix.offsetIndex);
+  const indexes = new IndexCheck(segment, offsets, await readIndex(fileSuffix.timeIndex));
+  const aborts = await readIndex(fileSuffix.transactionIndex);
   const transactions = history && new TransactionCheck(history, aborts, segment.baseOffset, segment.isFlushed);
-  return new SegmentScan(segment, files.read, checksum, indexes, transactions).run();
+  const found = await new SegmentScan(segment, files.read, checksum, indexes, transactions).run();
+  return hasUnreadableIndex && found.corrupt.length === 0 ? { ...found, hasCorruptIndex: true } : found;
 }
 
 /** Verifies a segment on the calling thread, without a rate limit. */

@@ -16,6 +16,7 @@ import { writeInt32, writeInt64 } from '../../protocol/records/big-endian.ts';
 import { type Corruption, lostMarkerDetail } from '../../protocol/scrub-report.ts';
 import { checkSpace, resignDamaged } from '../damaged-logs.ts';
 import type { Partition } from '../partition.ts';
+import { correctedRange, maxCorrectedBytes } from './corrected-range.ts';
 import { emptyBatchFor, marksLoss, withRestoredHeader } from './made-batches.ts';
 import { type FetchCopy, ReplicaCopies, type ReplicaSet } from './replica-copies.ts';
 import { keepsOutcomes } from './transaction-outcomes.ts';
@@ -187,6 +188,8 @@ export class SegmentRepair {
     const isUncommitted = missing.some(({ firstOffset }) => firstOffset >= partition.log.highWatermark);
     if (isUncommitted && (await this.resign(1))) return rebuilding();
     if (missing.length > 0 && this.copies.unavailable.size > 0) return reportAll('pending', this.unavailable);
+    // The offsets that no replica can read may be ones that compaction had removed here.
+    if (missing.length > 0 && partition.logConfig.cleanupCompact && (await this.correct(copies))) return;
     if (!missing.every((range) => this.isGivenUp(range)))
       return this.reportLost(copies, 'no replica has an intact copy');
     const yieldLeadership = async () => partition.role === 'leader' && missing.length === 0 && this.resign(1);
@@ -194,6 +197,7 @@ export class SegmentRepair {
     if (doubtful.length > 0) {
       const fits = missing.length === 0 && (await hasSpace(partition, partition.log.sizeBytes));
       if (fits && (await this.resign(partition.minInsyncReplicas))) return rebuilding();
+      if (await this.correct(doubtful)) return;
       if (await yieldLeadership()) return rebuilding();
       if (this.copies.unavailable.size > 0) return reportAll('pending', this.unavailable);
       if (doubtful.some((copy) => this.mayExposeAborted(copy)))
@@ -218,6 +222,23 @@ export class SegmentRepair {
       for (const range of discarded) this.report(range, 'discarded', 'an operator has accepted the loss');
       if (discarded.length === 0) this.report(copy.range, 'repaired', this.copied);
     }
+  }
+
+  /** Restores the ranges in which one bit is flipped. Returns whether there was one. */
+  private async correct(copies: readonly Copy[]): Promise<boolean> {
+    const { log, partition } = this.context;
+    for (const { range } of copies) {
+      const sizeBytes = range.toBytes - range.fromBytes;
+      if (sizeBytes > maxCorrectedBytes) continue;
+      const local = await log.read(this.segment, range.fromBytes, sizeBytes);
+      const copy = await this.copyOf(range, local, this.copies.others);
+      const corrected = copy.sizeBytes <= maxOverwriteBytes ? correctedRange(copy, partition.host) : null;
+      if (corrected === null) continue;
+      await log.overwrite(this.segment, range.fromBytes, [corrected]);
+      this.hasChanged = true;
+      this.report(range, 'repaired', 'a flipped bit was corrected, and the other replicas confirm the result');
+    }
+    return this.hasChanged;
   }
 
   private reportLost(copies: readonly Copy[], detail: string): void {

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Disk } from '../../../engine/base/disk.ts';
+import { correctBitFlips } from '../../../engine/quorum/correct-bit-flips.ts';
 import {
   formatStorage,
   isUnformatted,
@@ -16,6 +17,7 @@ import {
 import { checksum } from '../../../native-bindings/checksum.ts';
 import { checkPartitionFiles } from '../../support/nodes/check-partition-files.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import {
   configRecord,
   metadataCodec,
@@ -59,6 +61,8 @@ function format(directories: LogDirectories, random: SeededRandom): Promise<Load
 }
 
 async function lead(directories: LogDirectories, { metadataDirectoryId }: LoadedStorage): Promise<TestNode> {
+  // No crash may look like corruption.
+  await correctBitFlips({ disk: directories.metadata, checksum, logger: new MemoryLogger() });
   const node = await openNode(directories.metadata, { ...limits, nodeId, endpoints, directoryId: metadataDirectoryId });
   await node.driver.start();
   await until(node, () => node.listener.leads !== null);

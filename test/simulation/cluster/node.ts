@@ -114,7 +114,7 @@ export class SimulatedNode {
     this.disk.rotDue = 0;
     this.#world.trace.note(`${this.id}: starts, life ${life.number}`);
     this.#open(life).catch((error: unknown) => {
-      if (life.isAlive) this.#failed(life, error);
+      if (life.isAlive && this.#world.flips?.refused(this, error) !== true) this.#failed(life, error);
     });
   }
 

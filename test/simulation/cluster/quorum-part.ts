@@ -8,6 +8,7 @@ import { digests } from '../../../engine/io/digests.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
 import { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
 import type { ImageChanges } from '../../../engine/metadata/image/states.ts';
+import { correctBitFlips } from '../../../engine/quorum/correct-bit-flips.ts';
 import { loadStorage, readBootstrapRecords } from '../../../engine/quorum/kraft-storage.ts';
 import { metadataLogConfig, openPartitionRaftLog } from '../../../engine/quorum/partition-raft-log.ts';
 import { RaftDriver, type RaftDriverOptions } from '../../../engine/quorum/raft-driver.ts';
@@ -53,6 +54,7 @@ export async function openQuorumPart(disk: Disk, environment: QuorumEnvironment)
   const { nodeId, setup, clock, random, logger } = environment;
   const storageEnvironment = { clock, random, checksum, codec: metadataCodec };
   await loadStorage({ disks: [disk], metadata: disk }, nodeId, storageEnvironment);
+  if (setup.hasFlips === true) await correctBitFlips({ disk, checksum, logger });
   const bootstrap = await readBootstrapRecords(disk, storageEnvironment);
   const logEnvironment = { clock, random, checksum, compression, logger };
   let log: ObservedRaftLog | null = null;

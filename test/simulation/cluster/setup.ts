@@ -54,6 +54,8 @@ export interface Setup {
   };
   /** The files of one replica at a time are removed or truncated (../faults/damage.ts). */
   readonly hasDamage?: boolean;
+  /** Bits are flipped in the files of stopped nodes (../faults/bit-flips.ts). */
+  readonly hasFlips?: boolean;
   /** Disks fill up and hang (../faults/sick-disks.ts). With `areOnlyFault`, availability is checked too. */
   readonly disks?: { readonly areOnlyFault: boolean };
   /** Brokers have several shards, which hand partitions to each other (../handoffs). */

@@ -46,14 +46,6 @@ function latest(records: ReadonlyMap<number, string>): Map<string, number> {
   return new Map([...records].sort(([a], [b]) => a - b).map(([offset, key]) => [key, offset]));
 }
 
-/** This model of a controller cannot rebuild a replica, so a differently compacted copy needs the operator's consent. */
-async function acceptOtherCompactions(world: ScrubbedCluster, ids: readonly number[]): Promise<void> {
-  for (const id of ids) {
-    for (const each of (await world.ask(id)).corruptions)
-      if (each.detail.includes('deleted keys')) await world.ask(id, { acceptLoss: each });
-  }
-}
-
 async function run(seed: number, notes: string[]): Promise<void> {
   const random = new SeededRandom(seed);
   const [isCompacted, sleeps, nodes] = [random.oneIn(2), random.oneIn(3), 2 + random.below(2)];
@@ -62,6 +54,7 @@ async function run(seed: number, notes: string[]): Promise<void> {
   const { cluster } = world;
   const ids = [...cluster.nodes.keys()];
   notes.push(JSON.stringify({ isCompacted, sleeps, nodes }));
+  await world.allowRebuilds();
   await writeHistory(world, random, isCompacted);
   for (const id of ids) assert.deepEqual(await world.scrub(id), [], 'a healthy log is reported');
   if (sleeps) await cluster.until(() => ids.every((id) => !cluster.nodes.get(id)!.isOpen(clusterTopic, 0)), 'sleep');
@@ -70,15 +63,14 @@ async function run(seed: number, notes: string[]): Promise<void> {
   const taken = new Set<number>();
   for (const id of random.oneIn(3) ? [pick(random, ids)] : [1, 2]) notes.push(flip(world, random, id, taken));
   await cluster.run(20);
-  for (const id of [...ids, ...ids]) notes.push(`${id}: ${await world.scrub(id)}`);
-  await acceptOtherCompactions(world, ids);
-  // Compacted transactions are copied only from a replica that has compacted them too.
-  for (const id of ids) {
-    if (!(await world.ask(id)).corruptions.some(({ detail }) => detail.includes('has compacted these'))) continue;
-    for (const other of ids) if (other !== id) await world.compact(other);
-    await world.scrub(id);
+  for (const id of [...ids, ...ids]) {
+    const findings = await world.scrub(id);
+    notes.push(`${id}: ${findings}`);
+    if (!findings.some((each) => each.endsWith('rebuilding'))) continue;
+    await cluster.run(20);
+    await cluster.until(() => cluster.state(0).isr.length === nodes, `node ${id} is replicated again`);
+    await world.replicated();
   }
-  await acceptOtherCompactions(world, ids);
   notes.push(
     ...cluster.logger.lines
       .filter(({ level }) => level === 'error')
@@ -160,7 +152,7 @@ async function runWithRestart(seed: number, notes: string[]): Promise<void> {
   }
 }
 
-/** Seeds 44 and 98 corrupt partition.metadata; 77 and 118 must wait for another replica's cleaner. */
+/** Seeds 44 and 98 corrupt partition.metadata; 77 and 118 corrupt transactions that only one replica has compacted. */
 const only = process.env.MILLRACE_SEED;
 const seeds = only === undefined ? byLength([...range(1, 20), 44, 77, 98, 118], [...range(1, 170)]) : [Number(only)];
 

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '../../../engine/base/promised.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
-import { directoryId } from '../../../engine/protocol/uuid.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
 import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';
 
@@ -109,22 +108,16 @@ test('the last batch of an unreplicated log can be given up, but not a transacti
 test('a leader that cannot be repaired yields to verified replicas, and is replicated again when that fits', async () => {
   const world = await filled({ isCompacted: true });
   const { cluster } = world;
-  cluster.features = [{ name: 'metadata.version', level: 25 }];
-  cluster.publish();
-  await cluster.run(20);
+  await world.allowRebuilds();
   await world.compact(2);
-  await world.flip(1, 4);
+  await world.garble(1, 4);
   cluster.usableBytes = 100;
   await world.flip(2, 30);
   assert.deepEqual(await world.scrub(1), ['4-5 pending']);
   await world.flip(2, 30);
   assert.deepEqual(await world.scrub(1), ['4-5 rebuilding']);
   const before = world.files(1);
-  assert.equal((await world.replica(1)).isOnline, false);
-  const { partitions } = cluster.controller.topics[0]!;
-  const directories = [directoryId.lost, directoryId.migrating];
-  partitions[0] = { ...cluster.state(0), leader: 2, isr: [2], leaderEpoch: 1, partitionEpoch: 1, directories };
-  cluster.publish();
+  await cluster.until(() => cluster.state(0).leader === 2, 'the leader yields');
   await cluster.until(
     () => cluster.logger.lines.some(({ message }) => message.includes('until a second copy fits')),
     'the error',
@@ -186,7 +179,11 @@ for (const [name, cleaned, offset] of [
       await world.compact(cleaned);
     }
     assert.ok(![...(await world.consume(cleaned)).values()].includes('deleted'));
+    const intact = world.files(1);
     await world.flip(1, offset);
+    assert.deepEqual(await world.scrub(1), [`${offset}-${offset + 1} repaired`]);
+    assert.deepEqual(world.files(1), intact);
+    await world.garble(1, offset);
     const before = world.files(1);
     assert.deepEqual(await world.scrub(1), [`${offset}-${offset + 1} pending`]);
     assert.deepEqual(world.files(1), before);

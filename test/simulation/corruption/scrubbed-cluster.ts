@@ -48,6 +48,13 @@ export class ScrubbedCluster {
     return new ScrubbedCluster(await ReplicaCluster.start({ ...rest, partitions: 1, topicConfigs, properties: all }));
   }
 
+  /** From metadata version 3.7 on, a broker can report a damaged replica, which is then replicated again. */
+  async allowRebuilds(): Promise<void> {
+    this.cluster.features = [{ name: 'metadata.version', level: 25 }];
+    this.cluster.publish();
+    await this.cluster.run(20);
+  }
+
   async replica(id: number) {
     const partition = this.cluster.nodes.get(id)!.partition(clusterTopic, 0);
     await this.cluster.until(() => partition.isOpen, 'a replica opens');
@@ -133,6 +140,11 @@ export class ScrubbedCluster {
     const { path, at } = this.batches(id).find((batch) => batch.offset === offset)!;
     this.cluster.turnBit(id, path, at + byte);
     await this.cluster.settle();
+  }
+
+  /** Flips two bits, which no CRC can correct. */
+  async garble(id: number, offset: number): Promise<void> {
+    for (const byte of [66, 67]) await this.flip(id, offset, byte);
   }
 
   async ask(id: number, request: AlterScrubRequest = {}): Promise<ScrubStatus> {

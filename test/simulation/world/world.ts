@@ -7,6 +7,7 @@ import { InvariantViolated } from '../checkers/checker.ts';
 import { LeaderMonitor } from '../cluster/leader-monitor.ts';
 import { PartitionMonitor } from '../cluster/partition-monitor.ts';
 import { Coverage } from '../coverage.ts';
+import type { BitFlips } from '../faults/bit-flips.ts';
 import type { Damage } from '../faults/damage.ts';
 import type { SlotMoves } from '../handoffs/slot-moves.ts';
 import type { Hosts } from '../hosts/hosts.ts';
@@ -33,6 +34,7 @@ export class World {
   tier: TierWorld | undefined;
   /** Only in runs in which nodes monitor each other's hosts. */
   hosts: Hosts | undefined;
+  flips: BitFlips | undefined;
   damage: Damage | undefined;
   handoffs: SlotMoves | undefined;
   readonly #random: SeededRandom;

@@ -187,6 +187,7 @@ export class ReplicaCluster {
       // Of the moment: more is decided while it starts.
       topics: this.controller.topics.map((topic) => ({ ...topic, partitions: [...topic.partitions] })),
       cluster: this.view(),
+      logLost: (partition, isUnusable) => this.#loseReplica(id, partition, isUnusable),
       usableBytes: () => this.usableBytes,
       defer: (run) => this.#deferred.push(run),
       failed: (error) => this.failures.push(error),
@@ -256,6 +257,22 @@ export class ReplicaCluster {
       if (node === undefined || this.nodes.get(id) !== node) return;
       this.controller.loseReplicas(id, node.partitionsIn(clusterTopic, directory));
       this.publish();
+    });
+  }
+
+  /** With `features`, the node assigns a damaged replica to the lost directory until it has a new log (KIP-858). */
+  #loseReplica(id: number, partition: number, isUnusable: () => boolean): void {
+    if (this.features.length === 0) return;
+    const assign = (directory: string): void => {
+      this.controller.assignDirectory(id, partition, directory);
+      this.publish();
+    };
+    const awaitNewLog = (): void => {
+      this.clock.schedule(5, () => (isUnusable() ? awaitNewLog() : assign(directoryId.migrating)));
+    };
+    this.clock.schedule(2, () => {
+      assign(directoryId.lost);
+      awaitNewLog();
     });
   }
 

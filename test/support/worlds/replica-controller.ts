@@ -4,6 +4,7 @@ import { errorCode } from '../../../engine/protocol/errors.ts';
 import { decodeAlterPartitionRequest } from '../../../engine/protocol/generated/alter-partition-request.js';
 import { encodeAlterPartitionResponse } from '../../../engine/protocol/generated/alter-partition-response.js';
 import { Reader } from '../../../engine/protocol/reader.ts';
+import { directoryId } from '../../../engine/protocol/uuid.ts';
 import { Writer } from '../../../engine/protocol/writer.ts';
 
 const version = 3;
@@ -65,6 +66,14 @@ export class ReplicaController {
       const next = state.replicas.find((each) => each !== id && this.mayLead(each, isr)) ?? -1;
       this.change(this.topics[0]!, partition, state.leader === id ? { isr, leader: next } : { isr });
     }
+  }
+
+  /** AssignReplicasToDirs, for the first topic. */
+  assignDirectory(id: number, partition: number, directory: string): void {
+    if (directory === directoryId.lost) this.loseReplicas(id, [partition]);
+    else this.lost.delete(`${id}/${partition}`);
+    const { directories, replicas } = this.topics[0]!.partitions[partition]!;
+    this.change(this.topics[0]!, partition, { directories: directories.with(replicas.indexOf(id), directory) });
   }
 
   /** Other replicas, of which those that are in sync stay so; one of them leads where the leader is none any longer. */

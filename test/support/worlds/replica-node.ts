@@ -29,6 +29,8 @@ import { codecsOfShard, sharedByShards, startCoordinatorEnd } from './shard-surr
 
 export interface ReplicaNodeOptions {
   usableBytes(): number;
+  /** A replica of the first topic is damaged, and stays so while `isUnusable`. */
+  logLost(partition: number, isUnusable: () => boolean): void;
   readonly id: number;
   readonly shards: number;
   readonly clock: Clock;
@@ -172,6 +174,8 @@ export class ReplicaNode {
           })),
           askForCheckpoints: (which) => this.#writeFor(this.shards[shard]!, which),
           volumeSpace: (_, done) => done({ totalBytes: 2 ** 40, usableBytes: options.usableBytes() }),
+          logLost: (row) =>
+            options.logLost(this.#metadata.partitions.partition(row), () => this.#metadata.runtime.isUnusable(row)),
           fatal: (error) => options.failed(error),
           connect: (host, _port, events, connected) =>
             options.network.connect(String(this.id), host, events, connected),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { logLimits } from '#engine/base/limits.ts';
 import type { LogConfig } from '#engine/base/log-config.ts';
 import { completed, promised } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
@@ -134,3 +135,17 @@ for (const isTiered of [true, false]) {
     assert.deepEqual(left, [...(isTiered ? ['a=null'] : []), 'b=2', 'c=3']);
   });
 }
+
+test('indexes that exceed the limit for loading their files are offered whole, also after a restart', async (t) => {
+  t.mock.property(logLimits as { indexFileBytes: number }, 'indexFileBytes', 1000);
+  const disk = new SimulatedDisk();
+  const config = { segmentBytes: 3000 * 78, indexIntervalBytes: 0 };
+  for (const batchCount of [3001, 0]) {
+    const log = await tieredLog(batchCount, config, disk);
+    await completed((done) => log.flush(done));
+    const { offsetIndex } = (await next(log))!;
+    assert.equal(offsetIndex.length, 8 * 2999);
+    assert.deepEqual(offsetIndex, disk.contents()['topic-0/00000000000000000000.index']);
+    await completed((done) => log.close(done));
+  }
+});

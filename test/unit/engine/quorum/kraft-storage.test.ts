@@ -102,7 +102,7 @@ test('a formatted node leads with kraft.version 1, its voter in the log, and quo
   assert.deepEqual(node.driver.describeQuorum()?.nodes, [{ id: 1, listeners: voter.endpoints }]);
   assert.equal(
     text(disk.contents()['__cluster_metadata-0/quorum-state']),
-    '{"leaderId":1,"leaderEpoch":1,"votedId":-1,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}',
+    '{"leaderId":1,"leaderEpoch":1,"votedId":-1,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1,"checksum":2222771172}',
   );
   await node.driver.close();
 
@@ -217,7 +217,7 @@ test('meta.properties is read as Java reads properties', () => {
   const written = encodeMetaProperties({ clusterId: id, nodeId: 3, directoryId: id }, Date.UTC(2026, 0, 2, 3, 4, 5));
   assert.equal(
     text(written),
-    `#\n#Fri Jan 02 03:04:05 UTC 2026\nnode.id=3\ndirectory.id=${id}\nversion=1\ncluster.id=${id}\n`,
+    `#checksum 391245869\n#Fri Jan 02 03:04:05 UTC 2026\nnode.id=3\ndirectory.id=${id}\nversion=1\ncluster.id=${id}\n`,
   );
   assert.deepEqual(decodeMetaProperties(written), { clusterId: id, nodeId: 3, directoryId: id });
   const loose = bytesOf(`! comment\r\n version : 1\r\nnode.id 3\ncluster.id=a\\:b\nextra=1\n`);

@@ -196,14 +196,14 @@ test('the quorum is described', async () => {
   });
 });
 
-test('quorum-state is as Apache Kafka writes it for static voters', async () => {
+test('quorum-state is as Apache Kafka writes it for static voters, with a checksum', async () => {
   const disk = new SimulatedDisk();
   const node = await openNode(disk, { staticVoters: voters });
   await node.driver.start();
   await until(node, () => node.listener.leads !== null);
   assert.equal(
     new TextDecoder().decode(disk.contents()[`${directory}/quorum-state`]),
-    '{"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1}],"data_version":0}',
+    '{"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1}],"data_version":0,"checksum":1743921070}',
   );
 });
 

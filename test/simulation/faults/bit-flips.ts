@@ -1,0 +1,77 @@
+/**
+ * Flips any bit of any file of a stopped node, and starts it. If it refuses, the error must name the file, and the
+ * operator restores it. The segments and indexes of partitions are left to ../corruption and ./damage.ts.
+ */
+import { metaPropertiesFileName } from '../../../engine/quorum/meta-properties.ts';
+import { metadataLogDirectory } from '../../../engine/quorum/raft-startup.ts';
+import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { SimulatedNode } from '../cluster/node.ts';
+
+const flipIn = (kind: string): string => `a bit is flipped in ${kind}`;
+
+export const delayFlipPath = flipIn('delayed-records-checkpoint');
+export const flipPaths = [
+  metaPropertiesFileName,
+  ...['.log', '.checkpoint', 'quorum-state', 'leader-epoch-checkpoint'].map((name) => `metadata ${name}`),
+].map(flipIn);
+
+function kindOf(path: string): string {
+  return path.replace(/^.*\/[\d-]*/, path.startsWith(metadataLogDirectory) ? 'metadata ' : '');
+}
+
+export class BitFlips {
+  private readonly cluster: Cluster;
+  private readonly random: SeededRandom;
+  private last: { readonly node: SimulatedNode; readonly path: string; readonly intact: Uint8Array } | undefined;
+  private readonly flipped = new Set<string>();
+
+  constructor(cluster: Cluster, random: SeededRandom) {
+    this.cluster = cluster;
+    this.random = random;
+  }
+
+  start(): void {
+    const { cluster, random } = this;
+    cluster.world.scheduler.after(random.below(200), () => {
+      if (cluster.world.isCalm) return;
+      const isReady = cluster.hasData ? cluster.isSettled : cluster.nodes.every(({ isTakingPart }) => isTakingPart);
+      if (isReady) this.flip(pick(random, cluster.nodes));
+      this.start();
+    });
+  }
+
+  /** Returns false unless the error names the flipped file, which is then restored. */
+  refused(node: SimulatedNode, error: unknown): boolean {
+    const { last } = this;
+    if (last?.node !== node || !String(error).includes(last.path.split('/').at(-1)!)) return false;
+    this.last = undefined;
+    this.cluster.world.coverage.count(`a node refuses ${kindOf(last.path)}`);
+    node.kill();
+    node.disk.damage({ kind: 'write', path: last.path, positionBytes: 0, bytes: last.intact });
+    node.start();
+    return true;
+  }
+
+  private flip(node: SimulatedNode): void {
+    const { random, flipped } = this;
+    const { coverage, trace } = this.cluster.world;
+    const files = Object.entries(node.disk.contents()).filter(
+      ([path, { length }]) =>
+        length > 0 && !/^\.(log|\w*index)/.test(kindOf(path)) && !flipped.has(`${node.id}/${path}`),
+    );
+    const [kind, ofKind] = pick(random, [...Map.groupBy(files, ([path]) => kindOf(path))]);
+    const [path, intact] = pick(random, ofKind);
+    // No CRC covers the first bytes of a batch.
+    const positionBytes = random.below(Math.min(intact.length, random.oneIn(4) ? 17 : intact.length));
+    const bit = random.below(8);
+    // A harmless flip in a comment stays, and may have disabled the checksum.
+    if (path === metaPropertiesFileName) flipped.add(`${node.id}/${path}`);
+    coverage.count(flipIn(kind));
+    trace.note(`${node.id}: bit ${bit} at ${positionBytes} of ${path} is flipped`);
+    this.last = { node, path, intact };
+    node.kill();
+    node.disk.damage({ kind: 'write', path, positionBytes, bytes: Uint8Array.of(intact[positionBytes]! ^ (1 << bit)) });
+    node.start();
+  }
+}

@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { eachFlip } from '#engine/base/bit-flips.ts';
+import { splitBatches } from '#engine/protocol/records/split-batches.ts';
+import { correctBitFlips } from '#engine/quorum/correct-bit-flips.ts';
+import { formatStorage } from '#engine/quorum/kraft-storage.ts';
+import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';
+import { checksum } from '#native/checksum.ts';
+import { byLength } from '../../../support/nodes/run-length.ts';
+import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { testBatch } from '../../../support/worlds/log-fixture.ts';
+import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
+import {
+  configRecord,
+  metadataCodec,
+  openNode,
+  testVoter,
+  until,
+} from '../../../support/worlds/metadata-log-fixture.ts';
+import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
+import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
+
+const segment = '__cluster_metadata-0/00000000000000000000.log';
+
+/** Four epochs, of which two have no records. */
+async function writeDirectory() {
+  const disk = new SimulatedDisk();
+  const environment = { clock: new SteppedClock(), random: new SeededRandom(1), checksum, codec: metadataCodec };
+  const quorum = { kind: 'initial-controllers', voters: [testVoter()] } as const;
+  await formatStorage({ disks: [disk], metadata: disk }, { nodeId: 1, quorum }, environment);
+  for (const count of [2, 0, 1, 0]) {
+    const node = await openNode(disk);
+    await node.driver.start();
+    await until(node, () => node.listener.leads !== null);
+    for (let index = 0; index < count; index++) {
+      const name = `key-${count}-${index}`;
+      node.driver.append(node.listener.leads!, [configRecord(name, 'value')]);
+      await until(node, () => node.listener.committedState.has(name));
+    }
+    await node.driver.close();
+  }
+  return disk.contents();
+}
+
+const intact = await writeDirectory();
+
+async function corrected(path: string, bytes: Uint8Array) {
+  const disk = new SimulatedDisk({ files: { ...intact, [path]: bytes.slice() } });
+  const logger = new MemoryLogger();
+  await correctBitFlips({ disk, checksum, logger });
+  return { files: disk.contents(), warnings: logger.lines.length };
+}
+
+for (const suffix of ['.log', '.checkpoint', 'quorum-state']) {
+  test(`a flipped bit in any byte of ${suffix} is corrected`, async () => {
+    const path = Object.keys(intact).find((each) => each.endsWith(suffix))!;
+    const bytes = intact[path]!.slice();
+    // Nothing reads the leader epochs of a snapshot's batches.
+    const unused = suffix === '.checkpoint' ? splitBatches(bytes).map(({ byteOffset }) => byteOffset + 12) : [];
+    for (const bit of eachFlip(bytes)) {
+      if (bit % byLength(7, 1) !== 0 || unused.some((at) => 8 * at <= bit && bit < 8 * (at + 4))) continue;
+      assert.deepEqual(await corrected(path, bytes), { files: intact, warnings: 1 }, `bit ${bit}`);
+    }
+  });
+}
+
+test('a flipped bit in leader-epoch-checkpoint changes no batch', async () => {
+  const path = '__cluster_metadata-0/leader-epoch-checkpoint';
+  const bytes = intact[path]!.slice();
+  for (const bit of eachFlip(bytes)) assert.equal((await corrected(path, bytes)).warnings, 0, `bit ${bit}`);
+});
+
+test('a torn write is left to recovery', async () => {
+  const whole = intact[segment]!;
+  for (let end = 0; end < whole.length; end += byLength(3, 1)) {
+    assert.equal((await corrected(segment, whole.subarray(0, end))).warnings, 0);
+    const torn = whole.slice().fill(0, end);
+    const { files } = await corrected(segment, torn);
+    assert.ok(files[segment]!.every((byte, at) => byte === torn[at] || byte === whole[at]));
+  }
+});
+
+test('a batch that is too large for a safe correction is named, unless it may be torn', async () => {
+  const withFlip = (count: number) =>
+    testBatch({ count, valueBytes: 100_000 / count }).map((byte, at) => byte ^ Number(at === 5000));
+  await assert.rejects(corrected(segment, withFlip(1000)), /0\.log is corrupt at byte 0, offset 0/);
+  assert.equal((await corrected(segment, withFlip(1))).warnings, 0);
+});
+
+test('no flipped bit changes an ID in meta.properties, but an operator can', () => {
+  const bytes = intact['meta.properties']!.slice();
+  const { clusterId, directoryId } = decodeMetaProperties(bytes);
+  const outcome = (): string => {
+    try {
+      const found = decodeMetaProperties(bytes);
+      return `cluster.id=${found.clusterId}, directory.id=${found.directoryId} `;
+    } catch (error) {
+      return String(error);
+    }
+  };
+  for (const bit of eachFlip(bytes)) {
+    if (bit % byLength(7, 1) === 0)
+      assert.ok(outcome().includes(`cluster.id=${clusterId}, directory.id=${directoryId} `), `bit ${bit}`);
+  }
+  const edited = Buffer.from(bytes).toString().replace(clusterId, 'another').replace('node.id=1', 'node.id=3');
+  assert.deepEqual(decodeMetaProperties(Buffer.from(edited)), { clusterId: 'another', nodeId: 3, directoryId });
+});

@@ -64,7 +64,7 @@ export function checkRule(given: unknown): CheckedRule {
 function apiOf(name: string | undefined): ApiName | undefined {
   const api = clientApis.find((each) => each === name);
   if (name === undefined || api !== undefined) return api;
-  throw new RangeError(`api: clients have no API ${name}${didYouMean(name, clientApis)}`);
+  throw new RangeError(`api: unknown client API ${name}${didYouMean(name, clientApis)}`);
 }
 
 function effectOf(given: unknown): RuleEffect {

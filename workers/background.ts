@@ -83,7 +83,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     checked.then(
       (outcome) => done(outcome as CompletedBatch),
       (error: unknown) => {
-        this.logger.error({ err: error }, 'a background check of a batch failed');
+        this.logger.error({ err: error }, 'background validation of a batch failed');
         done((error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY' ? tooLarge : failed);
       },
     );
@@ -124,7 +124,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     this.cleaners.run(task, { transferList: [port] }).then(
       (report) => ended(report as CleaningReport),
       (error: unknown) => {
-        this.logger.error({ err: error, log: request.directory }, 'a cleaning was interrupted');
+        this.logger.error({ err: error, log: request.directory }, 'log cleaning was interrupted');
         ended({ status: 'failed', detail: String(error), cleanedOffset: -1, bytesRead: 0, bytesWritten: 0 });
       },
     );
@@ -186,7 +186,7 @@ const failed: CompletedBatch = {
 const tooLarge: CompletedBatch = {
   ...failed,
   errorCode: errorCode.INVALID_RECORD,
-  errorMessage: "it takes too much memory to compare the batch's records with their schemas",
+  errorMessage: "validating the batch's records against their schemas needs too much memory",
 };
 
 /** Threads start when they are needed, and end when they are idle. */

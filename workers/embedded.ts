@@ -103,7 +103,7 @@ async function start(order: StartOrder): Promise<void> {
     compression,
     codec: controlCodec(),
     fatal: (reason, error, status = exitStatus.fatal) => {
-      logger.error({ err: error }, `${reason}; the node ends`);
+      logger.error({ err: error }, `${reason}; stopping the node`);
       process.exit(status);
     },
   });

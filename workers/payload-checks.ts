@@ -57,7 +57,7 @@ export class PayloadChecks implements PayloadCheck {
     };
     const tooLong: Rejection = {
       code: errorCode.INVALID_RECORD,
-      message: `it takes more than ${this.batchMs} ms to compare the batch's records with their schemas`,
+      message: `validating the batch's records against their schemas takes more than ${this.batchMs} ms`,
     };
     const endMs = performance.now() + this.batchMs;
     if (!eachRecord(() => parts.every((part) => part.collect(cursor)))) return refuse(tooLong);
@@ -112,7 +112,7 @@ class Part {
     const { subject, named } = this;
     const { part } = this.reference;
     if (named.size > payloadLimits.schemasPerBatch) {
-      const message = `the ${part}s of the batch name more than ${payloadLimits.schemasPerBatch} schemas`;
+      const message = `the ${part}s of the batch refer to more than ${payloadLimits.schemasPerBatch} schemas`;
       return { code: errorCode.INVALID_RECORD, message };
     }
     for (const [key, schema] of named) {
@@ -125,7 +125,7 @@ class Part {
       const error = late();
       if (error !== null) return error;
       const unknown = unknownSchema(subject, schema, part);
-      const misfit = `its ${part} does not fit the schema with ${describeSchema(schema)} of subject ${subject}`;
+      const misfit = `its ${part} does not match the schema with ${describeSchema(schema)} of subject ${subject}`;
       this.comparisons.set(
         key,
         found === 'unknown'
@@ -165,7 +165,7 @@ function reasonFor(misfit: string, find: FindMisfit, content: Buffer, indexes: B
   } catch (error) {
     // A schema may contain itself, and JSON any number of levels.
     if (!(error instanceof RangeError)) throw error;
-    reason = 'it has too many levels';
+    reason = 'it is nested too deeply';
   }
   return reason === null ? null : `${misfit}: ${reason.slice(0, payloadLimits.reasonCharacters).toWellFormed()}`;
 }

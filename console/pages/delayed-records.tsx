@@ -41,7 +41,7 @@ export function DelayedRecordsPage() {
   return (
     <>
       <Heading title="Delayed records">
-        Records that wait for their delivery time, in retry topics and in topics with{' '}
+        Records waiting for their delivery time, in retry topics and in topics with{' '}
         <code>millrace.delayed.delivery=true</code>.
       </Heading>
       <Loaded data={data}>{(report) => <Waiting {...report} />}</Loaded>
@@ -69,7 +69,7 @@ function Waiting({ partitions, hiddenPartitions, unsupportedBrokers, unavailable
           reason="Only Millrace has delayed records. These brokers run Apache Kafka or an older release, and report none"
           names={unsupportedBrokers.map(String)}
         />
-        <LeftOut reason="These brokers do not respond" names={unavailableBrokers.map(String)} />
+        <LeftOut reason="These brokers are not responding" names={unavailableBrokers.map(String)} />
         {hiddenPartitions > 0 && (
           <p class="soft">
             Hidden, because you are not authorized to describe their topics: {countOf(hiddenPartitions, 'partition')}.

@@ -122,7 +122,9 @@ function agreedToChange(
           rows={[[shown(before?.value ?? null), value === null ? 'the inherited value' : shown(value)]]}
           empty=""
         />
-        {key.includes('retention') && <p class="soft">Records beyond a lower limit are deleted within minutes.</p>}
+        {key.includes('retention') && (
+          <p class="soft">If you lower the limit, records beyond it are deleted within minutes.</p>
+        )}
       </>
     ),
   });

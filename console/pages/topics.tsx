@@ -73,7 +73,7 @@ export function TopicsPage() {
             rows={value?.filter(({ isInternal }) => isInternal)}
             textOf={({ name }) => name}
             searchLabel="Find an internal topic"
-            empty="There are none that you can see."
+            empty="No internal topics are visible."
           />
         </Card>
       )}

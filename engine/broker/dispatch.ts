@@ -64,12 +64,12 @@ export class Dispatcher {
     const reader = this.reader.reset(exchange.bytes, exchange.start, exchange.end);
     const { apiKey, version, correlationId } = readRequestHeader(reader);
     if (!isAuthenticated && !authenticationRequests.has(apiKey)) {
-      exchange.abort(`${apiRow(apiKey)?.name ?? `api key ${apiKey}`} came before the client had authenticated`);
+      exchange.abort(`${apiRow(apiKey)?.name ?? `api key ${apiKey}`} arrived before the client had authenticated`);
       return true;
     }
     const hasExpired = saslSession !== undefined && exchange.receivedAtMs >= saslSession.endsAtMs;
     if ((hasExpired || authentication?.isRunning === false) && !authenticationRequests.has(apiKey)) {
-      exchange.abort('the SASL session is over, and the client did not renew it');
+      exchange.abort('the SASL session expired, and the client did not re-authenticate');
       return true;
     }
     const row = this.rows[apiKey];

@@ -16,7 +16,7 @@ const longestShareGroupId = 500;
 
 export function shareGroupIdFault(groupId: string): string | null {
   if (groupId.length <= longestShareGroupId) return null;
-  return `The id of a share group may have ${longestShareGroupId} characters at most.`;
+  return `A share group id can have at most ${longestShareGroupId} characters.`;
 }
 
 /** The error code for a request about the offsets of a share group that cannot exist; otherwise 0. */

@@ -81,7 +81,7 @@ export class LostClients {
     const advertised = `${address.host}:${address.port}`;
     services.logger.warn(
       { client: host, clientId, listener: listenerName, advertised, reason: advertised },
-      'a client keeps asking where to go and never connects to the address that it is told, most likely because it cannot reach it: advertised.listeners must name an address that works where the client runs',
+      'a client keeps requesting metadata but never connects to the advertised address, most likely because it cannot reach it: advertised.listeners must contain an address that is reachable from the client',
     );
   }
 }

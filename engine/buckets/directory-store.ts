@@ -73,10 +73,11 @@ export class DirectoryStore implements ObjectStore {
       const cleaning = this.writes.run(what, undefined, () => discard(file));
       await Promise.allSettled([untilStopped(cleaning, signal, what)]);
       const isLost = error instanceof StoreError && error.message.startsWith(what) && error.reason === 'missing';
-      throw isLost ? new StoreError('damaged', `${what} failed: the file was removed meanwhile`) : error;
+      throw isLost ? new StoreError('damaged', `${what} failed: the file was removed concurrently`) : error;
     }
     const seen = await this.head(key, signal);
-    if (seen?.sizeBytes !== sizeBytes) throw new StoreError('damaged', `${path} was written, and is not there in full`);
+    if (seen?.sizeBytes !== sizeBytes)
+      throw new StoreError('damaged', `${path} is missing or incomplete after being written`);
     return sizeBytes;
   }
 
@@ -90,7 +91,7 @@ export class DirectoryStore implements ObjectStore {
     const [start, wantedEnd] = boundsOf(range);
     const opening = async () => (await unless(open(path, 'r'), 'ENOENT', 'ENOTDIR')) ?? (await this.checkRoot());
     const file = await this.reads.run(what, signal, opening, async (late) => await late?.close());
-    if (file === null) throw new StoreError('missing', `${path} is not there`);
+    if (file === null) throw new StoreError('missing', `${path} does not exist`);
     try {
       const found = await this.reads.run(what, signal, () => file.stat());
       if (!found.isFile()) throw new StoreError('missing', `${path} is not a file`);
@@ -98,7 +99,7 @@ export class DirectoryStore implements ObjectStore {
       for (let at = start; at < end; ) {
         const piece = Buffer.allocUnsafeSlow(Math.min(pieceBytes, end - at));
         const { bytesRead } = await this.reads.run(what, signal, () => file.read(piece, 0, piece.length, at));
-        if (bytesRead === 0) throw new StoreError('damaged', `${path} became shorter while it was read`);
+        if (bytesRead === 0) throw new StoreError('damaged', `${path} was truncated while it was being read`);
         at += bytesRead;
         yield piece.subarray(0, bytesRead);
       }
@@ -157,7 +158,7 @@ export class DirectoryStore implements ObjectStore {
   private async checkRoot(): Promise<null> {
     const found = await unless(stat(this.root), 'ENOENT');
     if (found === null ? this.createsRoot : found.isDirectory()) return null;
-    if (found === null) throw new StoreError('unreachable', `The directory ${this.root} is not there`);
+    if (found === null) throw new StoreError('unreachable', `The directory ${this.root} does not exist`);
     throw new StoreError('refused', `${this.root} is not a directory`);
   }
 
@@ -173,7 +174,7 @@ export class DirectoryStore implements ObjectStore {
 
   private describe(key: string, signal: StopSignal | undefined): Promise<ObjectInfo | null> {
     const path = join(this.root, key);
-    return this.reads.run(`Looking at ${path}`, signal, async () => {
+    return this.reads.run(`Checking ${path}`, signal, async () => {
       const found = (await unless(stat(path), 'ENOENT', 'ENOTDIR')) ?? (await this.checkRoot());
       return found?.isFile() ? { key, sizeBytes: found.size, modifiedMs: Math.floor(found.mtimeMs) } : null;
     });

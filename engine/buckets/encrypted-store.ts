@@ -138,8 +138,8 @@ export class EncryptedStore implements ObjectStore {
     if (keyId === null) throw this.damaged(key, 'it is not encrypted');
     const version = header[magic.length];
     if (version !== formatVersion)
-      throw this.damaged(key, `this Millrace does not know its encryption format ${version}`);
-    if (keyId !== this.keyId) throw this.damaged(key, `it names the key ${keyId}, not ${this.keyId}`);
+      throw this.damaged(key, `this version of Millrace does not support its encryption format ${version}`);
+    if (keyId !== this.keyId) throw this.damaged(key, `it was encrypted with the key ${keyId}, not ${this.keyId}`);
     // HKDF takes at most 1,024 bytes of context, and a name may be longer.
     const context = createHmac('sha256', header).update(key).digest();
     return new Uint8Array(hkdfSync('sha256', this.secret, header.subarray(saltAt), context, 32));

@@ -17,12 +17,15 @@ export function keyProblem(key: string): string | null {
 export function checkKey(key: string): void {
   const problem = keyProblem(key);
   if (problem === null) return;
-  throw new StoreError('refused', `${JSON.stringify(key.slice(0, 300))} cannot name an object: ${problem}`);
+  throw new StoreError('refused', `${JSON.stringify(key.slice(0, 300))} is not a valid object key: ${problem}`);
 }
 
 /** A prefix is the beginning of a key. */
 export function checkPrefix(prefix: string): void {
   const problem = keyProblem(`${prefix}x`);
   if (problem === null) return;
-  throw new StoreError('refused', `${JSON.stringify(prefix.slice(0, 300))} cannot begin an object's name: ${problem}`);
+  throw new StoreError(
+    'refused',
+    `${JSON.stringify(prefix.slice(0, 300))} is not a valid object key prefix: ${problem}`,
+  );
 }

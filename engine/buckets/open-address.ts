@@ -44,14 +44,14 @@ export function withOverrides(text: string, all: ReadonlyMap<string, string>, en
     // Neither the credentials of the tier nor its other settings are meant for that server.
     for (const key of all.keys()) if (key.startsWith(storage.nameOf(''))) properties.delete(key);
     const where = `${text} is on ${server?.origin ?? 'the server'} (${endpoint})`;
-    return { properties, notes: [`${where}; ${storage.nameOf('*')} counts only for tiered storage`] };
+    return { properties, notes: [`${where}; ${storage.nameOf('*')} applies only to tiered storage`] };
   }
   if ((storage.text('s3.bucket.name') ?? bucket) === bucket) return { properties, notes };
   const override = (variable: string | undefined, keys: readonly string[]): void => {
     const set = keys.filter((key) => storage.text(key) !== undefined).map((key) => storage.nameOf(key));
     if (variable === undefined || set.length === 0) return;
     for (const key of set) properties.delete(key);
-    notes.push(`${text} is opened with ${variable}; ${set[0]} counts only for tiered storage`);
+    notes.push(`${text} is opened with ${variable}; ${set[0]} applies only to tiered storage`);
   };
   const region = firstSet('AWS_REGION', 'AWS_DEFAULT_REGION');
   if (region !== undefined && env[region] !== storage.text('s3.region')) override(region, ['s3.region']);
@@ -97,7 +97,8 @@ export async function openAddress(
       `${scheme}:// is not supported: name a directory or s3://bucket/prefix, with AWS_ENDPOINT_URL for a server other than AWS`,
     );
   }
-  if (bucket.includes('@')) throw new StoreSettingsError('An address takes no credentials: set AWS_ACCESS_KEY_ID');
+  if (bucket.includes('@'))
+    throw new StoreSettingsError('The address must not contain credentials: set AWS_ACCESS_KEY_ID');
   const client = new S3Client(await s3Options(bucket, BucketSettings.ofBroker(properties).under('storage.'), env));
   return new S3Store(client, path === '' || path.endsWith('/') ? path : `${path}/`);
 }

@@ -31,7 +31,7 @@ type Backend = (storage: BucketSettings, env: Variables, need: DirectoryNeed) =>
 
 function absent(instead: string): Backend {
   return (storage) => {
-    throw storage.error('backend.class', `names a store that Millrace does not have. ${instead}`);
+    throw storage.error('backend.class', `names a store that Millrace does not support. ${instead}`);
   };
 }
 
@@ -92,7 +92,7 @@ async function openAiven(settings: BucketSettings, env: Variables, need: Directo
   }
   const prefix = settings.text('key.prefix') ?? '';
   const problem = keyProblem(`${prefix}x`);
-  if (problem !== null) throw settings.error('key.prefix', `cannot begin an object's name: ${problem}`);
+  if (problem !== null) throw settings.error('key.prefix', `is not a valid object key prefix: ${problem}`);
   const compresses = settings.flag('compression.enabled') ?? false;
   const isHeuristic = settings.flag('compression.heuristic.enabled') ?? false;
   if (isHeuristic && !compresses) {
@@ -124,7 +124,7 @@ function readKeyRing(settings: BucketSettings): KeyRing {
   const activeId = settings.required('key.pair.id');
   const pairs = new Map<string, KeyPair>();
   for (const id of settings.list('key.pairs')) {
-    if (id.includes(':')) throw settings.error('key.pairs', `has the id ${id}; an id has no colon`);
+    if (id.includes(':')) throw settings.error('key.pairs', `has the id ${id}; an id cannot contain a colon`);
     const pair = settings.under(`key.pairs.${id}.`);
     const publicKey = readKey(pair, 'public.key.file', createPublicKey);
     const privateKey = readKey(pair, 'private.key.file', createPrivateKey);

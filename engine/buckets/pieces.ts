@@ -41,7 +41,8 @@ export async function* exactly(body: Body, sizeBytes: number, what: string): Byt
   let seenBytes = 0;
   for await (const piece of piecesOf(body)) {
     seenBytes += piece.length;
-    if (seenBytes > sizeBytes) throw new StoreError('damaged', `${what} has more than its ${sizeBytes} bytes`);
+    if (seenBytes > sizeBytes)
+      throw new StoreError('damaged', `${what} is longer than the expected ${sizeBytes} bytes`);
     yield piece;
   }
   if (seenBytes < sizeBytes) throw new StoreError('damaged', `${what} ends after ${seenBytes} of ${sizeBytes} bytes`);
@@ -52,6 +53,7 @@ export function boundsOf(range: ByteRange | null): [number, number] {
   const start = range?.startBytes ?? 0;
   const end = range?.endBytes ?? Number.POSITIVE_INFINITY;
   const isWhole = Number.isSafeInteger(start) && (Number.isInteger(end) || end === Number.POSITIVE_INFINITY);
-  if (!isWhole || start < 0 || end < start) throw new StoreError('refused', `${start} to ${end} is no range of bytes`);
+  if (!isWhole || start < 0 || end < start)
+    throw new StoreError('refused', `${start} to ${end} is not a valid byte range`);
   return [start, end];
 }

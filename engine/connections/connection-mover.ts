@@ -126,7 +126,7 @@ export class ConnectionMover {
       return;
     }
     left(connection);
-    logger.debug({ client: address, shard: to, isCommanded }, 'a connection moves to another shard');
+    logger.debug({ client: address, shard: to, isCommanded }, 'moving a connection to another shard');
     const aheadMs = moves.sharedMs() - clock.monotonicMs();
     const moved: MovedConnection = {
       isCommanded,

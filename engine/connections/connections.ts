@@ -133,7 +133,7 @@ export class Connections implements RequestHandler {
   private refused(client: string, limit: ConnectionRejection | 'max.connection.creation.rate'): void {
     const { metrics, logger } = this.options;
     metrics.add('refusedConnections', 1);
-    const reason = limit === 'open files' ? 'the process may not have more files open (ulimit -n)' : limit;
+    const reason = limit === 'open files' ? 'the process has reached its open file limit (ulimit -n)' : limit;
     logger.warn({ client, reason }, 'a connection over the limit was closed');
   }
 
@@ -362,7 +362,7 @@ export class Connections implements RequestHandler {
     const overdue = [...this.unread.overdue(this.open, now)];
     if (this.options.isMemoryShort()) overdue.push(...this.holders.overdue(this.open, now));
     else this.holders.clear();
-    for (const connection of overdue) connection.refuse('it held memory that others waited for');
+    for (const connection of overdue) connection.refuse('it held memory that other connections were waiting for');
   }
 
   /** Closes connections that have been idle for `connections.max.idle.ms`. */
@@ -382,11 +382,11 @@ export class Connections implements RequestHandler {
     if (excess === 0) return;
     const ofClients = [...this.open].filter(({ settings }) => !this.isOfBrokers(settings.listenerName));
     ofClients.sort((a, b) => a.lastActiveMs - b.lastActiveMs);
-    for (const connection of ofClients.slice(0, excess)) connection.refuse('there are more than max.connections');
+    for (const connection of ofClients.slice(0, excess)) connection.refuse('max.connections was exceeded');
   }
 
   closeAll(): void {
-    for (const connection of [...this.waiting, ...this.open]) connection.destroy('the broker shuts down');
+    for (const connection of [...this.waiting, ...this.open]) connection.destroy('the broker is shutting down');
   }
 }
 

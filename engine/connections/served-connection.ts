@@ -36,7 +36,8 @@ export class ServedConnection extends Connection implements DispatchedConnection
     const { principalRules, protocol } = this.listenerSettings;
     if (subject === null || usesSasl(protocol)) return;
     const mapped = principalRules.nameOf(subject);
-    if ('error' in mapped) this.refuse(`the certificate of ${subject} gives no user name: ${mapped.error}`);
+    if ('error' in mapped)
+      this.refuse(`the certificate of ${subject} cannot be mapped to a principal: ${mapped.error}`);
     else this.peer.identity = { ...this.peer.identity, principal: userPrincipal(mapped.name) };
   }
 }

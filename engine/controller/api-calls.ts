@@ -61,7 +61,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: checkedBy(
       checkCreateTopics,
       needs('Create', 'Topic', 'unless Create on Cluster is allowed'),
-      needs('DescribeConfigs', 'Topic', 'to be told the configuration of the new topic'),
+      needs('DescribeConfigs', 'Topic', 'to receive the configuration of the new topic'),
       needs('Alter', 'Cluster', 'to restore it from a backup'),
       ...ofRetryTopics,
     ),

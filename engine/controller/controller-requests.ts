@@ -73,7 +73,7 @@ export class ControllerRequests {
       },
       (error: unknown) => {
         this.loadingCount--;
-        this.options.clientLog.error({ apiKey, error }, 'an api of the controller cannot be loaded');
+        this.options.clientLog.error({ apiKey, error }, 'a controller API could not be loaded');
         respond(null);
       },
     );
@@ -124,7 +124,7 @@ export class ControllerRequests {
     try {
       encodeResponse(call.response, writer, response, version);
     } catch (error) {
-      const message = 'a response of the controller cannot be encoded';
+      const message = 'a controller response could not be encoded';
       if (isTooLong(error)) clientLog.warn({ ...from, version, error: error.message }, message);
       else clientLog.error({ ...from, version, error }, message);
       return null;

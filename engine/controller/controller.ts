@@ -282,7 +282,7 @@ export class Controller {
       // Some batches of the decision may be written already: for the client that is like a lost response.
       const rejection = appendError(error);
       if (rejection === null) {
-        this.#options.clientLog.error({ ...from, version, error }, 'a decision of the controller could not be written');
+        this.#options.clientLog.error({ ...from, version, error }, 'the controller could not write metadata records');
         send(null);
       } else refuse(errorCodes[rejection]);
       return;
@@ -304,7 +304,7 @@ export class Controller {
       return call.decide(context, request);
     } catch (error) {
       const { version } = context;
-      this.#options.clientLog.error({ ...from, version, error }, 'a request to the controller could not be decided');
+      this.#options.clientLog.error({ ...from, version, error }, 'a request to the controller could not be processed');
       return null;
     }
   }
@@ -433,9 +433,6 @@ export class Controller {
   #notWritten(error: unknown): void {
     const rejection = appendError(error);
     if (rejection === null) throw error;
-    this.#options.logger.warn(
-      { refusal: rejection },
-      'the controller could not write; it tries again at its next tick',
-    );
+    this.#options.logger.warn({ refusal: rejection }, 'the controller could not write; retrying at the next tick');
   }
 }

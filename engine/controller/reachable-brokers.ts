@@ -79,12 +79,15 @@ export class ReachableBrokers {
         const { id: brokerId, epoch } = broker;
         if (isThere === true) {
           known.isReached = true;
-          logger.info({ brokerId, epoch }, 'a broker can be reached: if its process ends, it is fenced at once');
+          logger.info(
+            { brokerId, epoch },
+            'a broker is reachable: if its process exits, it will be fenced immediately',
+          );
         } else if (tries < maxTries) this.#tryToReach(broker, known, tries + 1, pauseMs * backoffMultiplier);
         else
           logger.info(
             { brokerId, epoch },
-            'a broker cannot be reached: if its process ends, it is fenced when its session ends',
+            'a broker is unreachable: if its process exits, it will be fenced when its session expires',
           );
       });
     });

@@ -42,7 +42,8 @@ export function readCommandLine(words: readonly string[]): CommandLine {
     else if (word === '--json') isJson = true;
     else if (word.startsWith('-'))
       throw new UsageError(`unknown option ${word}${didYouMean(word, options)}; usage: ${usage}`);
-    else if (file !== undefined) throw new UsageError(`one properties file at most: ${word} is the second`);
+    else if (file !== undefined)
+      throw new UsageError(`only one properties file is allowed, but ${word} is a second one`);
     else file = word;
   }
   return { file, overrides, port, isJson };

@@ -104,7 +104,7 @@ export class DirectoryMonitor {
     this.sinceUnwritableMs += this.intervalMs;
     if (wasHung === this.overdue >= 1) return;
     const { logger, path: directory, timeoutMs } = this.options;
-    if (wasHung) logger.info({ directory }, 'a log directory that was hung responds again');
+    if (wasHung) logger.info({ directory }, 'a hung log directory is responding again');
     else logger.error({ directory, timeoutMs }, 'a log directory is hung; replicas on healthy disks take over');
   }
 

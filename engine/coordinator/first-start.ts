@@ -54,7 +54,7 @@ export function mayFormat(config: BrokerConfig, file: string | undefined): boole
       : `${inUse.path} holds ${shownNames(inUse.names)}: a node never formats a directory with files in it by itself.`;
   const advice =
     file === undefined
-      ? 'Start in another working directory, or name an empty directory with --override log.dirs=PATH'
+      ? 'Start in another working directory, or specify an empty directory with --override log.dirs=PATH'
       : formatAdvice(config, file);
   throw new KraftStorageError(
     'not-formatted',
@@ -102,14 +102,14 @@ function relativeHint({ logDirs, metadataLogDir }: BrokerConfig): string {
 function formatAdvice(config: BrokerConfig, file: string): string {
   if (isAlone(config)) {
     const quorum = config.voters.length === 0 ? '--standalone ' : '';
-    return `To format a new node, type: ${tool} format ${quorum}-t $(${tool} random-uuid) -c ${quoted(file)}`;
+    return `To format a new node, run: ${tool} format ${quorum}-t $(${tool} random-uuid) -c ${quoted(file)}`;
   }
   const other = otherController(config);
   const asked = other === undefined ? '' : `; ${clusterTool} cluster-id --bootstrap-controller ${other} shows its id`;
   const isDynamic = config.isController && config.voters.length === 0;
   const first = isDynamic ? ' The first controllers of a new cluster need --initial-controllers instead.' : '';
   const flags = isDynamic ? '--no-initial-controllers -t CLUSTER_ID' : '-t CLUSTER_ID';
-  return `This node is one of several${asked}.${first} To format it for its cluster, type: ${tool} format ${flags} -c ${quoted(file)}`;
+  return `This node is one of several${asked}.${first} To format it for its cluster, run: ${tool} format ${flags} -c ${quoted(file)}`;
 }
 
 /** The address of a controller on another machine, or at least on another port. */

@@ -50,7 +50,7 @@ export function gatewayThread(
     heapMb: 512,
     served: (addresses) =>
       addresses.length === 0
-        ? 'schemas are read for the topics that check them'
+        ? 'loading schemas for topics with schema validation'
         : `console, schema registry and REST proxy on ${addresses.join(', ')}`,
     notServed: 'the console, the schema registry and the REST proxy are not served',
     key: 'millrace.http.listeners',

@@ -209,7 +209,10 @@ export class LogCheckpoints {
     for (let read = 1; line.done !== true; line = lines.next()) if (read++ % linesAtOnce === 0) await nextTurn();
     if (!line.value) {
       const fields = { directory: directory.path, file };
-      this.logger.warn(fields, 'a checkpoint file is not readable; its logs are recovered, or cleaned, in full');
+      this.logger.warn(
+        fields,
+        'a checkpoint file is unreadable; its logs will be recovered or compacted from the beginning',
+      );
       offsets.clear();
     }
     return offsets;

@@ -23,7 +23,9 @@ export async function withExceptionalHosts(config: BrokerConfig): Promise<Broker
       overrides.set(await addressOfHost(host), count);
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
-      throw new ConfigError(`max.connections.per.ip.overrides names a host that is not known: ${host} (${why})`);
+      throw new ConfigError(
+        `max.connections.per.ip.overrides contains a host that cannot be resolved: ${host} (${why})`,
+      );
     }
   }
   return { ...config, maxConnectionsPerIpOverrides: overrides };

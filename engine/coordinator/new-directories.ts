@@ -30,8 +30,8 @@ export async function claimNewDirectories(
     const paths = unclaimed.map(({ path }) => path).join(', ');
     throw new KraftStorageError(
       'missing-directory',
-      `No \`meta.properties\` found in ${paths}, and a log directory that this broker had is missing (directory.id ` +
-        `${missing.join(', ')}). Check that its disk is mounted. If the disk was replaced, type: ` +
+      `No \`meta.properties\` found in ${paths}, and a log directory that this broker had is missing ` +
+        `(directory.id ${missing.join(', ')}). Check that its disk is mounted. If the disk was replaced, run: ` +
         formatOthersCommand(config, storage.clusterId, file),
     );
   }
@@ -44,7 +44,7 @@ export async function claimNewDirectories(
 export function withAdvice(error: unknown, { config, file }: Pick<NodeOptions, 'config' | 'file'>): unknown {
   if (!(error instanceof KraftStorageError) || error.clusterId === undefined) return error;
   const command = formatOthersCommand(config, error.clusterId, file);
-  const advice = `Check that its disk is mounted. If the disk was replaced, type: ${command}`;
+  const advice = `Check that its disk is mounted. If the disk was replaced, run: ${command}`;
   return new KraftStorageError(error.reason, `${error.message} ${advice}`);
 }
 

@@ -9,6 +9,7 @@ export function notifySystemdReady(status: string, logger: Logger): void {
   // Loaded lazily, because only systemd services need it.
   const { execFile } = process.getBuiltinModule('node:child_process');
   execFile('systemd-notify', ['--ready', `--status=${status}`], (error) => {
-    if (error !== null) logger.warn({}, `systemd could not be told that the node is ready: ${error.message.trim()}`);
+    if (error !== null)
+      logger.warn({}, `systemd could not be notified that the node is ready: ${error.message.trim()}`);
   });
 }

@@ -60,7 +60,7 @@ export class QuorumMonitor {
       return;
     }
     this.#leaderless = 0;
-    if (this.#logged !== '') logger.info({}, 'the controllers have a leader');
+    if (this.#logged !== '') logger.info({}, 'the metadata quorum has a leader');
     this.#logged = '';
   }
 

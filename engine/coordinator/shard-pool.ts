@@ -85,7 +85,7 @@ export class ShardPool {
     const task = { ...this.options.taskOf(shard), port: port2 };
     this.pool.run(task, { transferList: [port2] }).then(
       () => this.ended(shard, undefined),
-      (error: unknown) => this.ended(shard, error ?? new Error('the thread ended')),
+      (error: unknown) => this.ended(shard, error ?? new Error('the thread exited')),
     );
   }
 

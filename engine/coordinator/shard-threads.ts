@@ -307,7 +307,7 @@ export class ShardThreads {
   private listenFailed(shard: number, { message, reason }: Extract<ShardReport, { kind: 'listenFailed' }>): void {
     if (this.milestones.fail('listening', Object.assign(new Error(message), { reason }))) return;
     const { logger } = this.options.node;
-    logger.error({ shard, reason: message }, 'a restarted shard cannot listen; it tries again');
+    logger.error({ shard, reason: message }, 'a restarted shard cannot listen; retrying');
     setTimeout(() => this.sendListen(shard), listenRetryMs);
   }
 
@@ -319,7 +319,7 @@ export class ShardThreads {
       return false;
     }
     if (!survives || !this.isListening) {
-      node.fatal(`shard ${shard} died: ${failures.recent} deaths within a minute`, error);
+      node.fatal(`shard ${shard} died: ${failures.recent} crashes within a minute`, error);
       return false;
     }
     // Logs that the shard had open were not closed: they are recovered when they are opened again.

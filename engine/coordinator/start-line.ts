@@ -27,7 +27,7 @@ export async function printStart(node: Node, config: BrokerConfig, logger: Logge
   try {
     writeSync(standardOutput, `${JSON.stringify(line)}\n`);
   } catch (error) {
-    logger.error({ err: error }, 'the line of --json could not be written');
+    logger.error({ err: error }, 'the --json startup line could not be written');
   }
 }
 

@@ -39,8 +39,8 @@ export function unsupported(config: BrokerConfig): string[] {
 /** Apache Kafka does not start either if it cannot load such a class. */
 function lackingGuard(key: string, value: string): string {
   return (
-    `${key}=${value}: Java classes cannot be loaded, so this node would run without what the class decides. ` +
-    'Remove the key if the cluster can do without it'
+    `${key}=${value}: Java classes cannot be loaded, so this node would not enforce the class's rules. Remove the ` +
+    'key if the cluster can do without it'
   );
 }
 

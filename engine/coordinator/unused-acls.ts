@@ -19,10 +19,7 @@ export class UnusedAcls {
       if (!key.startsWith(retainedKey.acl(''))) continue;
       this.isDone = true;
       const reason = 'authorizer.class.name is not set';
-      this.logger.warn(
-        { reason },
-        'the access control lists in the metadata have no effect: everyone may do everything',
-      );
+      this.logger.warn({ reason }, 'the ACLs in the metadata are not enforced: all clients have full access');
       return;
     }
   }

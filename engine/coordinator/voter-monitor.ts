@@ -46,7 +46,7 @@ export class VoterMonitor {
     if (seen.leaderId < 0 || seen.voters.length === 0) return false;
     const missing = missingVote(seen);
     if (missing === null) {
-      if (this.isWarned) logger.info({}, 'this controller has its vote');
+      if (this.isWarned) logger.info({}, 'this controller is now a voter');
       return true;
     }
     this.checks += 1;
@@ -64,11 +64,11 @@ export class VoterMonitor {
     const leader = endpoint === undefined ? 'HOST:PORT' : `${endpoint.host}:${endpoint.port}`;
     const tool = `bin/kafka-metadata-quorum.sh --bootstrap-controller ${leader}`;
     const add = `${tool} --command-config ${quoted(this.options.file ?? 'FILE')} add-controller`;
-    if (former === null) return `this controller has no vote in the metadata quorum. To give it one, type: ${add}`;
+    if (former === null) return `this controller is not a voter in the metadata quorum. To add it, run: ${add}`;
     const remove = `${tool} remove-controller --controller-id ${local.id} --controller-directory-id ${former}`;
     return (
-      'this controller has no vote in the metadata quorum, where its former directory still counts: the cluster may ' +
-      `stop when another controller fails. Type: ${remove} && ${add}`
+      'this controller is not a voter in the metadata quorum, which still lists its former directory: the cluster ' +
+      `may become unavailable if another controller fails. Run: ${remove} && ${add}`
     );
   }
 }

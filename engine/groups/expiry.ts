@@ -38,7 +38,7 @@ export function expireOffsets(context: GroupContext, groupIds: string[]): void {
       else served!.delete(context, done);
     } else appendInBatches(context, records, { committed: () => done(0), failed: done });
   }
-  if (offsets + groups > 0) context.logger.info({ offsets, groups }, 'expired offsets and empty groups are removed');
+  if (offsets + groups > 0) context.logger.info({ offsets, groups }, 'removing expired offsets and empty groups');
 }
 
 function logFailure(context: GroupContext, code: number): void {

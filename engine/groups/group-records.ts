@@ -151,7 +151,8 @@ function afterVersion(value: Uint8Array): Reader {
 
 function requireWritable(...texts: (string | null | undefined)[]): void {
   for (const text of texts) {
-    if (!isWritable(text ?? '')) throw new ProtocolError('bad-length', 'a text that is no UTF-8 has grown too long');
+    if (!isWritable(text ?? ''))
+      throw new ProtocolError('bad-length', 'a string with invalid UTF-8 is too long after decoding');
   }
 }
 

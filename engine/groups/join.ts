@@ -238,6 +238,6 @@ function addMember(context: GroupContext, group: ClassicGroup, id: string, joini
 }
 
 function rejoinReason({ leaderId }: ClassicGroup, { id }: ClassicMember, isUnchanged: boolean): string {
-  if (!isUnchanged) return `${id} joins again with another subscription`;
-  return id === leaderId ? `the leader ${id} joins again: topics or partitions may have changed` : `${id} joins again`;
+  if (!isUnchanged) return `${id} rejoined with a different subscription`;
+  return id === leaderId ? `the leader ${id} rejoined: topics or partitions may have changed` : `${id} rejoined`;
 }

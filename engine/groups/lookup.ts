@@ -40,7 +40,7 @@ export function serveGroup<G extends BatchedGroup>(
     return errorOf(errorCode.GROUP_ID_NOT_FOUND, `${type[0]!.toUpperCase()}${type.slice(1)} group ${id} not found.`);
   }
   if (classic === undefined ? !hasRoomForGroup(context) : classic.state === 'Dead') {
-    return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The coordinator cannot take another group now.');
+    return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The coordinator cannot accept any more groups at the moment.');
   }
   const served = create();
   context.batched.set(id, served);

@@ -195,8 +195,7 @@ export class GroupMachine
     this.#commitTimeoutMs = commitTimeoutMs;
     for (const group of this.groups.values()) {
       for (const member of group.members.values()) keepSession(this, member);
-      if (group.members.size > maxSize)
-        prepareRebalance(this, group, { reason: 'it has more members than it may have' });
+      if (group.members.size > maxSize) prepareRebalance(this, group, { reason: 'it exceeds the maximum group size' });
     }
     for (const served of this.batched.values()) served.beginSessions(this);
     this.deadlines.set(this.#expiry, now.monotonicMs + retentionCheckIntervalMs);

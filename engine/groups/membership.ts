@@ -160,7 +160,7 @@ function departure(group: ClassicGroup, { memberId, groupInstanceId, reason }: M
   if (member !== undefined && reason?.startsWith(pollTimeOut) === true) {
     return { reason: `${id} did not poll for ${secondsText(member.rebalanceTimeoutMs)}`, timedOut: [id] };
   }
-  return { reason: `${id} left (${reason ?? 'it gave no reason'})`, left: [id] };
+  return { reason: `${id} left (${reason ?? 'no reason given'})`, left: [id] };
 }
 
 /** Members that leave with one request cause one rebalance. */

@@ -38,7 +38,7 @@ export function prepareRebalance(context: GroupContext, group: ClassicGroup, cau
   deadlines.cancel(group.syncEnd);
   const isInitial = group.state === 'Empty';
   group.moveTo('PreparingRebalance', now.wallMs);
-  logger.info({ group: group.id, generation: group.generationId, reason }, 'a group is rebalanced');
+  logger.info({ group: group.id, generation: group.generationId, reason }, 'rebalancing a group');
   const epochOrGeneration = group.generationId + 1;
   context.rebalances.begin({ ...cause, atMs: now.wallMs, groupId: group.id, protocol: 'classic', epochOrGeneration });
   if (isInitial) beginInitialDelay(context, group);
@@ -91,7 +91,7 @@ function completeJoin(context: GroupContext, group: ClassicGroup): void {
   const late = [...group.members.values()].filter(({ joining, isStatic }) => joining === null && !isStatic);
   if (late.length > 0) {
     const timedOut = late.map(({ id }) => id);
-    const reason = `no JoinGroup came from ${listed(timedOut)} within ${secondsText(group.rebalanceTimeoutMs)}`;
+    const reason = `no JoinGroup was received from ${listed(timedOut)} within ${secondsText(group.rebalanceTimeoutMs)}`;
     context.rebalances.add(group.id, { timedOut }, reason);
   }
   for (const member of late) forget(context, group, member);
@@ -107,7 +107,10 @@ function completeJoin(context: GroupContext, group: ClassicGroup): void {
     storeEmpty(context, group);
     return;
   }
-  logger.info({ group: group.id, generation: generationId, members: group.members.size }, 'a group has a generation');
+  logger.info(
+    { group: group.id, generation: generationId, members: group.members.size },
+    'a group started a new generation',
+  );
   for (const member of group.members.values()) {
     respondToJoin(context, group, member, generationOf(group, member.id));
     keepSession(context, member);
@@ -139,7 +142,7 @@ export function syncTimeEnded(context: GroupContext, group: ClassicGroup): void 
     group.pendingSyncs.delete(id);
   }
   prepareRebalance(context, group, {
-    reason: `no SyncGroup came from ${listed(late)} within ${secondsText(timeoutMs)}`,
+    reason: `no SyncGroup was received from ${listed(late)} within ${secondsText(timeoutMs)}`,
     timedOut: late,
   });
 }
@@ -232,7 +235,7 @@ function dropPendingJoin(context: GroupContext, group: ClassicGroup, id: string)
 
 function sessionEnded(context: GroupContext, group: ClassicGroup, member: ClassicMember): void {
   if (group.members.get(member.id) !== member || member.isHeldByWaiting) return;
-  context.logger.info({ group: group.id, member: member.id }, 'a member gave no sign of life');
+  context.logger.info({ group: group.id, member: member.id }, 'member removed: session timeout expired');
   evictMember(context, group, member);
   if (group.state === 'Empty' || group.state === 'Dead') return;
   const silentMs = member.isNew ? newMemberTimeoutMs : member.sessionTimeoutMs;

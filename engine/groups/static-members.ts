@@ -39,7 +39,7 @@ export function replaceStaticMember(
     // No rebalance is needed unless the selected protocol changes.
     if (group.selectProtocol() === group.protocolName) {
       recordReplacement(context, group, replaced, member, joining, leaderBefore);
-    } else rebalanceOrCompleteJoin(context, group, changeOf(replaced.id, newId, ', with other protocols'));
+    } else rebalanceOrCompleteJoin(context, group, changeOf(replaced.id, newId, ', with different protocols'));
   } else if (group.state === 'CompletingRebalance') {
     // The leader may be making an assignment for the old process.
     prepareRebalance(context, group, changeOf(replaced.id, newId));
@@ -47,7 +47,7 @@ export function replaceStaticMember(
 }
 
 function changeOf(before: string, now: string, remark = ''): Cause {
-  return { reason: `${now} takes the place of ${before}${remark}`, joined: [now], left: [before] };
+  return { reason: `${now} replaced ${before}${remark}`, joined: [now], left: [before] };
 }
 
 function replaceMember(group: ClassicGroup, replaced: ClassicMember, member: ClassicMember): void {

@@ -42,10 +42,11 @@ export function withProvidedValues(texts: ReadonlyMap<string, string>): Map<stri
       sources.set(`${alias}:${path}`, source);
       const value = source(key);
       characters += value.length;
-      if (characters > propertiesLimits.characters) throw new Error('the values of all variables are too long');
+      if (characters > propertiesLimits.characters)
+        throw new Error('the combined values of the variables are too long');
       return value;
     } catch (error) {
-      throw new ConfigError(`${name} gets no value from the provider ${alias}: ${(error as Error).message}`);
+      throw new ConfigError(`${name} cannot be resolved by the provider ${alias}: ${(error as Error).message}`);
     }
   });
 }
@@ -57,12 +58,12 @@ function sourceOf(texts: ReadonlyMap<string, string>, prefix: string, path: stri
 }
 
 function fromEnvironment(path: string, parameter: Parameters): Source {
-  if (path !== '') throw new Error(`a variable of the environment has no path, but this one has ${path}`);
+  if (path !== '') throw new Error(`an environment variable cannot have a path, but this one has ${path}`);
   const text = parameter('allowlist.pattern');
   const pattern = text === undefined ? null : new JavaPattern(text);
   return (key) => {
     if (pattern !== null && !pattern.matches(key)) throw new Error(`${key} does not match allowlist.pattern`);
-    if (!Object.hasOwn(process.env, key)) throw new Error(`the environment has no ${key}`);
+    if (!Object.hasOwn(process.env, key)) throw new Error(`the environment variable ${key} is not set`);
     return process.env[key]!;
   };
 }

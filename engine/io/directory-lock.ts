@@ -130,7 +130,7 @@ async function lockName(directory: string): Promise<Server> {
 async function held(directory: string): Promise<DirectoryLockError> {
   const pid = await lockHolder(`${directory}/.lock`);
   if (pid === null) return new DirectoryLockError('held', directory, 'is in use by another process');
-  if (pid === process.pid) return new DirectoryLockError('held', directory, 'is in use by this process already');
+  if (pid === process.pid) return new DirectoryLockError('held', directory, 'is already in use by this process');
   return new DirectoryLockError('held', directory, `is in use by process ${pid}${await commandOf(pid)}`);
 }
 

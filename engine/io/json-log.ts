@@ -15,7 +15,7 @@ class JsonLog {
     this.stream = createWriteStream(path, { flags: 'a' });
     this.stream.on('error', (error) => {
       this.hasFailed = true;
-      logger.error({ err: error, path }, 'a JSON log cannot be written, and gets no more lines');
+      logger.error({ err: error, path }, 'a JSON log cannot be written; further lines will be dropped');
     });
   }
 

@@ -31,7 +31,7 @@ export function tokenChecker(settings: OauthSettings, logger: Logger): TokenChec
       } catch (error) {
         if (error instanceof errors.JOSEError && !isOfProvider(error)) return error.message;
         const reason = (error as Error).message;
-        logger.warn({ url: settings.keysUrl, reason }, 'the keys that sign OAuth tokens cannot be read');
+        logger.warn({ url: settings.keysUrl, reason }, 'the OAuth signing keys (JWKS) cannot be loaded');
         return 'the keys of the provider cannot be read';
       }
     },

@@ -35,7 +35,7 @@ export function providerKeys(settings: OauthSettings, logger: Logger): JWTVerify
     } catch (error) {
       notBeforeMs = Date.now() + Math.min(retryBackoffMs * 2 ** failures++, retryBackoffMaxMs);
       const reason = (error as Error).message;
-      logger.warn({ url, reason }, 'the keys that sign OAuth tokens cannot be read again; the old ones stay in use');
+      logger.warn({ url, reason }, 'the OAuth signing keys (JWKS) could not be refreshed; the old ones stay in use');
     }
     renewal = undefined;
   };

@@ -192,7 +192,7 @@ class Opening {
       const metadata = error === null ? parsePartitionMetadata(bytes) : null;
       const isUnexpected = error === null && metadata?.topicId !== state.topicId;
       if (isUnexpected && (this.#options.wasOpen === true || hasFlippedBit(bytes, state.topicId))) {
-        state.environment.logger.warn({ path }, 'a corrupt partition.metadata is written again');
+        state.environment.logger.warn({ path }, 'rewriting a corrupt partition.metadata');
         return writePartitionMetadata(state, done);
       }
       if (metadata !== null && metadata.topicId !== state.topicId) {

@@ -54,7 +54,7 @@ export function makePartitionDirectory(state: LogState, done: Finished): void {
     [(next) => state.disk.makeDirectory(state.directory, next), (next) => writePartitionMetadata(state, next)],
     (error) => {
       if (error === null) state.isDirectoryMade = true;
-      else state.disk.fail(`cannot make ${state.directory}: ${error.message}`);
+      else state.disk.fail(`cannot create ${state.directory}: ${error.message}`);
       done(error);
     },
   );

@@ -17,9 +17,9 @@ export interface Health {
 }
 
 const noVote =
-  'this controller has no vote in the metadata quorum: `millrace status` and the log name the commands that give it one';
+  'this controller is not a voter in the metadata quorum: `millrace status` and the log show the commands that add it';
 const noController =
-  'no active controller responds to this broker: check that a majority of the controllers is running and reachable';
+  'this broker cannot reach an active controller: check that a majority of the controllers is running and reachable';
 
 /** Whether clients can be served. An offline log directory only stops its own partitions, not the node. */
 export function healthOf(source: MetricsSource, moment: MetricsMoment): Health {
@@ -33,15 +33,15 @@ export function healthOf(source: MetricsSource, moment: MetricsMoment): Health {
   const silentMs = moment.sharedMs - node.get('writtenAtMs');
   const state = node.get('brokerState');
   if (silentMs > limits.lateShardMs) {
-    reasons.push(`the coordinator has given no sign of life for ${Math.round(silentMs)} ms`);
+    reasons.push(`the coordinator has been unresponsive for ${Math.round(silentMs)} ms`);
   }
   if (state === brokerState.starting) reasons.push('the node is starting');
   else if (state !== brokerState.running) reasons.push('the node is shutting down');
   else if (node.get('isFenced') === 1) reasons.push('the controller has fenced this broker');
   if (node.get('raftLeader') < 0) reasons.push('the metadata quorum has no leader');
   for (const { shard, isAlive, lateMs } of shards) {
-    if (!isAlive) reasons.push(`shard ${shard} died and is being started again`);
-    else if (lateMs > limits.lateShardMs) reasons.push(`shard ${shard} has given no sign of life for ${lateMs} ms`);
+    if (!isAlive) reasons.push(`shard ${shard} died and is being restarted`);
+    else if (lateMs > limits.lateShardMs) reasons.push(`shard ${shard} has been unresponsive for ${lateMs} ms`);
   }
   const logDirectories = directories.map((one) => ({ path: one.path, isOnline: one.isOnline() }));
   if (logDirectories.every(({ isOnline }) => !isOnline)) reasons.push('every log directory is offline');

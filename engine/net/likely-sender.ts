@@ -32,8 +32,8 @@ export function likelySender(size: number): string | undefined {
 export function likelyClient(key: number, version: number): string | undefined {
   if (key === apiKey.SaslHandshake || key === apiKey.SaslAuthenticate) return 'a client that is set up for SASL';
   const row = apiRow(key);
-  if (row === undefined) return 'a client that is much newer, or no Kafka client at all';
+  if (row === undefined) return 'a much newer client, or not a Kafka client at all';
   if (version < row.schemaMinVersion) return 'a client that is too old for this broker';
-  if (version > row.schemaMaxVersion) return 'a client that did not ask which versions this broker has';
+  if (version > row.schemaMaxVersion) return 'a client that did not negotiate API versions';
   return undefined;
 }

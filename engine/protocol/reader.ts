@@ -115,7 +115,7 @@ export class Reader {
     let at = this.position;
     let value = 0;
     for (let shift = 0; shift < 35; shift += 7) {
-      if (at >= this.end) this.#fail('truncated', 'a varint has no end');
+      if (at >= this.end) this.#fail('truncated', 'a varint is not terminated');
       const byte = bytes[at++]!;
       if (shift === 28 && byte > 0x0f) this.#fail('bad-varint', 'a varint has more than 32 bits');
       value |= (byte & 0x7f) << shift;
@@ -137,7 +137,7 @@ export class Reader {
     let at = this.position;
     let raw = 0n;
     for (let shift = 0n; shift < 70n; shift += 7n) {
-      if (at >= this.end) this.#fail('truncated', 'a varint has no end');
+      if (at >= this.end) this.#fail('truncated', 'a varint is not terminated');
       const byte = bytes[at++]!;
       if (shift === 63n && byte > 1) this.#fail('bad-varint', 'a varint has more than 64 bits');
       raw |= BigInt(byte & 0x7f) << shift;
@@ -309,7 +309,7 @@ export class Reader {
   /** Skips `length` bytes and returns where they begin. */
   #take(length: number): number {
     const at = this.position;
-    if (length > this.end - at) this.#fail('truncated', `${length} bytes are wanted, ${this.end - at} are left`);
+    if (length > this.end - at) this.#fail('truncated', `${length} bytes are needed, ${this.end - at} are left`);
     this.position = at + length;
     return at;
   }

@@ -26,12 +26,15 @@ export interface MetadataRecord extends RecordFrame {
 export function readMetadataFrame(reader: Reader): RecordFrame {
   const frameVersion = reader.uvarint();
   if (frameVersion !== metadataFrameVersion) {
-    throw new ProtocolError('unsupported-version', `no metadata frame has version ${frameVersion}`);
+    throw new ProtocolError('unsupported-version', `unknown metadata frame version ${frameVersion}`);
   }
   const apiKey = reader.uvarint();
   const version = reader.uvarint();
   if (apiKey > 0x7fff || version > 0x7fff) {
-    throw new ProtocolError('out-of-range', `api key ${apiKey} or version ${version} of a metadata record is no int16`);
+    throw new ProtocolError(
+      'out-of-range',
+      `api key ${apiKey} or version ${version} of a metadata record is not an int16`,
+    );
   }
   return { apiKey, version };
 }

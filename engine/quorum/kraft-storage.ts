@@ -250,7 +250,7 @@ function verified({ metadata }: LogDirectories, found: ReadonlyMap<Disk, MetaPro
   for (const [disk, properties] of found) {
     const path = `${disk.root}/${metaPropertiesFileName}`;
     if (properties.nodeId !== nodeId) {
-      const advice = 'set node.id to it if the data was moved here, or name another directory in log.dirs';
+      const advice = 'set node.id to it if the data was moved here, or specify another directory in log.dirs';
       throw new KraftStorageError(
         'other-node',
         `${path} belongs to node ${properties.nodeId}, but node.id is ${nodeId}: ${advice}.`,

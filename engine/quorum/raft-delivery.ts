@@ -214,7 +214,7 @@ export class RaftDelivery {
       }
       if (this.replayed === from) {
         return this.#options.failed(
-          new MetadataCorruptError(`the metadata log ends at ${from}, before what is committed`),
+          new MetadataCorruptError(`the metadata log ends at ${from}, before the committed offset`),
         );
       }
       if (this.replayed - from > metadataLogLimits.recordsPerCommit) return this.#yieldTurn();

@@ -208,7 +208,10 @@ export class RaftDriver implements MetadataLog {
     const place = { baseOffset: this.endOffset(), epoch, timestampMs: this.#options.clock.wallMs() };
     const bytes = this.#batches.batch(place, records, metadataLogLimits.batchBytes);
     if (bytes === null) {
-      throw new MetadataLogError('too-large', `${records.length} metadata records do not fit, or a text in them`);
+      throw new MetadataLogError(
+        'too-large',
+        `${records.length} metadata records are too large, or contain a string that is too long`,
+      );
     }
     this.#write(() => {
       this.#log.append(bytes);

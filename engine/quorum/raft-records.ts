@@ -90,7 +90,7 @@ function encodeControl(record: ControlRecord | SnapshotControlRecord): [ControlR
       return [controlRecordType.snapshotHeader, writer.toBytes()];
     }
     case 'other':
-      throw new InvariantError('a record that is not known is not written');
+      throw new InvariantError('a record of unknown type cannot be written');
     case 'snapshot-footer':
       encodeSnapshotFooterRecord(writer, { version: 0 }, 0);
       return [controlRecordType.snapshotFooter, writer.toBytes()];
@@ -259,5 +259,5 @@ function forEachRecord(bytes: Uint8Array, at: number, use: (cursor: RecordCursor
   const cursor = new RecordCursor();
   cursor.openBatch(bytes, at);
   while (cursor.next()) use(cursor);
-  if (cursor.fault !== null) throw new MetadataCorruptError(`a metadata batch is broken: ${cursor.fault}`);
+  if (cursor.fault !== null) throw new MetadataCorruptError(`a metadata batch is malformed: ${cursor.fault}`);
 }

@@ -95,7 +95,7 @@ async function fitLogToSnapshots(log: RaftLog, snapshots: SnapshotStore): Promis
   if (start === 0) return;
   const fitting = snapshots.ids.find((id) => id.offset >= start);
   if (fitting === undefined) {
-    throw new MetadataCorruptError(`the metadata log starts at ${start}, and no snapshot holds what was before`);
+    throw new MetadataCorruptError(`the metadata log starts at ${start}, and no snapshot covers the earlier offsets`);
   }
   // A cleanup was interrupted after it had deleted whole segments, and the log must begin where a snapshot ends.
   if (fitting.offset > start) await completed((done) => log.startAt(fitting.offset, done));

@@ -186,10 +186,7 @@ export class SnapshotKeeper {
     await incoming?.done;
     const { checksum, logger } = this.#options;
     if (incoming !== null && !(await incoming.writer.isIntact(checksum))) {
-      logger.warn(
-        { offset: id.offset, epoch: id.epoch },
-        'a snapshot of the metadata log arrived damaged; it is fetched again',
-      );
+      logger.warn({ offset: id.offset, epoch: id.epoch }, 'a fetched metadata snapshot is corrupt; fetching it again');
       await incoming.writer.abandon();
       return null;
     }

@@ -59,7 +59,7 @@ export class TierHealth {
     const logged = this.logged.get(work);
     if (failures?.delete(subject) !== true || failures.size > 0 || logged?.isOpen !== true) return;
     logged.isOpen = false;
-    this.logger.info({ work }, 'tiered storage works again');
+    this.logger.info({ work }, 'tiered storage has recovered');
   }
 
   /** This broker has no more work for the partition. */

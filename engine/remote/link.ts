@@ -110,7 +110,7 @@ export class Link {
       else done?.(message.failure === null ? null : new LinkError(message.failure), message.response as never);
     } else if (message.kind === 'hello' || !this.isUp) {
       if (message.kind === 'hello') this.send({ kind: 'welcome' });
-      this.fail('the other thread has started again');
+      this.fail('the other thread has restarted');
       this.isUp = true;
       this.onConnected();
     }
@@ -137,7 +137,7 @@ export class Link {
           : { kind: 'response', id, failure: error?.message ?? null, response },
       );
     const respond = this.services.get(service);
-    if (respond === undefined) reply(new LinkError(`nothing serves ${service}`));
+    if (respond === undefined) reply(new LinkError(`no handler for ${service}`));
     else respond(request as never, reply);
   }
 }

@@ -111,7 +111,10 @@ export function decodeRemoteEvent(value: Uint8Array): RemoteEvent {
     const eventTimestampMs = Number(record.eventTimestampMs);
     return { kind: 'partition', topic, topicId, partition, state, brokerId, eventTimestampMs };
   }
-  throw new ProtocolError('unsupported-version', `no record of the tier has type ${apiKey} and version ${version}`);
+  throw new ProtocolError(
+    'unsupported-version',
+    `unknown remote log metadata record of type ${apiKey} and version ${version}`,
+  );
 }
 
 function changeOf(record: changeRecord.RemoteLogSegmentMetadataUpdateRecord) {
@@ -119,7 +122,7 @@ function changeOf(record: changeRecord.RemoteLogSegmentMetadataUpdateRecord) {
   const { name: topic, id: topicId, partition } = topicIdPartition;
   const state = record.remoteLogSegmentState;
   if (state < segmentState.copyStarted || state > segmentState.deleteFinished) {
-    throw new ProtocolError('out-of-range', `no state of a segment has the number ${state}`);
+    throw new ProtocolError('out-of-range', `unknown remote segment state ${state}`);
   }
   return {
     topic,

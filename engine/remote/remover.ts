@@ -48,7 +48,10 @@ export class Remover {
       await Promise.all(segments.slice(0, segmentsAtOnce).map((each) => this.slots.run(() => deleteOne(each))));
       await metadata.publish(partition, this.changes(deleted, segmentState.deleteFinished));
       if (deleted.length > 0) {
-        this.parts.logger.info({ partition: name, segments: deleted.length }, 'segments were deleted from the tier');
+        this.parts.logger.info(
+          { partition: name, segments: deleted.length },
+          'segments were deleted from tiered storage',
+        );
       }
       if (failures.length > 0) throw failures[0];
       health.worked('delete', name);

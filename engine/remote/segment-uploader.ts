@@ -127,7 +127,7 @@ export class SegmentUploader {
     // The local segment may be deleted once this one is finished, so a successful upload is verified.
     for (const key of store.keysOf(finished)) {
       if ((await store.objects.head(key, watchdog)) !== null) continue;
-      throw new StoreError('damaged', `${store.objects.address}${key} was written, but is not there`);
+      throw new StoreError('damaged', `${store.objects.address}${key} is missing after being written`);
     }
     if (!this.hasReadRange) await this.readRange(finished, watchdog);
     return finished;

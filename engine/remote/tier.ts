@@ -142,7 +142,7 @@ export class Tier {
     try {
       return (await this.parts.topic.partitionCount()) > 0;
     } catch (error) {
-      this.parts.logger.debug({ err: error }, 'the cluster did not tell its topics');
+      this.parts.logger.debug({ err: error }, 'the cluster did not return its topic list');
       return false;
     }
   }
@@ -199,7 +199,8 @@ export class Tier {
       await task();
       health.worked('metadata', subject);
     } catch (error) {
-      if (error instanceof LinkError || this.isClosed) logger.debug({ err: error }, 'work on the tier was put off');
+      if (error instanceof LinkError || this.isClosed)
+        logger.debug({ err: error }, 'a tiered storage task was postponed');
       else health.failed('metadata', error, subject);
     }
   }

@@ -26,7 +26,7 @@ export class Watchdog implements StopSignal {
       if (!watchdog.aborted) throw error;
       throw new StoreError(
         'unreachable',
-        `the store did nothing for ${stalledMs / 1000} s: ${(error as Error).message}`,
+        `the store made no progress for ${stalledMs / 1000} s: ${(error as Error).message}`,
       );
     } finally {
       watchdog.isOver = true;

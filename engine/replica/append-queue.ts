@@ -151,7 +151,7 @@ export class AppendQueue {
       this.noteInflated(result.inflatedBytes, length);
       return inflated;
     } catch (error) {
-      logger.error({ err: error, partition: validation.topicPartition }, 'the check of a batch failed unexpectedly');
+      logger.error({ err: error, partition: validation.topicPartition }, 'batch validation failed unexpectedly');
       return result.reject(errorCode.UNKNOWN_SERVER_ERROR, 'the check failed', 'The batch could not be checked.');
     }
   }

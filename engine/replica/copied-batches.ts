@@ -98,7 +98,7 @@ export function faultOf(batches: Uint8Array, fromOffset: number, epochLimit: num
     if (fault !== null) return `the one at offset ${baseOffset} has bad records (${fault})`;
     nextOffset = view.batchNextOffset(bytes, at);
   }
-  return walk.stopped === 'end' ? null : `the bytes after offset ${nextOffset - 1} are no whole batch`;
+  return walk.stopped === 'end' ? null : `the bytes after offset ${nextOffset - 1} are not a complete batch`;
 }
 
 /** Compressed records are not inflated: a broker has checked them, and the CRC shows that they have not changed. */

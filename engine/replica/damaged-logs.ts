@@ -144,7 +144,7 @@ export class DamagedLogs {
       const fields = { partition: partition.name, directory: disk.root, ...(error === null && { stray }) };
       host.logger.warn(
         fields,
-        'a damaged replica is replicated again from its leader; remove the stray log when it is in sync',
+        'a damaged replica is being re-replicated from its leader; remove the stray log when it is in sync',
       );
       if (partition.published.isForgotten) return done();
       const empty = { logStartOffset: 0, logEndOffset: 0, highWatermark: 0, recoveryPoint: 0, sizeBytes: 0 };

@@ -310,7 +310,7 @@ export class Fetcher {
           epoch,
           endOffset: Number(endOffset),
         },
-        'a log diverges from its leader and is truncated',
+        'truncating a log that has diverged from its leader',
       );
       log.truncateTo(epoch, Number(endOffset), replicated);
     } else {
@@ -340,7 +340,11 @@ export class Fetcher {
     this.delay(entry, firstRejectionMs * 2 ** entry.rejectionCount++);
     const { topic, partition } = entry.followed;
     const { leader } = this.options;
-    this.lines.info(`${topic}-${partition}`, { leader, errorCode: code }, 'a leader rejects fetches of partitions');
+    this.lines.info(
+      `${topic}-${partition}`,
+      { leader, errorCode: code },
+      'a leader is rejecting fetches for some partitions',
+    );
   }
 
   private delay(entry: FollowedEntry, maxMs = Number.POSITIVE_INFINITY): void {

@@ -192,7 +192,7 @@ export class LogMove implements MovingLog {
       else if (result.lengthBytes > 0) this.append(target.subarray(0, result.lengthBytes), buffer.length, done);
       else if (result.requiredBytes > lengthBytes) {
         this.read({ ...location, lengthBytes: result.requiredBytes, endOffset: -1 }, buffer, truncationCount, done);
-      } else this.readFailed(new LogError('corrupt', 'no batch where there should be one'), done);
+      } else this.readFailed(new LogError('corrupt', 'an expected batch is missing'), done);
     });
   }
 

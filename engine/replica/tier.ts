@@ -66,7 +66,10 @@ export function tierPage(
 
 /** The error code for records in the tier on a node that has none. */
 export function missingTier({ host, name }: Partition): number {
-  host.clientLog.error({ partition: name }, 'records lie in the tier, but remote.log.storage.system.enable is false');
+  host.clientLog.error(
+    { partition: name },
+    'records are in tiered storage, but remote.log.storage.system.enable is false',
+  );
   return errorCode.KAFKA_STORAGE_ERROR;
 }
 

@@ -96,12 +96,12 @@ export function replacementOf(
     if (literal !== undefined) parts.push(literal);
     else if (name !== undefined) {
       const group = groupNames.get(name);
-      if (group === undefined) return `names no group: ${name}`;
+      if (group === undefined) return `refers to an unknown group: ${name}`;
       parts.push(group);
     } else if (digits === undefined) parts.push(part);
     else {
       const length = digitsOfGroup(digits, groupCount);
-      if (length === 0 && (isStrict || groupCount === 0)) return `names no group: ${digits}`;
+      if (length === 0 && (isStrict || groupCount === 0)) return `refers to an unknown group: ${digits}`;
       parts.push(length === 0 ? '$' : Number(digits.slice(0, length)), digits.slice(length));
     }
   }

@@ -72,11 +72,11 @@ export function protocolWarnings(config: BrokerConfig): string[] {
     .filter(({ key }) => !originals.has(key))
     .map(
       ({ listener, key }) =>
-        `${clientAuth}=${asked} is not for ${listener}, where clients authenticate with SASL: set ${key} if they also need certificates`,
+        `${clientAuth}=${asked} does not apply to ${listener}, where clients authenticate with SASL: set ${key} if they also need certificates`,
     );
   const lost = [...originals.keys()].filter((name) => isLost(name, config.protocolMap));
   if (lost.length === 0) return warnings;
-  const why = 'they name no listener or SASL mechanism, whose names are in lower case there';
+  const why = 'they match no listener or SASL mechanism (these names must be in lower case)';
   return [...warnings, `These configuration keys have no effect, because ${why}: ${lost.join(', ')}`];
 }
 

@@ -21,7 +21,7 @@ export function tlsSettings(text: TextOf): TlsSettings {
   const unknown = enabled.find((each) => !versions.some((version) => version === each));
   if (unknown !== undefined || enabled.length === 0) {
     const found = unknown ?? 'nothing';
-    throw new ConfigError(`ssl.enabled.protocols has ${found}: TLSv1.2 and TLSv1.3 are the versions that are safe`);
+    throw new ConfigError(`ssl.enabled.protocols has ${found}: only TLSv1.2 and TLSv1.3 are supported`);
   }
   const allowed = versions.filter((version) => enabled.includes(version));
   const suites = listOf(text('ssl.cipher.suites') ?? '');

@@ -290,7 +290,7 @@ export class ShareStateMachine
       id,
       decide: (state) => (state === undefined ? { result } : { result, record: recordOf(state) }),
       done: ({ errorCode: code }) => {
-        if (code !== 0) this.options.logger.debug({ code, key: id }, 'a share state could not be tidied');
+        if (code !== 0) this.options.logger.debug({ code, key: id }, 'share state cleanup failed');
       },
     });
   }

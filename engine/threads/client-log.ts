@@ -70,7 +70,7 @@ export class ClientLog implements Logger {
     if (known === minute || Atomics.compareExchange(words, minuteAt, known, minute) !== known) return;
     const lines = Atomics.exchange(words, leftOutAt, 0);
     for (let at = firstCount; at < words.length; at++) Atomics.store(words, at, 0);
-    if (lines > 0) this.logger.warn({ lines }, 'log lines about clients were left out within a minute');
+    if (lines > 0) this.logger.warn({ lines }, 'log lines about clients were suppressed in the last minute');
   }
 
   private mayWrite(fields: object, message: string): boolean {

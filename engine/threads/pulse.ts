@@ -111,7 +111,7 @@ export class PulseMonitor {
         return;
       }
       if (monitored.isLate) {
-        this.logger.warn({ shard, lateMs: Math.round(now - monitored.movedAtMs) }, 'a shard that was late continues');
+        this.logger.warn({ shard, lateMs: Math.round(now - monitored.movedAtMs) }, 'a stalled shard has resumed');
       }
       monitored.beats = beats;
       monitored.movedAtMs = now;
@@ -119,7 +119,7 @@ export class PulseMonitor {
     });
     const wasStuck = this.isStuck;
     this.isStuck = this.shards.some(({ movedAtMs }) => movedAtMs !== undefined && now - movedAtMs > this.stuckAfterMs);
-    if (this.isStuck && !wasStuck) this.logger.error({}, 'a shard is stuck: no heartbeats until it continues');
+    if (this.isStuck && !wasStuck) this.logger.error({}, 'a shard is stuck: heartbeats are suspended until it resumes');
   }
 
   private late(monitored: MonitoredShard, shard: ThreadIndex, now: number): void {
@@ -127,7 +127,7 @@ export class PulseMonitor {
     if (monitored.isLate || lateMs <= limits.lateShardMs) return;
     monitored.isLate = true;
     const what = Atomics.load(this.words, shard * strideWords + pulseWord.doing);
-    this.logger.warn({ shard, lateMs, doing: nameOf(what) }, 'a shard is late');
+    this.logger.warn({ shard, lateMs, doing: nameOf(what) }, 'a shard has stalled');
   }
 
   private beatsOf(shard: ThreadIndex): number {
@@ -138,5 +138,5 @@ export class PulseMonitor {
 function nameOf(what: number): string {
   if (what >= activity.request) return `a request of api ${what - activity.request}`;
   const names = Object.entries(activity);
-  return names.find(([, value]) => value === what)?.[0] ?? 'something unknown';
+  return names.find(([, value]) => value === what)?.[0] ?? 'an unknown task';
 }

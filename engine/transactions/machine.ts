@@ -356,7 +356,7 @@ export class TransactionMachine implements Machine {
       if (state !== 'Ongoing' || entry.pending !== null || entry.abortAtMs >= monotonicMs) continue;
       this.logger.info(
         { transactionalId: entry.id, producerId: String(producerId), epoch, timeoutMs },
-        'a transaction ran over its time and is aborted',
+        'aborting a transaction that exceeded its timeout',
       );
       this.abort(entry);
     }

@@ -59,7 +59,8 @@ export function decodeTransactionRecord(key: Uint8Array, value: Uint8Array | nul
   const reader = new Reader(key);
   if (readCoordinatorPrefix(reader) !== keyVersion) return null;
   const { transactionalId } = decodeTransactionLogKey(reader, keyVersion);
-  if (!isWritable(transactionalId)) throw new ProtocolError('bad-length', 'a transactional id has grown too long');
+  if (!isWritable(transactionalId))
+    throw new ProtocolError('bad-length', 'a transactional id is too long after decoding');
   return { transactionalId, value: value === null ? null : decodeValue(new Reader(value)) };
 }
 

@@ -98,7 +98,7 @@ export class FaultyHandler implements ApiHandler {
         return this.failed(body, planFailure(matcher, message, effect.code), codecs, message.acks === 0);
       }
       if (effect.kind === 'close-connection') return closed;
-      return this.captured(body, ({ exchange }) => exchange.abort('a fault rule lost the response'));
+      return this.captured(body, ({ exchange }) => exchange.abort('a fault rule dropped the response'));
     }
     return (...args) => this.inner.start(...args);
   }

@@ -120,7 +120,7 @@ class AvroWalk {
 
   private skip(length: number): void {
     if (length < 0) throw this.misfit('a length is negative');
-    if (length > this.bytes.length - this.at) throw this.misfit('it ends too early');
+    if (length > this.bytes.length - this.at) throw this.misfit('unexpected end of data');
     this.at += length;
   }
 
@@ -131,7 +131,7 @@ class AvroWalk {
     let scale = 1;
     for (let count = 0; count < 10; count++) {
       const byte = bytes[this.at++];
-      if (byte === undefined) throw this.misfit('it ends too early');
+      if (byte === undefined) throw this.misfit('unexpected end of data');
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
       scale *= 0x80;

@@ -159,14 +159,14 @@ class Walk {
     if (sort === wire.varint) this.varint(end);
     else {
       this.at += sort === wire.eightBytes ? 8 : 4;
-      if (this.at > end) throw new Misfit('it ends too early');
+      if (this.at > end) throw new Misfit('unexpected end of data');
     }
   }
 
   /** The end of a field that begins with its size. */
   private sized(end: number): number {
     const size = this.varint(end);
-    if (size > end - this.at) throw new Misfit('it ends too early');
+    if (size > end - this.at) throw new Misfit('unexpected end of data');
     return this.at + size;
   }
 
@@ -181,7 +181,7 @@ class Walk {
     let value = 0;
     let scale = 1;
     for (let count = 0; count < 10; count++) {
-      if (this.at >= end) throw new Misfit('it ends too early');
+      if (this.at >= end) throw new Misfit('unexpected end of data');
       const byte = this.bytes[this.at++]!;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value;

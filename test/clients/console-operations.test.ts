@@ -424,7 +424,7 @@ inBrowser(
     await page.goto('#/elections');
     const electUnclean = async (): Promise<void> => {
       await page.getByRole('row', { name: 'lossy-0' }).getByRole('button', { name: 'Unclean election' }).click();
-      assert.match(await respond(page, 'Elect and accept the loss'), /lost for good/);
+      assert.match(await respond(page, 'Elect and accept the loss'), /permanently lost/);
     };
     await electUnclean();
     await alerted(page, /1 election failed. lossy-0: /);

@@ -19,7 +19,7 @@ test('a client that cannot reach the advertised address gets a line that says so
   const producer = kafka.producer();
   await producer.connect();
   const sent = assert.rejects(producer.send({ topic: 'orders', messages: [{ value: 'x' }] }));
-  const told = () => node.lines.find((line) => line.includes('never connects to the address'));
+  const told = () => node.lines.find((line) => line.includes('never connects to the advertised address'));
   await until(() => told() !== undefined, 'the broker tells the likely cause');
   const { client, clientId, listener, advertised } = JSON.parse(told()!) as Record<string, string>;
   assert.deepEqual(

@@ -76,5 +76,5 @@ test('users keep exactly the permissions that a data directory of Apache Kafka h
   await node.stop();
 
   const open = await startMillrace({ directory, properties: saslNode() }, t);
-  assert.match(open.output(), /the access control lists in the metadata have no effect/);
+  assert.match(open.output(), /the ACLs in the metadata are not enforced/);
 });

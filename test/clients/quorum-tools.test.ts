@@ -95,8 +95,8 @@ test('a controller without a vote names the commands that give it one, and they 
   const [first, , third] = nodes as [ClusterNode, ClusterNode, ClusterNode];
   const adviceOf = (node: ClusterNode): Promise<string> =>
     eventually(async () => {
-      const line = node.running.lines.find((each) => each.includes('has no vote in the metadata quorum'));
-      return line === undefined ? null : /[Tt]ype: (.*)/.exec(JSON.parse(line).msg)![1]!;
+      const line = node.running.lines.find((each) => each.includes('is not a voter in the metadata quorum'));
+      return line === undefined ? null : /[Rr]un: (.*)/.exec(JSON.parse(line).msg)![1]!;
     }, `node ${node.place.id} says what to type`);
   const obey = async (node: ClusterNode): Promise<void> => {
     const ran = await runCommand('sh', ['-ec', await adviceOf(node)], { cwd: join(import.meta.dirname, '../..') });

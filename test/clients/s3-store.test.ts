@@ -108,7 +108,7 @@ withS3(
   async ({ proxy, store }) => {
     const forgotten = { status: 200, headers: { etag: '"0123"' } };
     inTurn(proxy, /^PUT/, [forgotten, null, forgotten]);
-    await assert.rejects(store.put('k', small), { reason: 'damaged', message: /the object is not there/ });
+    await assert.rejects(store.put('k', small), { reason: 'damaged', message: /the object does not exist/ });
     await store.put('k', small);
     await assert.rejects(store.put('k', noise(small.length, 'other')), {
       reason: 'damaged',
@@ -194,7 +194,7 @@ withS3('A list goes on behind a full page and behind an empty one', async ({ pro
   assert.deepEqual(await keysIn(store), ['a', 'b', 'c']);
   assert.match(proxy.seen.at(-2)!, /continuation-token=t&/);
   proxy.fault = () => first;
-  await assert.rejects(keysIn(store), /repeats a page/);
+  await assert.rejects(keysIn(store), /returned the same page twice/);
 });
 
 withS3(

@@ -78,5 +78,5 @@ test('nodes of both programs authenticate with every mechanism, and continue aft
   const logins = [...events(1, 'has authenticated'), ...events(2, 'has authenticated')].join();
   for (const mechanism of ['PLAIN', 'SCRAM-SHA-256', 'OAUTHBEARER']) assert.match(logins, new RegExp(`"${mechanism}"`));
   for (const id of [1, 2])
-    assert.doesNotMatch(cluster.node(id).running.output(), /authentication failed|session is over/);
+    assert.doesNotMatch(cluster.node(id).running.output(), /authentication failed|SASL session expired/);
 });

@@ -139,7 +139,7 @@ test('a topic can also take only values that fit their schema', async () => {
     references: [{ name: 'part.json', subject: 'part.json', version: 1 }],
   }).then((id) => (ids.fitting = id));
   const [good, bad] = [5, 'five'].map((total) => withSchema(ids.fitting!, JSON.stringify({ total })));
-  const misfit = `its value does not fit the schema with id ${ids.fitting} of subject fitting-value: /total must be number`;
+  const misfit = `its value does not match the schema with id ${ids.fitting} of subject fitting-value: /total must be number`;
   const [first, refused, ...rest] = await responsesOf([good!, bad!, null, good!], { isIdempotent: true });
   assert.match(refused!, new RegExp(`INVALID_RECORD.*record 0: ${misfit}`));
   assert.deepEqual([first, ...rest], ['offset 0', 'offset 1', 'offset 2']);

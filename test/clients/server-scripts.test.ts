@@ -63,7 +63,7 @@ test('a daemon that cannot start says why, and nothing is left running', async (
   assert.equal(bad.code, 1);
   assert.match(bad.stderr, /Invalid value x .* Not a number/);
   const none = await runScript('kafka-server-start.sh', ['-daemon', file, '--override', 'node.id'], { env });
-  assert.match(none.stderr, /^USAGE: .*\nan override is key=value, not node\.id\n$/);
+  assert.match(none.stderr, /^USAGE: .*\nan override must be key=value, not node\.id\n$/);
   assert.equal(pidOf(home, 71_802), null);
 });
 

@@ -159,7 +159,7 @@ test('a log that has lost its file of leader epochs takes them from the tier, an
   for (const directory of [first, second]) rmSync(join(directory, 'epochs-0/leader-epoch-checkpoint'), { force: true });
   await node.restart();
   client = await NodeClient.connect(node.port, t);
-  await until(() => node.lines.some((line) => line.includes('epochs-0') && line.includes('lost epochs')));
+  await until(() => node.lines.some((line) => line.includes('epochs-0') && line.includes('missing leader epochs')));
   assert.deepEqual(await baseOffsets('epochs', 0), allBatches);
   assert.equal((await lookUp(client.wire, 'epochs', 0, -2)).leaderEpoch, 0);
 });

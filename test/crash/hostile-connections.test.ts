@@ -209,7 +209,7 @@ test('each kind of stray client leaves one line with its address and likely caus
     [Buffer.from('GET / HTTP/1.1\r\n\r\n'), /an HTTP client/],
     [Buffer.from('160301020001000001fc0303', 'hex'), /set up for TLS/],
     [Buffer.from(requestFrame(0, 0, 1, Buffer.alloc(0))), /too old/],
-    [Buffer.from('0000000a03e7000000000001ffff', 'hex'), /no Kafka client/],
+    [Buffer.from('0000000a03e7000000000001ffff', 'hex'), /not a Kafka client/],
   ];
   for (let round = 0; round < 20; round++) {
     for (const [bytes] of strays) {

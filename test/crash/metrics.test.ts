@@ -305,7 +305,7 @@ test('healthz: 200 while all is well, 503 while a shard is stuck, and 200 again'
     return response.body.reasons.length === 1 && response.body.reasons[0]!.startsWith('shard 1') && response;
   }, 'the shard is missed');
   assert.equal(ill.status, 503);
-  assert.match(ill.body.reasons[0]!, /^shard 1 has given no sign of life for \d+ ms$/);
+  assert.match(ill.body.reasons[0]!, /^shard 1 has been unresponsive for \d+ ms$/);
   await eventually(async () => (await health(port)).status === 200, 'it goes on');
 });
 

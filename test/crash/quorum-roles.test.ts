@@ -57,10 +57,10 @@ test('a broker whose only controller is gone stays healthy for clients, and warn
     }, `${count} warnings`);
   await said('health on /healthz');
   await controller.running.kill();
-  await said('no active controller responds to this broker');
+  await said('this broker cannot reach an active controller');
   await hasWarnings(1);
   await controller.running.restart();
-  await said('an active controller responds to this broker again');
+  await said('this broker can reach the active controller again');
   await hasWarnings(0);
 });
 

@@ -73,7 +73,7 @@ test('one death more than allowed within a minute, and the node is given up', as
     await until(() => node.deaths() === death);
     if (death < 3) await node.quietStats();
   }
-  assert.deepEqual(node.fatal, ['shard 0 died: 3 deaths within a minute']);
+  assert.deepEqual(node.fatal, ['shard 0 died: 3 crashes within a minute']);
 });
 
 test('a request that throws costs its connection and is logged once; the rest goes on', async (t) => {
@@ -116,9 +116,9 @@ test('a blocked shard is logged with what it does, heartbeats stop, and all goes
   await until(() => load.count > 20);
   const said = (message: string): boolean => node.logger.lines.some((line) => line.message === message);
   await node.inflict({ shard: 0, kind: 'block', forMs: 5000 });
-  await until(() => said('a shard is late'));
-  await until(() => said('a shard is stuck: no heartbeats until it continues'));
-  await until(() => said('a shard that was late continues'));
+  await until(() => said('a shard has stalled'));
+  await until(() => said('a shard is stuck: heartbeats are suspended until it resumes'));
+  await until(() => said('a stalled shard has resumed'));
   const count = load.count;
   await until(() => load.count > count + 100);
   await load.stop();

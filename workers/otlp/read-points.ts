@@ -88,7 +88,7 @@ function* valuesOf<T>(
       else reader.skip(foundType, found);
     } catch (cause) {
       // The reader throws plain errors of several classes.
-      throw new Unreadable('no Protobuf message', { cause });
+      throw new Unreadable('not a Protobuf message', { cause });
     }
     if (value !== undefined) yield value;
   }

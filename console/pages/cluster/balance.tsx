@@ -51,7 +51,10 @@ function Planner({ operation }: { readonly operation: Operation }) {
   const execute = () =>
     run(async () => {
       const children = (
-        <p>{planned!.plan.summary} The plan is made again at the start, so it follows any change since this one.</p>
+        <p>
+          {planned!.plan.summary} The plan is recalculated when balancing starts, so it includes any changes made since
+          this preview.
+        </p>
       );
       if (await agreed({ title: 'Balance the cluster?', action: 'Balance it', children }))
         await operation.start('/console/api/balance', 'POST', planned!.flags);

@@ -105,7 +105,7 @@ function BrokerList({ brokers, operation }: { readonly brokers: readonly Broker[
       <Changes needs="Alter">
         <form class="row" ref={form} onSubmit={onSubmit(() => undefined)}>
           <MoveFields />
-          <p class="explanation wide">These apply to a drain or a refill. The throttle holds for each broker.</p>
+          <p class="explanation wide">These apply to a drain or a refill. The throttle applies to each broker.</p>
         </form>
       </Changes>
     </Card>
@@ -138,7 +138,7 @@ async function drain(id: number, flags: ReturnType<typeof moveFlags>, operation:
 }
 
 async function refill(id: number, flags: ReturnType<typeof moveFlags>, operation: Operation): Promise<void> {
-  const children = <p>The cordon of its drain is removed, and the whole cluster is balanced.</p>;
+  const children = <p>The broker is uncordoned, and the whole cluster is balanced.</p>;
   if (await agreed({ title: `Refill broker ${id}?`, action: 'Refill it', children }))
     await operation.start(path`/console/api/brokers/${id}/fill`, 'POST', flags);
 }

@@ -44,7 +44,7 @@ export function ElectionsPage() {
 function agreedToElect(chosen: readonly Candidate[], isUnclean: boolean): Promise<boolean> {
   const which = chosen.length === 1 ? nameOf(chosen[0]!) : countOf(chosen.length, 'partition');
   const text = isUnclean
-    ? 'A replica that is not in sync becomes the leader. Records that it lacks are lost for good, even acknowledged ones. If a replica in sync can come back, wait for it instead.'
+    ? 'An out-of-sync replica becomes the leader. Any records that it lacks are permanently lost, even acknowledged ones. If an in-sync replica can be recovered, wait for it instead.'
     : 'Clients switch to the new leaders within moments, and no record is lost.';
   return agreed({
     title: isUnclean ? `Force an unclean election for ${which}?` : `Elect the preferred leader of ${which}?`,

@@ -69,8 +69,8 @@ function RunCard({ run }: { readonly run: Run }) {
     act(async () => {
       const children = (
         <p>
-          Its unfinished reassignments are cancelled, and its throttle is removed. Finished ones stay, and so does a
-          cordon.
+          Its unfinished reassignments are cancelled, and its throttle is removed. Completed reassignments and any
+          cordon remain.
         </p>
       );
       if (await agreed({ title: `Stop the operation “${title}”?`, action: 'Stop it', children }))

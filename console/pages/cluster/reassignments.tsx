@@ -136,7 +136,7 @@ function NewReplicas({ topic, operation }: { readonly topic: string; readonly op
         'POST',
         body,
       );
-      if (moves.length === 0) throw new Error('The partitions have these replicas already.');
+      if (moves.length === 0) throw new Error('The partitions already have these replicas.');
       const children = (
         <>
           <p>{summary}</p>

@@ -43,7 +43,7 @@ export function Shards() {
               empty=""
             />
             <LeftOut reason="Only Millrace has shards, and these brokers report none" names={idsWith(brokers, null)} />
-            <LeftOut reason="These brokers do not respond" names={idsWith(brokers, undefined)} />
+            <LeftOut reason="These brokers are not responding" names={idsWith(brokers, undefined)} />
           </>
         )}
       </Loaded>

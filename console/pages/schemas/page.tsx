@@ -88,7 +88,7 @@ function Versions({ versions, deleted }: { readonly versions: readonly Schema[];
           </button>
         </Changes>
       </div>
-      {before !== undefined && <p class="soft">Against version {before.version}:</p>}
+      {before !== undefined && <p class="soft">Compared with version {before.version}:</p>}
       <Code key={version} before={before && laidOut(before)} text={laidOut(shown)} />
     </Card>
   );

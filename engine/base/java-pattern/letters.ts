@@ -81,11 +81,11 @@ const anyCase: readonly (readonly [names: RegExp, set: string])[] = [
 /** The set of `\p{NAME}`. Throws PatternError. */
 export function property(name: string, ignoresCase: boolean): CharacterClass {
   const set = (ignoresCase ? anyCase.find(([names]) => names.test(name))?.[1] : undefined) ?? setOf(name);
-  if (set === undefined) throw new PatternError(`the property ${name} is not known`);
+  if (set === undefined) throw new PatternError(`unknown property ${name}`);
   try {
     return charactersIn(set);
   } catch {
-    throw new PatternError(`the property ${name} is not known`);
+    throw new PatternError(`unknown property ${name}`);
   }
 }
 

@@ -4,23 +4,23 @@ import type { Source } from './source.ts';
 
 /** Parses a character class after its `[`. Classes can be nested, and `&&` intersects them. */
 export function parseSet(source: Source, depth = 0): CharacterClass {
-  if (depth > 50) throw new PatternError('more than 50 sets are within each other');
+  if (depth > 50) throw new PatternError('character classes are nested more than 50 deep');
   const isNegative = source.take('^');
   const needed: CharacterClass[][] = [[]];
   for (;;) {
     const members = needed.at(-1)!;
-    if (source.isAtEnd) throw new PatternError('a [ has no ]');
+    if (source.isAtEnd) throw new PatternError('unclosed character class');
     // A leading ] is a literal.
     if (source.sees(']') && (members.length > 0 || needed.length > 1)) break;
     if (source.sees('&') && source.peek(1) === '&') {
       source.next();
       source.next();
-      if (members.length === 0 || source.sees('&')) throw new PatternError('&& needs a set on both sides');
+      if (members.length === 0 || source.sees('&')) throw new PatternError('&& needs a character class on both sides');
       needed.push([]);
     } else members.push(source.take('[') ? parseSet(source, depth + 1) : member(source));
   }
   source.next();
-  if (needed.at(-1)!.length === 0) throw new PatternError('&& needs a set on both sides');
+  if (needed.at(-1)!.length === 0) throw new PatternError('&& needs a character class on both sides');
   const letters: CharacterClass = (code) => needed.every((members) => members.some((each) => each(code)));
   return isNegative ? inverse(letters) : letters;
 }
@@ -37,7 +37,7 @@ function member(source: Source): CharacterClass {
   if (!source.sees('-') || end === '[' || end === ']') return source.one(first);
   source.next();
   const last = letter(source);
-  if (last < first) throw new PatternError('a range in [] ends before it begins');
+  if (last < first) throw new PatternError('reversed range in a character class');
   return source.range(first, last);
 }
 

@@ -58,12 +58,12 @@ class Parser {
 
   whole(): PatternNode {
     const node = this.either();
-    if (!this.source.isAtEnd) throw new PatternError('a ) has no (');
+    if (!this.source.isAtEnd) throw new PatternError('unmatched closing parenthesis');
     return node;
   }
 
   private either(): PatternNode {
-    if (++this.depth > maxDepth) throw new PatternError(`more than ${maxDepth} groups are within each other`);
+    if (++this.depth > maxDepth) throw new PatternError(`groups are nested more than ${maxDepth} deep`);
     const ways = [this.sequence()];
     while (this.source.take('|')) ways.push(this.sequence());
     this.depth--;
@@ -94,7 +94,7 @@ class Parser {
       };
     }
     const repetition = ['*', '+', '?', '{'].find((sign) => source.sees(sign));
-    if (repetition !== undefined) throw new PatternError(`${repetition} repeats nothing`);
+    if (repetition !== undefined) throw new PatternError(`${repetition} has nothing to repeat`);
     return source.take('\\') ? this.escaped() : { kind: 'letter', letters: source.one(source.next()) };
   }
 
@@ -114,7 +114,7 @@ class Parser {
       source.next();
       const name = source.take('<') ? source.until('>') : '';
       const group = this.groupNames.get(name);
-      if (group === undefined) throw new PatternError(`\\k names no group before it: ${name}`);
+      if (group === undefined) throw new PatternError(`\\k refers to an undefined group: ${name}`);
       return this.again(group);
     }
     if (sign >= '1' && sign <= '9') return this.again(this.groupNumber());
@@ -154,7 +154,7 @@ class Parser {
 
   private body(): PatternNode {
     const body = this.either();
-    if (!this.source.take(')')) throw new PatternError('a ( has no )');
+    if (!this.source.take(')')) throw new PatternError('unclosed group');
     return body;
   }
 
@@ -168,14 +168,14 @@ class Parser {
       if (source.take('=')) return { kind: 'look', isBehind: true, isNegative: false, body: this.body() };
       if (source.take('!')) return { kind: 'look', isBehind: true, isNegative: true, body: this.body() };
       const name = source.until('>');
-      if (!/^[A-Za-z][A-Za-z0-9]*$/.test(name)) throw new PatternError(`${name} is no name of a group`);
+      if (!/^[A-Za-z][A-Za-z0-9]*$/.test(name)) throw new PatternError(`${name} is not a valid group name`);
       if (this.groupNames.has(name)) throw new PatternError(`two groups have the name ${name}`);
       this.groupNames.set(name, this.groupCount + 1);
       return this.capturing();
     }
     source.flags = this.changedFlags();
     if (source.take(')')) return null;
-    if (!source.take(':')) throw new PatternError(`(?${source.peek()} is not known`);
+    if (!source.take(':')) throw new PatternError(`unknown group construct (?${source.peek()}`);
     return this.body();
   }
 
@@ -190,7 +190,7 @@ class Parser {
       else if (sign === 's') changed.dotAll = isOn;
       else if (sign === 'm') changed.multiline = isOn;
       else if (/^[dxU]$/.test(sign)) throw new PatternError(`the flag ${sign} is not supported`);
-      else throw new PatternError(`(?${sign} is not known`);
+      else throw new PatternError(`unknown group construct (?${sign}`);
     }
     return changed;
   }
@@ -213,9 +213,9 @@ class Parser {
     if (!source.take('{')) return null;
     const text = source.until('}');
     const [, min, comma, max] = /^([0-9]{1,9})(?:(,)([0-9]{1,9})?)?$/.exec(text) ?? [];
-    if (min === undefined) throw new PatternError(`{${text}} is no repetition`);
+    if (min === undefined) throw new PatternError(`{${text}} is not a valid quantifier`);
     const maximum = comma === undefined ? min : (max ?? Number.POSITIVE_INFINITY);
-    if (Number(maximum) < Number(min)) throw new PatternError(`{${text}} ends before it begins`);
+    if (Number(maximum) < Number(min)) throw new PatternError(`the range {${text}} is reversed`);
     return [Number(min), Number(maximum)];
   }
 }

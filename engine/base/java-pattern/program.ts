@@ -58,7 +58,7 @@ class Writer {
   }
 
   write(node: PatternNode): void {
-    if (this.steps.length > maxSteps) throw new PatternError('it is too long when its repetitions are written out');
+    if (this.steps.length > maxSteps) throw new PatternError('it is too long when its repetitions are expanded');
     if (node.kind === 'letter') this.steps.push({ op: 'letter', letters: node.letters });
     else if (node.kind === 'edge') this.steps.push({ op: 'edge', edge: node.edge });
     else if (node.kind === 'again') this.again(node);

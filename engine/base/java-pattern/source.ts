@@ -59,7 +59,7 @@ export class Source {
   }
 
   next(): number {
-    if (this.isAtEnd) throw new PatternError('it ends too early');
+    if (this.isAtEnd) throw new PatternError('unexpected end of pattern');
     return this.codes[this.at++]!;
   }
 
@@ -115,7 +115,7 @@ export class Source {
       if (!this.take('{')) return Number.parseInt(this.digits(/^[0-9a-f]{2}/i, '\\x'), 16);
       const hex = this.until('}');
       const named = /^[0-9a-f]{1,8}$/i.test(hex) ? Number.parseInt(hex, 16) : Number.POSITIVE_INFINITY;
-      if (named > 0x10ffff) throw new PatternError(`\\x{${hex}} is no code point`);
+      if (named > 0x10ffff) throw new PatternError(`\\x{${hex}} is not a valid code point`);
       return named;
     }
     if (sign === 'u') return this.unicode();

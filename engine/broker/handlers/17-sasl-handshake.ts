@@ -32,7 +32,7 @@ export function handleSaslHandshake(
   }
   const server = listener.start(mechanism);
   if (server === undefined) {
-    refuse(errorCode.UNSUPPORTED_SASL_MECHANISM, 'the client wants a SASL mechanism that is not enabled');
+    refuse(errorCode.UNSUPPORTED_SASL_MECHANISM, 'the client requested a SASL mechanism that is not enabled');
     return;
   }
   peer.authentication = new Authentication(services, peer, { mechanism, server, takesFrames: version === 0 });

@@ -54,7 +54,7 @@ export function apiVersions<Services extends { readonly nodeId: NodeId }>(
         digestsOf && forwardedAddress && verifyForwardedAddress(digestsOf(services), cluster.brokers, forwardedAddress);
       if (host === null) {
         // The gateway's broker may have registered a moment ago. The gateway then connects again.
-        context.exchange.abort('no broker has signed the forwarded address');
+        context.exchange.abort('the forwarded address is not signed by a broker');
         return;
       }
       if (host !== undefined) context.peer.identity = { ...context.peer.identity, host };

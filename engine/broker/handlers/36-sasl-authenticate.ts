@@ -14,7 +14,7 @@ export function handleSaslAuthenticate(
 ): void {
   const { authentication } = peer;
   if (authentication?.isRunning !== true) {
-    if (!peer.isAuthenticated) exchange.abort('SaslAuthenticate came before SaslHandshake');
+    if (!peer.isAuthenticated) exchange.abort('SaslAuthenticate arrived before SaslHandshake');
     else {
       const errorMessage = 'SaslAuthenticate request received after successful authentication';
       respond({ errorCode: errorCode.ILLEGAL_SASL_STATE, errorMessage });

@@ -57,7 +57,7 @@ function repeat(again: readonly { into: Described; first: Described }[]): void {
     left -= first.activeProducers.length;
     if (left < 0) {
       into.errorCode = errorCode.INVALID_REQUEST;
-      into.errorMessage = 'The partition is named too often.';
+      into.errorMessage = 'The partition appears too many times in the request.';
     } else {
       into.errorCode = first.errorCode;
       into.activeProducers = first.activeProducers;

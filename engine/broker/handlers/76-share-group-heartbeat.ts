@@ -30,5 +30,5 @@ function faultOf(request: ShareGroupHeartbeatRequest, clientId: string): string 
   const names = subscribedTopicNames ?? [];
   if (memberEpoch === 0 && names.length === 0) return 'SubscribedTopicNames must be set in first request.';
   // Invalid UTF-8 grows when it is decoded, and may then no longer fit in a record or a response.
-  return [rackId ?? '', clientId, ...names].every(isWritable) ? null : 'A text is too long.';
+  return [rackId ?? '', clientId, ...names].every(isWritable) ? null : 'A string in the request is too long.';
 }

@@ -50,7 +50,7 @@ export const handlePreparePromotion: HandlerOf<'DescribeLogDirs'> = (request, _c
   });
   const silent = blocked(`The mirror thread of broker ${nodeId} does not respond.`, false);
   if (!mirrorsIn(services.config().dynamic.clusterWide).has(promotion.mirror)) {
-    respond({ promotion: blocked(`Broker ${nodeId} knows no mirror ${promotion.mirror}.`, true) });
+    respond({ promotion: blocked(`Broker ${nodeId} is not aware of the mirror ${promotion.mirror}.`, true) });
   } else if (mirrorThread === undefined) respond({ promotion: silent });
   else mirrorThread.prepare(promotion, (check) => respond({ promotion: check ?? silent }));
 };

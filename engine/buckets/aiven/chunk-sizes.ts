@@ -33,7 +33,7 @@ export function decodeChunkSizes(text: string): number[] {
   const width = count > 1 ? bytes[8] : 1;
   const expectedBytes = count > 1 ? 13 + (count - 1) * width : 8;
   if (count < 1 || count > maxChunkCount || !(width >= 1 && width <= 4) || bytes.length !== expectedBytes) {
-    throw new Error(`${bytes.length} bytes are not the sizes of ${count} chunks`);
+    throw new Error(`${bytes.length} bytes cannot encode the sizes of ${count} chunks`);
   }
   const sizes: number[] = [];
   for (let index = 0; index < count - 1; index++) {

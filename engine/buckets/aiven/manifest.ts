@@ -91,7 +91,8 @@ function readStored(index: Fields, chunkBytes: number, logBytes: number): Manife
   }
   if (index.type !== 'variable') throw new Error('the chunk index is neither fixed nor variable');
   const sizes = decodeChunkSizes(textIn(index, 'transformedChunks')).map(check);
-  if (sizes.length !== Math.ceil(logBytes / chunkBytes)) throw new Error(`${sizes.length} chunks do not fit the log`);
+  if (sizes.length !== Math.ceil(logBytes / chunkBytes))
+    throw new Error(`${sizes.length} chunks do not match the size of the log`);
   return sizes;
 }
 

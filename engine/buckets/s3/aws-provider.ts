@@ -63,7 +63,10 @@ async function resolve(scope: ProviderScope, region: string) {
     return await untilStopped(provider(), deadline, 'Loading credentials');
   } catch (error) {
     if (!deadline.aborted) throw log.explain(error as ProviderFailure);
-    throw new RetriableError('unreachable', `AWS's provider gave no credentials for S3 within ${chainTimeoutMs} ms`);
+    throw new RetriableError(
+      'unreachable',
+      `AWS's provider returned no credentials for S3 within ${chainTimeoutMs} ms`,
+    );
   }
 }
 
@@ -91,7 +94,8 @@ class ChainLog {
   explain({ name, message, code, $metadata }: ProviderFailure): StoreError {
     if (message === 'Could not load credentials from any providers') {
       // The provider does not even log an error response of a container's endpoint.
-      if (hasContainerRole(process.env)) this.causes.add('the endpoint in AWS_CONTAINER_CREDENTIALS_*_URI gave none');
+      if (hasContainerRole(process.env))
+        this.causes.add('the endpoint in AWS_CONTAINER_CREDENTIALS_*_URI returned none');
       const causes = [...this.causes].join('; ') || 'no source is configured';
       return new StoreError('forbidden', `There are no credentials for S3 (${causes}): ${credentialsAdvice}`);
     }

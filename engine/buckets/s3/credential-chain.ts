@@ -55,15 +55,18 @@ async function fromChain(storage: BucketSettings, env: Variables, region: string
   ]);
   const isAny = provider === 'DefaultCredentialsProvider';
   if (!isAny && !chain.has(provider)) {
-    throw storage.error(providerKey, `names ${provider}; Millrace has the equals of ${[...chain.keys()].join(', ')}`);
+    throw storage.error(
+      providerKey,
+      `names ${provider}; Millrace supports the equivalents of ${[...chain.keys()].join(', ')}`,
+    );
   }
   for (const [name, find] of chain) {
     const source = isAny || name === provider ? await find() : null;
     if (source !== null) return source;
   }
   throw new StoreSettingsError(
-    `There are no credentials for S3${isAny ? '' : ` from ${provider}`}: ${credentialsAdvice}; ` +
-      `a broker also takes ${storage.nameOf('aws.access.key.id')}`,
+    `There are no credentials for S3${isAny ? '' : ` from ${provider}`}: ${credentialsAdvice}; a broker also ` +
+      `accepts ${storage.nameOf('aws.access.key.id')}`,
   );
 }
 

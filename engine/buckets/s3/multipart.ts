@@ -28,7 +28,7 @@ export async function uploadParts(
   const { client, what, key, headers } = upload;
   const begun = await client.call({ what, method: 'POST', key, query: { uploads: '' }, headers }, signal);
   const uploadId = textOf(begun.text, 'UploadId');
-  if (uploadId === '') throw new StoreError('damaged', `${what} failed: the server gave the upload no id`);
+  if (uploadId === '') throw new StoreError('damaged', `${what} failed: the server returned no upload id`);
   try {
     const { sizeBytes, tags } = await sendParts(upload, uploadId, parts, signal);
     return { sizeBytes, tag: await complete(upload, uploadId, tags, signal) };
@@ -56,7 +56,7 @@ async function sendParts(
       { what, method: 'PUT', key, query, body, expects: [404] },
       rest.signal,
     );
-    if (status === 404) throw new StoreError('damaged', `${what} failed: the upload was removed meanwhile`);
+    if (status === 404) throw new StoreError('damaged', `${what} failed: the upload was removed concurrently`);
     tags[index] = headers.etag ?? '';
   };
   const leaveAtMost = async (count: number) => {

@@ -39,12 +39,12 @@ async function endpointIn(env: Variables, ignoresProfile: boolean): Promise<URL 
 /** Sends no request. Throws StoreSettingsError, or StoreError for a file of credentials. */
 export async function s3Options(bucket: string, storage: BucketSettings, env: Variables): Promise<S3Options> {
   if (!/^\w[\w.-]{1,254}$/.test(bucket))
-    throw new StoreSettingsError(`${JSON.stringify(bucket)} is not the name of a bucket`);
+    throw new StoreSettingsError(`${JSON.stringify(bucket)} is not a valid bucket name`);
   const region =
     storage.text('s3.region') ??
     (env.AWS_REGION || env.AWS_DEFAULT_REGION || (await loadProfile(env)).entries.get('region') || 'us-east-1');
   if (!/^[\w-]{1,63}$/.test(region))
-    throw new StoreSettingsError(`${JSON.stringify(region)} is not the name of a region`);
+    throw new StoreSettingsError(`${JSON.stringify(region)} is not a valid region name`);
   const url = storage.text('s3.endpoint.url');
   const own =
     url === undefined

@@ -91,7 +91,7 @@ export class S3Store implements ObjectStore {
     let [at, end] = boundsOf(range);
     if (at === end) {
       if ((await this.head(key, signal)) === null)
-        throw new StoreError('missing', `${this.address}${key} is not there`);
+        throw new StoreError('missing', `${this.address}${key} does not exist`);
       return;
     }
     let tag: string | undefined;
@@ -142,7 +142,8 @@ export class S3Store implements ObjectStore {
       }));
       if (objects.length === 0) continue;
       const next = textOf(xml, 'IsTruncated') === 'true' ? objects[objects.length - 1].key : null;
-      if (next !== null && next === after) throw new StoreError('damaged', `${what} failed: the server repeats a page`);
+      if (next !== null && next === after)
+        throw new StoreError('damaged', `${what} failed: the server returned the same page twice`);
       // Web consoles make an empty object for each "folder".
       return { objects: objects.filter(({ key }) => key !== '' && !key.endsWith('/')), next };
     }
@@ -187,7 +188,7 @@ export class S3Store implements ObjectStore {
   }
 
   private async look(key: string, signal: StopSignal | undefined): Promise<S3Response['headers'] | null> {
-    const target = this.target('Looking at', key);
+    const target = this.target('Checking', key);
     const { status, headers } = await this.client.call({ ...target, method: 'HEAD', expects: [404] }, signal);
     // The response to HEAD has no body that would distinguish a missing object from a missing bucket.
     if (status === 404 && !this.hasSeenBucket) {
@@ -212,7 +213,7 @@ export class S3Store implements ObjectStore {
       Number(headers['content-length']) === sizeBytes &&
       Object.entries(marks).every(([name, mark]) => bare(mark) === '' || bare(String(headers[name])) === bare(mark));
     if (isSame) return sizeBytes;
-    const found = headers === null ? 'is not there' : 'is not what was written';
+    const found = headers === null ? 'does not exist' : 'is not what was written';
     throw new StoreError('damaged', `The bucket confirmed a write of ${this.address}${key}, and the object ${found}`);
   }
 
@@ -247,7 +248,7 @@ export class S3Store implements ObjectStore {
       if (textOf(text, 'IsTruncated') !== 'true') return;
       const next = Object.entries(markers).map(([parameter, element]) => [parameter, textOf(text, element)]);
       if (next.every(([parameter, value]) => (query[parameter] ?? '') === value)) {
-        throw new StoreError('damaged', `${what} failed: the server repeats a page`);
+        throw new StoreError('damaged', `${what} failed: the server returned the same page twice`);
       }
       query = { ...first, ...Object.fromEntries(next) };
     }

@@ -142,7 +142,7 @@ export class BrokerRegistration {
     const { clock, registrationTimeoutMs, waitsForController } = this.#options;
     this.#registrationLimit = clock.schedule(registrationTimeoutMs, () => {
       if (waitsForController && !this.#gotResponse) this.#limitRegistration();
-      else this.#refused(`no controller took its registration within ${registrationTimeoutMs} ms`);
+      else this.#refused(`no controller accepted its registration within ${registrationTimeoutMs} ms`);
     });
   }
 
@@ -190,7 +190,9 @@ export class BrokerRegistration {
       if (this.#hasNewCordons()) this.#heartbeatNow();
       return true;
     }
-    this.#becameStale(isKnown ? 'the image lacks its log directories' : 'it is not in the image');
+    this.#becameStale(
+      isKnown ? 'its log directories are missing from the cluster metadata' : 'it is missing from the cluster metadata',
+    );
     if (!this.#asking) this.#later(0, () => this.#registerBroker());
     return true;
   }
@@ -286,8 +288,8 @@ export class BrokerRegistration {
   }
 
   #waitsFor(code: number): string {
-    if (code !== errorCode.DUPLICATE_BROKER_REGISTRATION) return 'registration of this broker is tried again';
-    return `the controller holds another process for broker ${this.#options.nodeId}: registers when that one is gone`;
+    if (code !== errorCode.DUPLICATE_BROKER_REGISTRATION) return 'retrying broker registration';
+    return `another process is still registered as broker ${this.#options.nodeId}: waiting for its session to expire`;
   }
 
   #refused(reason: string): void {
@@ -341,7 +343,7 @@ export class BrokerRegistration {
         this.#finish();
         return;
       }
-      if (!this.#isStale) this.#becameStale('the controller does not know it any longer');
+      if (!this.#isStale) this.#becameStale('the controller no longer has its registration');
       this.#registerBroker();
       return;
     }
@@ -386,7 +388,7 @@ export class BrokerRegistration {
 
   #becameStale(reason: string): void {
     this.#isStale = true;
-    this.#options.logger.warn({ epoch: this.#epoch, reason }, 'this broker registers again');
+    this.#options.logger.warn({ epoch: this.#epoch, reason }, 're-registering this broker');
   }
 
   #heartbeatIn(delayMs: number): void {

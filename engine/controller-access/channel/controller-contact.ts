@@ -22,7 +22,7 @@ export class ControllerContact {
   }
 
   onResponse(): void {
-    if (this.#isLost) this.#logger.info({}, 'an active controller responds to this broker again');
+    if (this.#isLost) this.#logger.info({}, 'this broker can reach the active controller again');
     this.#failingSinceMs = null;
     this.#isLost = false;
   }
@@ -32,6 +32,6 @@ export class ControllerContact {
     const ms = Math.round(nowMs - this.#failingSinceMs);
     if (this.#isLost || ms < this.#limitMs) return;
     this.#isLost = true;
-    this.#logger.warn({ ms }, 'no active controller responds to this broker: topics and leaders cannot change');
+    this.#logger.warn({ ms }, 'this broker cannot reach an active controller: topics and leaders cannot change');
   }
 }

@@ -64,7 +64,7 @@ export class ControllerRegistration {
       this.#isAsking = false;
       const code = (response as ControllerRegistrationResponse | null)?.errorCode ?? errorCode.REQUEST_TIMED_OUT;
       if (code === errorCode.NONE) return;
-      logger.info({ error: errorName(code) }, 'registration of this controller is tried again');
+      logger.info({ error: errorName(code) }, 'retrying controller registration');
       this.#later();
     });
   }

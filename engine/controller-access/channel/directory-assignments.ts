@@ -163,10 +163,7 @@ export class DirectoryAssignments {
     send(apiKey.AssignReplicasToDirs, version, writer.toBytes(), (body) => {
       const code = codeOf(body);
       if (code !== 0)
-        logger.info(
-          { error: code },
-          'the controller did not accept the directories of replicas; they are reported again',
-        );
+        logger.info({ error: code }, 'the controller did not accept the replica directory assignments; retrying');
       this.later();
     });
   }

@@ -216,7 +216,7 @@ export class ToController {
     const code = rejectionCode(outcome);
     logger.info(
       { api: row.name, outcome: outcome.kind, error: code === null ? null : errorName(code) },
-      'a request of a client was not forwarded to the controller',
+      'a client request could not be forwarded to the controller',
     );
     if (code === null) {
       onResponse(null);

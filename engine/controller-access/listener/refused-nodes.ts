@@ -18,6 +18,9 @@ export function refusedNodes(logger: Logger): (request: Request) => void {
     if (named.has(principal) || named.size >= maxNamed) return;
     named.add(principal);
     const { host } = identity;
-    logger.warn({ principal, host, request: api.name }, `a node is refused: super.users does not name ${principal}`);
+    logger.warn(
+      { principal, host, request: api.name },
+      `a node was denied access: super.users does not include ${principal}`,
+    );
   };
 }

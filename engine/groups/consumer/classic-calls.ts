@@ -79,7 +79,7 @@ function isWaitingForOthers({ group }: ServedGroup, { id, assigned }: ConsumerMe
 }
 
 function awaitJoin(context: GroupContext, served: ServedGroup, { id, rebalanceTimeoutMs }: ConsumerMember): void {
-  const timer = fenceTimer(context, served, id, 'join', 'did not join again');
+  const timer = fenceTimer(context, served, id, 'join', 'did not rejoin');
   if (timer.index === -1) context.deadlines.set(timer, context.now.monotonicMs + rebalanceTimeoutMs);
 }
 
@@ -117,7 +117,7 @@ function classicLeave(context: GroupContext, served: ServedGroup, request: Leave
         return { memberId, groupInstanceId, errorCode: typeof member === 'number' ? member : 0 };
       });
       const left = Array.from(leaving, nameOf);
-      const reasons = request.members.map(({ reason }) => reason ?? 'it gave no reason').join(', ');
+      const reasons = request.members.map(({ reason }) => reason ?? 'no reason given').join(', ');
       const cause = { reason: `${left.join(', ')} left (${reasons})`, left };
       const ended = removeMembers(context, served, [...leaving], cause);
       return () => {

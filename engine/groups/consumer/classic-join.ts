@@ -123,7 +123,7 @@ function join(
   const member = isOutdated ? group.members.get(memberId)! : reconcileMember(context, served, memberId, step);
   if (isRejection(member)) return member.errorCode;
   const cause = isOutdated
-    ? { reason: `${memberId} takes the place of a member of the consumer protocol`, joined: [memberId] }
+    ? { reason: `${memberId} replaced a member that used the consumer protocol`, joined: [memberId] }
     : null;
   writeClassic(context, served, [...group.members.values()], cause);
   return { member, isDowngrade: true };
@@ -168,7 +168,7 @@ function finish(
   const { id: memberId, epoch: generationId } = member;
   if (!isDowngrade && served.group.members.has(memberId)) {
     cancelTimer(context, served, memberId, 'join');
-    const timer = fenceTimer(context, served, memberId, 'sync', 'did not ask for its partitions');
+    const timer = fenceTimer(context, served, memberId, 'sync', 'did not send SyncGroup');
     context.deadlines.set(timer, context.now.monotonicMs + request.rebalanceTimeoutMs);
   }
   const protocolName = request.protocols[0]!.name;

@@ -22,7 +22,7 @@ export function writeEpoch(context: GroupContext, served: ServedGroup, hash: big
   const epoch = group.epoch + 1;
   served.write({ kind: 'groupEpoch', groupId: group.id, of: '', value: { epoch, metadataHash: hash } });
   const { reason } = cause;
-  context.logger.info({ group: group.id, epoch, reason }, 'a group is rebalanced');
+  context.logger.info({ group: group.id, epoch, reason }, 'rebalancing a group');
   context.count('consumerRebalances', 1);
   context.rebalances.begin({
     ...cause,

@@ -101,7 +101,10 @@ function fullness(
     return errorOf(errorCode.GROUP_MAX_SIZE_REACHED, reason);
   }
   if (usage.bytes < groupLimits.memberBytesPerPartition) return null;
-  return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
+  return errorOf(
+    errorCode.COORDINATOR_NOT_AVAILABLE,
+    'This coordinator partition has reached its memory limit for group members.',
+  );
 }
 
 /** Applies the request's fields to the member. Omitted fields are unchanged. */

@@ -40,7 +40,11 @@ export function patternsResolved(context: GroupContext, { groupId, version, foun
         const value = { topics, version, timestampMs: context.now.wallMs };
         served.write({ kind: 'pattern', groupId, of: pattern, value });
       }
-      updateEpoch(context, served, isChanged ? { reason: 'other topics match its regular expressions' } : null);
+      updateEpoch(
+        context,
+        served,
+        isChanged ? { reason: 'the topics matching its regular expressions have changed' } : null,
+      );
       return () => {};
     },
     refuse: () => {},

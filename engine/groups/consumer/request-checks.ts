@@ -50,5 +50,5 @@ function epochFault(request: ConsumerGroupHeartbeatRequest): string | null {
 function unwritable(request: ConsumerGroupHeartbeatRequest): string | null {
   const { groupId, memberId, instanceId, rackId, subscribedTopicNames, subscribedTopicRegex } = request;
   const texts = [groupId, memberId, instanceId, rackId, subscribedTopicRegex, ...(subscribedTopicNames ?? [])];
-  return texts.every((text) => isWritable(text ?? '')) ? null : 'A text is too long.';
+  return texts.every((text) => isWritable(text ?? '')) ? null : 'A string in the request is too long.';
 }

@@ -65,7 +65,7 @@ function isRevoking({ state, epoch, classic }: ConsumerMember): boolean {
 /** The timer is never cancelled, because the record of the member's next state may fail. */
 export function awaitRevocation(context: GroupContext, served: ServedGroup, member: ConsumerMember): void {
   if (!isRevoking(member)) return;
-  const timer = fenceTimer(context, served, member.id, 'revocation', 'did not give partitions up');
+  const timer = fenceTimer(context, served, member.id, 'revocation', 'did not revoke its partitions');
   context.deadlines.set(timer, context.now.monotonicMs + member.rebalanceTimeoutMs);
 }
 

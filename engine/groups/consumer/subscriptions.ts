@@ -59,7 +59,7 @@ export function changeSubscription(
 
 function causeOf(member: ConsumerMember, isJoining: boolean): Cause {
   const name = nameOf(member);
-  return isJoining ? { reason: `${name} joins`, joined: [name] } : { reason: `${name} has another subscription` };
+  return isJoining ? { reason: `${name} joins`, joined: [name] } : { reason: `${name} changed its subscription` };
 }
 
 function patternChange({ patterns, patternUses }: ConsumerGroup, before: ConsumerMember, member: ConsumerMember) {

@@ -93,6 +93,7 @@ export function forgetTopics(
       if (isConcerned()) served.record('partitions', without(group.head.partitions, ids));
       return () => {};
     },
-    refuse: (code) => context.logger.warn({ code, group: group.id }, 'a share group could not forget deleted topics'),
+    refuse: (code) =>
+      context.logger.warn({ code, group: group.id }, 'a share group could not remove the state of deleted topics'),
   });
 }

@@ -79,7 +79,10 @@ function memberError(
   if (memberEpoch !== 0)
     return errorOf(errorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.id}.`);
   if (usage.bytes < groupLimits.memberBytesPerPartition) return null;
-  return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
+  return errorOf(
+    errorCode.COORDINATOR_NOT_AVAILABLE,
+    'This coordinator partition has reached its memory limit for group members.',
+  );
 }
 
 /** A member that missed its last response still has the previous epoch. */

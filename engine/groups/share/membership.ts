@@ -18,7 +18,7 @@ export function updateEpoch(context: GroupContext, served: ServedShareGroup, cau
   const epoch = group.head.epoch + 1;
   served.record('groupEpoch', { epoch, metadataHash: hash });
   const why = cause ?? { reason: 'its topics have changed' };
-  context.logger.info({ group: group.id, epoch, reason: why.reason }, 'a share group is rebalanced');
+  context.logger.info({ group: group.id, epoch, reason: why.reason }, 'rebalancing a share group');
   context.count('shareRebalances', 1);
   const atMs = context.now.wallMs;
   context.rebalances.begin({ ...why, atMs, groupId: group.id, protocol: 'share', epochOrGeneration: epoch });

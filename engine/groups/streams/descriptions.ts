@@ -69,7 +69,7 @@ function keep(served: ServedStreams, request: StreamsDescriptionCall['request'])
   const writer = new Writer();
   encodeStreamsGroupTopologyDescriptionUpdateRequest(writer, { topologyDescription }, 0);
   if (writer.sizeBytes > streamsLimits.descriptionBytes) {
-    const reason = `The description has ${writer.sizeBytes} bytes, and may have ${streamsLimits.descriptionBytes} at most.`;
+    const reason = `The description has ${writer.sizeBytes} bytes, but the limit is ${streamsLimits.descriptionBytes}.`;
     return errorOf(errorCode.STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED, reason);
   }
   served.record('topology', { ...topology, description: new Uint8Array(writer.toBytes()) });

@@ -13,7 +13,7 @@ export function writeEpoch(
   const { id: groupId, head } = served.group;
   const epoch = head.epoch + 1;
   served.record('groupEpoch', { ...head, ...changes, epoch });
-  context.logger.info({ group: groupId, epoch, reason: cause.reason }, 'a streams group is rebalanced');
+  context.logger.info({ group: groupId, epoch, reason: cause.reason }, 'rebalancing a streams group');
   context.count('streamsRebalances', 1);
   const atMs = context.now.wallMs;
   context.rebalances.begin({ ...cause, atMs, groupId, protocol: 'streams', epochOrGeneration: epoch });

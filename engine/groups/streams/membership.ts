@@ -42,13 +42,19 @@ export function findMember(
     return errorOf(errorCode.GROUP_MAX_SIZE_REACHED, reason);
   }
   if (context.usage.bytes < groupLimits.memberBytesPerPartition) return newMember(memberId);
-  return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The members of this partition take all of its memory.');
+  return errorOf(
+    errorCode.COORDINATOR_NOT_AVAILABLE,
+    'This coordinator partition has reached its memory limit for group members.',
+  );
 }
 
 /** A restarted static member inherits its predecessor's state. */
 function replaceMember(served: ServedStreams, before: StreamsMember, id: string): StreamsMember | Rejection {
   if (id !== before.id && served.group.members.has(id))
-    return errorOf(errorCode.INVALID_REQUEST, `Member ${id} is in the group, and cannot take the place of another.`);
+    return errorOf(
+      errorCode.INVALID_REQUEST,
+      `Member ${id} is already in the group and cannot replace another member.`,
+    );
   const member = { ...before, id, epoch: 0, previousEpoch: 0 };
   const target = served.group.targetOf(before.id);
   served.recordRemoval(before.id);

@@ -30,7 +30,7 @@ export function lengthFault(value: unknown): string | null {
         part !== null &&
         !(part instanceof Uint8Array) &&
         Object.values(part).some(isTooLong);
-  return isTooLong(value) ? 'A text is too long.' : null;
+  return isTooLong(value) ? 'A string in the request is too long.' : null;
 }
 
 /** Validates a heartbeat independently of the group's state. Returns null if it is valid. */
@@ -68,7 +68,7 @@ function laterFault(request: Request): string | null {
 }
 
 function offsetsFault(offsets: NonNullable<Request['taskOffsets']>): string | null {
-  if (offsets.length > streamsLimits.tasks) return `Offsets of ${streamsLimits.tasks} tasks can be reported at most.`;
+  if (offsets.length > streamsLimits.tasks) return `Offsets can be reported for at most ${streamsLimits.tasks} tasks.`;
   const fault = idsFault(offsets);
   if (fault !== null) return fault;
   const seen = new Set<string>();

@@ -33,7 +33,7 @@ export function awaitRevocation(context: GroupContext, served: ServedStreams, me
   const timer = served.timer(id, 'revocation', () =>
     fence(context, served, id, (late) =>
       isRevoking(late) && timer.index === -1
-        ? `did not give tasks up for ${secondsText(late.rebalanceTimeoutMs)}`
+        ? `did not revoke its tasks within ${secondsText(late.rebalanceTimeoutMs)}`
         : null,
     ),
   );

@@ -46,7 +46,7 @@ function currentStage(context: GroupContext, served: ServedStreams, member: Stre
   // The previous coordinator may have computed a different stage for this epoch.
   const isAstray =
     isReconciled(member, group.targetEpoch.epoch) && !isSameMap(member.assigned, stage.tasksOf(member.id));
-  const reason = stage.endedBy(member, facts) ?? (isAstray ? 'its tasks are on their way to other members' : null);
+  const reason = stage.endedBy(member, facts) ?? (isAstray ? 'its tasks are being migrated to other members' : null);
   if (reason === null) return stage;
   writeEpoch(context, served, { reason });
   served.record('targetEpoch', { ...group.targetEpoch, epoch: group.head.epoch });

@@ -111,7 +111,7 @@ export class Stage {
         progress.place = offset === unknownOffset ? null : { offset, sinceMs: facts.nowMs };
       if (this.hasStoppedAdvancing(task, facts)) return `task ${task} has nothing more to restore`;
       if (this.isOverdue(task, facts) || !this.group.reportOf(member.id).canWarmUp)
-        return `task ${task} does not warm up`;
+        return `task ${task} is not warming up`;
     }
     return null;
   }

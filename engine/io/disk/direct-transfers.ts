@@ -187,7 +187,7 @@ export class DirectTransfers {
     if (this.policy?.direct(nowMs - startedMs, bytes, nowMs) !== true) return;
     this.logger.warn(
       { directory: this.root, durationMs: nowMs - startedMs },
-      'log directory stalls; writing on another thread',
+      'log directory is stalling; writing on another thread',
     );
   }
 }

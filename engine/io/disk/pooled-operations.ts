@@ -80,7 +80,7 @@ export class PooledOperations {
       });
     });
     if (!taken)
-      queueMicrotask(() => settle(new DiskError('EOTHER', operation, path, 'too many operations wait'), absent));
+      queueMicrotask(() => settle(new DiskError('EOTHER', operation, path, 'too many operations are queued'), absent));
   }
 
   settle<T>(file: RealFile, operation: string, error: DiskError | null, value: T, done: Done<T>): void {

@@ -115,7 +115,7 @@ export class Handshakes {
 
   #giveUpOldest(handshakes: Iterable<Handshake>): void {
     for (const oldest of handshakes) {
-      this.#giveUp(oldest, 'too many handshakes are under way');
+      this.#giveUp(oldest, 'too many handshakes are in progress');
       return;
     }
   }

@@ -98,7 +98,7 @@ async function respond(options: HttpServerOptions, request: IncomingMessage, res
     return;
   }
   if (isLoopback(options.host) && !namesThisMachine(headers.host, options.allowedHosts)) {
-    send(response, { status: 421, contentType: plain, body: 'this is not served under that name\n' });
+    send(response, { status: 421, contentType: plain, body: 'this host name is not allowed\n' });
     return;
   }
   const [path] = (request.url ?? '').split('?', 1);
@@ -107,7 +107,7 @@ async function respond(options: HttpServerOptions, request: IncomingMessage, res
     send(response, page ?? { status: 404, contentType: plain, body: 'no such page\n' });
   } catch (error) {
     options.failed(error);
-    send(response, { status: 500, contentType: plain, body: 'the page could not be made\n' });
+    send(response, { status: 500, contentType: plain, body: 'the page could not be generated\n' });
   }
 }
 

@@ -422,7 +422,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
 
   #fail(call: string, errno: number): void {
     if (this.#isClosed) return;
-    const name = errno === 0 ? 'the file ended too soon' : getSystemErrorName(errno);
+    const name = errno === 0 ? 'unexpected end of file' : getSystemErrorName(errno);
     this.#error = Object.assign(new Error(`${call} ${this.#way.reason?.(errno) ?? name}`), { code: name });
     this.destroy();
   }

@@ -15,5 +15,5 @@ function checkCiphers(ciphers: string | null): void {
   const known = getCiphers();
   const missing = ciphers?.split(':').find((each) => !known.includes(each.toLowerCase()));
   if (missing !== undefined)
-    throw new KeyStoreError(`ssl.cipher.suites has ${missing}, which this system does not know`);
+    throw new KeyStoreError(`ssl.cipher.suites has ${missing}, which this system does not support`);
 }

@@ -88,8 +88,7 @@ async function readStore(settings: StoreSettings, path: string): Promise<Content
 async function contentOf(path: string): Promise<Buffer> {
   try {
     const { size } = await stat(path);
-    if (size > maxBytes)
-      throw new KeyStoreError(`${path} is not a store of keys or certificates: it has ${size} bytes`);
+    if (size > maxBytes) throw new KeyStoreError(`${path} is not a keystore or truststore: it has ${size} bytes`);
     return await readFile(path);
   } catch (error) {
     if (error instanceof KeyStoreError) throw error;
@@ -134,7 +133,7 @@ function pkcs12Content({ keys, certificates }: Pkcs12Content): Content {
 
 function pemContent(text: string, password: string | null, where: string): Content {
   const blocks = pemBlocks(text);
-  if (blocks.length === 0) throw new KeyStoreError(`${where} has neither PEM texts nor a PKCS#12 or JKS store`);
+  if (blocks.length === 0) throw new KeyStoreError(`${where} is not in PEM, PKCS#12 or JKS format`);
   const certificates = blocks.flatMap(({ label, text: pem }) => {
     return label.endsWith('CERTIFICATE') ? [parsed(() => new X509Certificate(pem), `a certificate in ${where}`)] : [];
   });

@@ -171,7 +171,7 @@ class Cleaning {
   }
 
   #applyThrottle(bytes: number): Promise<void> | undefined {
-    if (this.#host.isStopped()) throw new CleaningError('stopped', 'it was told to stop');
+    if (this.#host.isStopped()) throw new CleaningError('stopped', 'it was cancelled');
     const wait = this.#host.throttle.used(bytes);
     return wait === null ? undefined : this.#waitForThrottle(wait);
   }
@@ -179,7 +179,7 @@ class Cleaning {
   async #waitForThrottle(first: Promise<void>): Promise<void> {
     for (let wait: Promise<void> | null = first; wait !== null; wait = this.#host.throttle.used(0)) {
       await wait;
-      if (this.#host.isStopped()) throw new CleaningError('stopped', 'it was told to stop');
+      if (this.#host.isStopped()) throw new CleaningError('stopped', 'it was cancelled');
     }
   }
 }

@@ -68,7 +68,7 @@ class RunningCleaning implements ActiveCleaning {
     const from = state.segments[0].baseOffset;
     collectAborted(state, from, this.#plan.firstUncleanableOffset, (error, aborted) => {
       if (error !== null) this.#end(ended('failed', error.message));
-      else if (this.#isStopped || state.isClosed) this.#end(ended('stopped', 'it was told to stop'));
+      else if (this.#isStopped || state.isClosed) this.#end(ended('stopped', 'it was cancelled'));
       else this.#begin({ ...requestOf(state, this.#plan, this.#settings), aborted });
     });
   }

@@ -105,7 +105,7 @@ export function holdRecords(
     const timestampMs = config.isLogAppendTime ? nowMs : baseTimestamp + cursor.timestampDelta;
     appendRecord(builder, cursor, timestampMs, delayHeaders, rules.retries, nowMs);
     if (builder.sizeBytes <= limitBytes) continue;
-    const message = `A batch with delayed records is stored uncompressed, and may have ${limitBytes} bytes then.`;
+    const message = `A batch with delayed records is stored uncompressed, and must not exceed ${limitBytes} bytes in that form.`;
     out.reject(errorCode.MESSAGE_TOO_LARGE, 'size with delayed records', message);
     return false;
   }

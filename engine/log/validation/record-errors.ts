@@ -33,13 +33,13 @@ export function findRecordErrors(
   while (errors.length < batchLimits.recordErrors && cursor.next()) {
     const batchIndex = cursor.index;
     if (config.isCompacted && cursor.keyLength < 0) {
-      const message = `${config.topicPartition} is compacted and takes no record without a key`;
+      const message = `${config.topicPartition} is compacted and does not accept records without a key`;
       errors.push({ batchIndex, message });
       continue;
     }
     if (claimsAppendTime) {
       offendsTime = true;
-      errors.push({ batchIndex, message: 'a producer must not say that its timestamps are of type LogAppendTime' });
+      errors.push({ batchIndex, message: 'a producer must not set the timestamp type to LogAppendTime' });
     }
     if (config.isLogAppendTime) continue;
     const timestampMs = baseTimestamp + cursor.timestampDelta;

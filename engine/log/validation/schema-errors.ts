@@ -28,7 +28,7 @@ export function findSchemaErrors(
 ): boolean {
   const ids = new SchemaIds(check.ids);
   if (!ids.isRead) {
-    const message = `the schemas of topic ${topicOf(topicPartition)} are not read yet`;
+    const message = `the schemas of topic ${topicOf(topicPartition)} are not loaded yet`;
     // Producers try again after this code.
     out.reject(errorCode.NOT_ENOUGH_REPLICAS, 'schemas not read', message);
     out.unknownSchema = 'all';
@@ -96,5 +96,5 @@ function topicOf(topicPartition: string): string {
 }
 
 export function unknownSchema(subject: string, schema: SchemaName, part: RecordPart): string {
-  return `subject ${subject} has no schema with ${describeSchema(schema)}, which its ${part} names`;
+  return `subject ${subject} has no schema with ${describeSchema(schema)}, which its ${part} refers to`;
 }

@@ -91,12 +91,12 @@ function checkFrame(bytes: Uint8Array, at: number, length: number, out: Validati
   if (length < logOverheadBytes) return refuse(out, INVALID_RECORD, 'no batch');
   const claimed = view.batchLength(bytes, at);
   if (claimed < minBatchLength) {
-    return refuse(out, CORRUPT_MESSAGE, 'batch length', `a batch of ${claimed} bytes is smaller than any can be`);
+    return refuse(out, CORRUPT_MESSAGE, 'batch length', `a batch of ${claimed} bytes is below the minimum batch size`);
   }
   if (length <= batchLayout.magic) return refuse(out, INVALID_RECORD, 'no batch');
   const magic = view.batchMagic(bytes, at);
   if (magic < 0 || magic > view.magicV2) {
-    return refuse(out, CORRUPT_MESSAGE, 'magic', `there is no record format of magic ${magic}`);
+    return refuse(out, CORRUPT_MESSAGE, 'magic', `unknown record format with magic ${magic}`);
   }
   const size = claimed + logOverheadBytes;
   if (size > length) return refuse(out, INVALID_RECORD, 'truncated batch');

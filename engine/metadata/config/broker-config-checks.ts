@@ -64,7 +64,7 @@ function checkOpenId(values: ConfigValues, listeners: BrokerConfig['brokerListen
   if (values.text('millrace.http.openid.issuer') === '') return;
   must(
     values.text('millrace.http.openid.client.id') !== '',
-    'millrace.http.openid.issuer needs millrace.http.openid.client.id, the name under which the provider knows the gateway',
+    "millrace.http.openid.issuer needs millrace.http.openid.client.id, the gateway's client id at the provider",
   );
   must(
     listeners.some(({ securityProtocol }) => securityProtocol.startsWith('SASL')),

@@ -149,7 +149,7 @@ export function brokerConfigWarnings(config: BrokerConfig): string[] {
   const warnings: string[] = [];
   if (config.unknownKeys.length > 0) {
     const shown = config.unknownKeys.map((key) => key + didYouMean(key, nodeKeys.keys()));
-    warnings.push(`These configuration keys are not known and were left alone: ${shown.join(', ')}`);
+    warnings.push(`These configuration keys are unknown and were ignored: ${shown.join(', ')}`);
   }
   if (config.inertKeys.length > 0) {
     warnings.push(`These configuration keys are accepted and have no effect: ${config.inertKeys.join(', ')}`);
@@ -266,7 +266,7 @@ export function parseConnectionOverrides(text: string): Map<string, number> {
     const at = pair.lastIndexOf(':');
     const count = pair.slice(at + 1).trim();
     if (at < 0 || !/^[+-]?[0-9]{1,10}$/.test(count)) {
-      const why = `${pair} is not a pair host:count`;
+      const why = `${pair} is not a host:count pair`;
       throw new ConfigError(`Error parsing configuration property 'max.connections.per.ip.overrides': ${why}`);
     }
     overrides.set(plainAddress(pair.slice(0, at).trim()), Number(count));

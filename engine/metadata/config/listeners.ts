@@ -24,7 +24,7 @@ function parseProtocolMap(text: string): Map<string, SecurityProtocol> {
   for (const pair of splitPairs(text)) {
     const at = pair.lastIndexOf(':');
     if (at < 0) {
-      const why = `${pair} is not a pair NAME:PROTOCOL`;
+      const why = `${pair} is not a NAME:PROTOCOL pair`;
       throw new ConfigError(`Error parsing configuration property 'listener.security.protocol.map': ${why}`);
     }
     const name = pair.slice(at + 1).trim();

@@ -128,6 +128,6 @@ const escapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f
 /** Reads one `--override key=value` argument. Throws PropertiesError. */
 export function parseOverride(argument: string): [string, string] {
   const at = argument.indexOf('=');
-  if (at <= 0) throw new PropertiesError(`an override is key=value, not ${argument}`);
+  if (at <= 0) throw new PropertiesError(`an override must be key=value, not ${argument}`);
   return [argument.slice(0, at).trim(), argument.slice(at + 1)];
 }

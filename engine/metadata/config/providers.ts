@@ -36,6 +36,8 @@ export function replaceVariables(
 export function refuseVariables(texts: ReadonlyMap<string, string>): void {
   if (!texts.has('config.providers')) return;
   replaceVariables(texts, ({ provider }, name) => {
-    throw new ConfigError(`${name} needs ${provider} of config.providers, which fills in only a node's own file.`);
+    throw new ConfigError(
+      `${name} needs ${provider} of config.providers, which applies only to a node's own configuration file.`,
+    );
   });
 }

@@ -37,7 +37,7 @@ function compactionProblem(topic: ConfigValues, before: () => ConfigValues): str
   }
   // The cleaner would drop the traces of aborted transactions whose records are in the tier.
   const hasDirtyTier = before().boolean('remote.storage.enable') && !isCompacted(before());
-  return hasDirtyTier ? 'A topic that is tiered already cannot become compacted.' : null;
+  return hasDirtyTier ? 'Compaction cannot be enabled on a topic that is already tiered.' : null;
 }
 
 function limits(topic: ConfigValues, unit: Unit): { total: bigint; local: bigint } {

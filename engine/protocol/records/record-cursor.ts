@@ -163,7 +163,7 @@ export class RecordCursor {
   }
 
   #fail(what: string): false {
-    this.fault = `broken ${what} in record ${this.index + 1}`;
+    this.fault = `invalid ${what} in record ${this.index + 1}`;
     return false;
   }
 

@@ -94,7 +94,7 @@ export class RaftNetwork {
   }
 
   #cannotAsk(correlation: number, to: NodeId, peer: Peer, request: RaftRequest): void {
-    this.#warnOnce(to, peer, `it does not serve api ${rpcOf(request).apiKey} in a version that is known here`);
+    this.#warnOnce(to, peer, `it supports no compatible version of api ${rpcOf(request).apiKey}`);
     this.#options.requester.onNoResponse(correlation);
   }
 

@@ -18,6 +18,6 @@ export function replicatedBatches(records: Uint8Array, checksum: Checksum): Repl
     }
     batches.push(replicatedBatch(records.subarray(walk.at, walk.at + walk.sizeBytes)));
   }
-  if (walk.stopped === 'corrupt') throw new MetadataCorruptError('what the leader sent is no batch');
+  if (walk.stopped === 'corrupt') throw new MetadataCorruptError('the leader sent data that is not a record batch');
   return batches;
 }

@@ -145,7 +145,7 @@ export class SegmentBytes {
       this.host.spent?.(piece.length);
     }
     if (filled === bytes.length) return bytes;
-    throw damaged(segment, `the store gave ${filled} bytes for the ${bytes.length} at position ${startBytes}`);
+    throw damaged(segment, `the store returned ${filled} bytes instead of ${bytes.length} at position ${startBytes}`);
   }
 }
 

@@ -79,7 +79,7 @@ export class SegmentReader {
       const lastOffset = storedLastOffset(window, at);
       // A wrong index must not make the reader miss records.
       if (isIndexed && position === fromBytes && !isOldBatch(window, at) && batchBaseOffset(window, at) > offset) {
-        throw this.damagedAt(segment, position, 'the offset index does not fit the batch');
+        throw this.damagedAt(segment, position, 'the offset index does not match the batch');
       }
       if (lastOffset >= offset) {
         const length = Math.min(Math.max(maxBytes, sizeBytes), segment.sizeBytes - position);
@@ -103,7 +103,7 @@ export class SegmentReader {
     const sizeBytes = hasBatchHeader(bytes, at, bytes.length) ? batchSizeBytes(bytes, at) : 0;
     const maxBytes = Math.min(segment.sizeBytes - position, limits.oversizeBytes);
     if (sizeBytes > 0 && sizeBytes >= minBatchBytes(bytes, at) && sizeBytes <= maxBytes) return sizeBytes;
-    throw this.damagedAt(segment, position, 'no batch begins');
+    throw this.damagedAt(segment, position, 'no batch was found');
   }
 
   /** The batches before a damaged one are good. The next read begins at that one and fails. */

@@ -135,7 +135,7 @@ export class Deliveries {
     const { index, host, target } = this.options;
     host.clientLog.warn(
       { partition: target.name, offset: record.offset, problem },
-      'a dead letter is too large; it waits',
+      'a dead letter is too large; it remains pending',
     );
     this.oversized ??= {
       records: [],
@@ -162,7 +162,9 @@ export class Deliveries {
     index.putBack(taken);
     // The first failure may be a topic that is being created, or a log that was just moved.
     if (this.failures > 0) {
-      const what = areDead ? 'dead letters cannot be written; they wait' : 'due records cannot be delivered; they wait';
+      const what = areDead
+        ? 'dead letters cannot be written; they remain pending'
+        : 'due records cannot be delivered; they remain pending';
       host.clientLog.warn({ partition: target.name, problem }, what);
     }
     this.sleep(Math.min(firstPauseMs * 2 ** this.failures++, longestPauseMs), Number.NEGATIVE_INFINITY);

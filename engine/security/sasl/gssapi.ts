@@ -34,7 +34,7 @@ export class GssapiServer implements SaslServer {
   async next(message: Uint8Array): Promise<SaslStep> {
     const { state } = this;
     this.state = { awaits: 'nothing' };
-    if (state.awaits === 'nothing') return refused('a message arrived out of turn');
+    if (state.awaits === 'nothing') return refused('a message arrived out of order');
     if (message.length > maxTokenBytes) return refused(`a token has more than ${maxTokenBytes} bytes`);
     try {
       if (state.awaits === 'ticket') return await this.accept(message);

@@ -31,10 +31,10 @@ export function oauthSettings(values: ConfigValues): OauthSettings | string {
   const error = urlError('sasl.oauthbearer.jwks.endpoint.url', keysUrl, values);
   if (error !== null) return error;
   if (issuer === null && !values.boolean('sasl.oauthbearer.allow.unverified.issuer')) {
-    return 'OAUTHBEARER needs sasl.oauthbearer.expected.issuer, or sasl.oauthbearer.allow.unverified.issuer=true to take tokens of any issuer';
+    return 'OAUTHBEARER needs sasl.oauthbearer.expected.issuer, or sasl.oauthbearer.allow.unverified.issuer=true to accept tokens from any issuer';
   }
   if (audiences.length === 0 && !values.boolean('sasl.oauthbearer.allow.unverified.audience')) {
-    return 'OAUTHBEARER needs sasl.oauthbearer.expected.audience, or sasl.oauthbearer.allow.unverified.audience=true to take tokens for any audience';
+    return 'OAUTHBEARER needs sasl.oauthbearer.expected.audience, or sasl.oauthbearer.allow.unverified.audience=true to accept tokens for any audience';
   }
   return {
     keysUrl,

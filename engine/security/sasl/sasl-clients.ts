@@ -35,7 +35,9 @@ export function saslClients(authentication: ClientAuthentication): SaslClients {
   const { mechanism, jaas, digests, fetchToken } = authentication;
   if (mechanism === 'GSSAPI') return gssapiClients(authentication);
   if (!mechanismNames.includes(mechanism)) {
-    throw new JaasError(`${mechanism} is not a SASL mechanism of this release, which has ${mechanismNames.join(', ')}`);
+    throw new JaasError(
+      `${mechanism} is not a supported SASL mechanism; this release supports ${mechanismNames.join(', ')}`,
+    );
   }
   const options = jaas === null ? new Map<string, string>() : moduleFor(mechanism, parseJaas(jaas)).options;
   if (mechanism === 'OAUTHBEARER') {

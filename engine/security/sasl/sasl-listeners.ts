@@ -131,7 +131,7 @@ export function saslProblems(config: SaslConfig, listenerName: string, kerberos:
 function saslProblem(name: string, values: ConfigValues): string | null {
   if (name === 'GSSAPI') return gssapiProblem(values);
   if (!mechanismNames.includes(name)) {
-    return `${name} is not a SASL mechanism of this release, which has ${mechanismNames.join(', ')}`;
+    return `${name} is not a supported SASL mechanism; this release supports ${mechanismNames.join(', ')}`;
   }
   if (name === 'PLAIN') return plainProblem(values);
   if (name !== 'OAUTHBEARER') return null;

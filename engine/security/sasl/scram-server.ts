@@ -90,7 +90,7 @@ export class ScramServer implements SaslServer {
       return refused('the nonce of the final message does not match this exchange');
     }
     if (!this.isSame(final.channelBinding, toBase64(utf8(first.gs2Header)))) {
-      return refused('the last message has another header than the first');
+      return refused('the header of the final message differs from that of the first');
     }
     const signed = utf8(`${first.bare},${serverFirst},${final.withoutProof}`);
     const signature = digests.hmac(digest, credential.storedKey, signed);

@@ -25,7 +25,7 @@ export function groupWork(
     const { groupId } = message;
     // After a failure, the group asks again with its next heartbeat.
     const failed = (error: unknown): null => {
-      logger.error({ err: error, group: groupId, work: message.kind }, 'work for a group failed');
+      logger.error({ err: error, group: groupId, work: message.kind }, 'a background task for a group failed');
       return null;
     };
     if (message.kind === 'resolvePatterns') {

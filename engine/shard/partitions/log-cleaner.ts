@@ -308,10 +308,10 @@ export class LogCleaner {
       this.nextCheckMs = clock.monotonicMs();
     } else if (status === 'corrupt' || status === 'too-large') {
       this.uncleanable.set(partition.identity.row, partition.identity.topicGeneration);
-      logger.error({ partition: name, status, detail }, 'a log cannot be cleaned, and stays as it is');
+      logger.error({ partition: name, status, detail }, 'a log cannot be cleaned, and is marked as uncleanable');
       if (status === 'corrupt') partition.readFailures.suspect(-1);
     } else if (status === 'failed') {
-      logger.warn({ partition: name, detail }, 'the cleaning of a log failed; it is tried again');
+      logger.warn({ partition: name, detail }, 'log cleaning failed and will be retried');
     }
   }
 }

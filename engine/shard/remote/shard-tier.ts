@@ -75,7 +75,7 @@ export class ShardTier {
       this.leading(term, (partition) => {
         partition?.log.prependEpochs(epochs);
         if (partition !== null)
-          parts.logger.warn({ partition: partition.name }, 'lost epochs were taken from the tier');
+          parts.logger.warn({ partition: partition.name }, 'missing leader epochs were restored from tiered storage');
         reply(null, partition !== null);
       });
     });

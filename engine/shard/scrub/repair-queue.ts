@@ -148,6 +148,6 @@ const messages: Readonly<Record<Corruption['state'], string>> = {
   repaired: 'a corrupt part of a log was repaired',
   rebuilding: 'a corrupt log cannot be repaired in place, so its replica goes offline',
   pending: 'a log is corrupt, and cannot be repaired yet',
-  lost: 'a log is corrupt, and its records are lost; `millrace status` names the command that skips them',
+  lost: 'a log is corrupt, and its records are lost; `millrace status` shows the command that skips them',
   discarded: 'corrupt records were discarded',
 };

@@ -123,7 +123,7 @@ export class Scrubber {
       if (run.isCancelled) return;
       progress.endedMs = clock.wallMs();
       const { verifiedLogs, verifiedBytes, skippedLogs, startedMs, endedMs } = progress;
-      logger.info({ verifiedLogs, verifiedBytes, skippedLogs, ms: endedMs - startedMs }, 'a scrub has ended');
+      logger.info({ verifiedLogs, verifiedBytes, skippedLogs, ms: endedMs - startedMs }, 'a scrub has finished');
       if (plan.isRequested) this.keptUntilMs = clock.monotonicMs() + checkpointIntervalMs;
       if (plan.topics !== null) return;
       const completedMs = skippedLogs === 0 ? endedMs : this.checkpoint.completedMs;

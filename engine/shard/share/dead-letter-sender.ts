@@ -135,7 +135,7 @@ export class DeadLetterSender {
         }
       } catch (error) {
         const fields = { err: error, partition: partition.name, offset: first };
-        host.logger.warn(fields, 'a batch cannot be inflated, so its dead letters have only headers');
+        host.logger.warn(fields, 'a batch cannot be decompressed, so its dead letters have only headers');
       }
     }
     this.write(topic, due, at < bytes.length ? next : pageEnd, copies);
@@ -176,7 +176,7 @@ export class DeadLetterSender {
   private failed(problem: string): void {
     const { groupId, partition, host, resume } = this.options;
     const fields = { group: groupId, partition: partition.name, problem };
-    if (problem !== this.problem) host.logger.warn(fields, 'dead letters wait, because they cannot be written');
+    if (problem !== this.problem) host.logger.warn(fields, 'dead letters cannot be written; they remain pending');
     host.count('shareFailedDeadLetterWrites', 1);
     this.isSending = false;
     if (this.problem === null) this.failingSinceMs = host.clock.monotonicMs();

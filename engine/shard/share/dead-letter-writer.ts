@@ -119,7 +119,7 @@ export class DeadLetterWriter {
     const isEnabled = isTrue(this.options.overridesOf(topicRow).get(enableKey));
     if (!isEnabled) return `the topic ${topic} does not have ${enableKey}=true`;
     if (this.chainEnds(topicRow)) return null;
-    return `${nameKey} leads from ${topic} in a circle, or through more than ${longestChain} topics`;
+    return `${nameKey} forms a cycle starting at ${topic}, or a chain of more than ${longestChain} topics`;
   }
 
   /** In a cycle, one dead letter would be written again and again until the disk is full. */
@@ -153,7 +153,7 @@ export class DeadLetterWriter {
     }
     const partition = sourcePartition % topics.partitionCountOf(topicRow);
     this.produce(topicRow, partition, batch, (code) => {
-      done(code === 0 ? null : `${topic}-${partition} did not take them: ${errorName(code)}`);
+      done(code === 0 ? null : `${topic}-${partition} did not accept them: ${errorName(code)}`);
     });
   }
 

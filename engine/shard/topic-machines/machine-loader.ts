@@ -297,6 +297,6 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
 
   private warn(problem: string, offset: number): void {
     const fields = { partition: this.partition.name, offset, problem };
-    this.options.logger.warn(fields, `a record of ${this.options.kind.subject} is broken and is skipped`);
+    this.options.logger.warn(fields, `skipping a malformed record in ${this.options.kind.subject}`);
   }
 }

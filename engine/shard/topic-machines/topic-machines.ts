@@ -191,7 +191,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
       maxBatchBytes: () => config.topicSettings(partitions.topicRow(row)).validation.maxMessageBytes,
       lost: (lost, error) => {
         if (error !== undefined)
-          logger.error({ err: error, row }, `a partition of ${this.kind.subject} failed and is read again`);
+          logger.error({ err: error, row }, `a partition of ${this.kind.subject} failed and is being reloaded`);
         if (this.kept.get(row)?.partition === lost) this.drop(row);
       },
     });

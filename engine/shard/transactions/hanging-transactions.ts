@@ -104,7 +104,7 @@ export class HangingTransactions {
     const { row, topicGeneration } = partition.identity;
     const openForMs = Math.round(clock.monotonicMs() - sinceMs);
     const fields = { partition: partition.name, producerId: String(producerId), epoch: entry.epoch, firstOffset };
-    logger.warn({ ...fields, openForMs }, 'aborting a hanging transaction that no coordinator knows');
+    logger.warn({ ...fields, openForMs }, 'aborting a hanging transaction that is unknown to the coordinators');
     const marker: MarkerItem = {
       row,
       topicGeneration,

@@ -195,7 +195,7 @@ test('an interrupted restore keeps clients out, refuses bad batches, and goes on
   assert.ok(afterOffset > 0 && afterOffset < 6);
   const sound = batchOf(['a'], { baseOffset: afterOffset, partitionLeaderEpoch: 0 });
   for (const [batches, fault] of [
-    [sound.subarray(0, -1), /no whole batch/],
+    [sound.subarray(0, -1), /not a complete batch/],
     [sound.with(-2, 0), /wrong CRC/],
     [Buffer.concat([sound, sound]), /cannot follow/],
     [batchOf(['a'], { baseOffset: afterOffset, partitionLeaderEpoch: restoreEpochStep }), /leader epoch/],

@@ -80,7 +80,7 @@ const compressionHere: Compression = { ...compression, compress: plainCompressio
 const jobsAtOnce = (logger: MemoryLogger, disk: SimulatedDisk): ShardEnvironment['jobs'] => ({
   checkBatch: (batch, config, nowMs, done) => {
     completeBatch(batch.slice(), config, nowMs, checksum, compressionHere).then(done, (error: unknown) =>
-      logger.error({ err: error }, 'a background check of a batch failed'),
+      logger.error({ err: error }, 'background validation of a batch failed'),
     );
   },
   ...jobsOver(disk, { compression: compressionHere }),

@@ -68,14 +68,14 @@ export class World {
 const pathsByMessage: Readonly<Record<string, string>> = {
   'a log was truncated to the point where it agrees with its leader': 'a replica is truncated',
   'a segment was tiered': 'a segment is tiered',
-  'segments were deleted from the tier': 'segments are deleted from the tier',
+  'segments were deleted from tiered storage': 'segments are deleted from the tier',
   'a log starts after the tiered segments': 'a follower begins behind the tier',
   'groups are loaded': 'a coordinator has read its groups',
-  'a member gave no sign of life': 'a member times out',
+  'member removed: session timeout expired': 'a member times out',
   'a corrupt part of a log was repaired': 'a corrupt range is repaired',
   'a log was cleaned': 'offsets are compacted',
   'the log of a leader is damaged; a replica that is in sync takes over': 'damage is found when a log is read',
-  'a damaged replica is replicated again from its leader; remove the stray log when it is in sync':
+  'a damaged replica is being re-replicated from its leader; remove the stray log when it is in sync':
     'a damaged replica is refilled',
 };
 

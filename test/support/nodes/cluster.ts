@@ -232,8 +232,7 @@ export async function startQuorum(t: TestLife, count: number, properties: Proper
  * sees at once that the broker's process is gone.
  */
 export function reached(controller: ClusterNode, { place }: ClusterNode, times = 1): Promise<true> {
-  const isAbout = (line: string) =>
-    line.includes('a broker can be reached') && line.includes(`"brokerId":${place.id},`);
+  const isAbout = (line: string) => line.includes('a broker is reachable:') && line.includes(`"brokerId":${place.id},`);
   return eventually(
     () => controller.running.lines.filter(isAbout).length >= times,
     `${controller.place.id} has reached ${place.id}`,

@@ -15,7 +15,7 @@ test('an invalid rule is refused with a message that begins with the field', () 
     [{ effect: { delayMs: -1 } }, /^effect\.delayMs: an integer/],
     [{ ...lose, topics: ['a'] }, /^topics: .*topic/],
     [{ ...lose, api: 'produce' }, /^api: .*Produce/],
-    [{ ...lose, api: 'AlterPartition' }, /^api: clients have no API/],
+    [{ ...lose, api: 'AlterPartition' }, /^api: unknown client API/],
     [{ ...lose, topic: '' }, /^topic: a non-empty string/],
     [{ ...lose, partition: 0 }, /^partition: it needs a topic/],
     [{ ...lose, topic: 'a', partition: '0' }, /^partition: an integer/],

@@ -109,7 +109,7 @@ test('serializers write plain bytes without their length, and Avro types may be 
   const user = { type: 'record', name: 'a.User', fields: [{ name: 'name', type: 'string' }] };
   const find = misfitsOf('AVRO', { type: 'array', items: 'a.User' }, { 'a.User': user });
   assert.equal(find(Buffer.from([2, 2, 0x78, 0])), null);
-  assert.equal(find(Buffer.from([2, 6, 0x78, 0])), 'name: it ends too early');
+  assert.equal(find(Buffer.from([2, 6, 0x78, 0])), 'name: unexpected end of data');
 });
 
 const proto = `syntax = "proto3"; import "other.proto";
@@ -130,7 +130,7 @@ test('a Protobuf value of every type fits, and a damaged one does not', () => {
   assert.equal(find(bytes), null);
   // The last field is a piece of eight bytes, whose end is the end of the value.
   for (let length = 1; length < 10; length++)
-    assert.equal(find(bytes.subarray(0, bytes.length - length)), 'it ends too early');
+    assert.equal(find(bytes.subarray(0, bytes.length - length)), 'unexpected end of data');
 });
 
 test('the place of a Protobuf message is before the value, or in the header', () => {
@@ -148,7 +148,7 @@ test('a Protobuf value may have fields that its schema does not know, and needs 
     'syntax = "proto2"; message M { required int32 id = 1; optional group G = 2 { optional string s = 1; } }';
   const find = misfitsOf('PROTOBUF', group);
   assert.equal(find(Buffer.from([0, 8, 1, 19, 10, 1, 0x78, 20])), null);
-  assert.equal(find(Buffer.from([0, 8, 1, 19, 10, 1, 0x78])), 'it ends too early');
+  assert.equal(find(Buffer.from([0, 8, 1, 19, 10, 1, 0x78])), 'unexpected end of data');
   assert.equal(find(Buffer.from([0, 19, 20])), 'the required field id is missing');
   const unknown = [0x50, 5, 0x59, 1, 2, 3, 4, 5, 6, 7, 8, 0x62, 1, 0, 0x6d, 1, 2, 3, 4, 0x73, 0x50, 5, 0x74];
   assert.equal(find(Buffer.from([0, 8, 1, ...unknown])), null);

@@ -58,7 +58,7 @@ test('each record that does not fit its schema is named with subject, id and rea
   const { errorCode: code, recordErrors, errorMessage } = await check([...good, json(1, 'a'), json(2, 5)]);
   assert.equal(code, errorCode.INVALID_RECORD);
   const messageOf = (id: number) =>
-    `its value does not fit the schema with id ${id} of subject orders-value: it must be`;
+    `its value does not match the schema with id ${id} of subject orders-value: it must be`;
   assert.deepEqual(recordErrors, [
     { batchIndex: 4, message: `${messageOf(1)} number` },
     { batchIndex: 5, message: `${messageOf(2)} string` },
@@ -101,7 +101,7 @@ test('a schema that cannot be used refuses records with the reason', async () =>
   register(6, { type: 'string', pattern: '(' });
   assert.match(
     (await check([json(6, '5')])).errorMessage!,
-    /cannot be used: the pattern \( is invalid: a \( has no \)/,
+    /cannot be used: the pattern \( is invalid: unclosed group/,
   );
 });
 
@@ -111,7 +111,7 @@ test('a comparison that takes too long is interrupted, and others go on', async 
   const slow = await check([json(7, `${'a'.repeat(50)}b`)], checks);
   assert.deepEqual(
     [slow.errorCode, slow.errorMessage],
-    [errorCode.INVALID_RECORD, "it takes more than 100 ms to compare the batch's records with their schemas"],
+    [errorCode.INVALID_RECORD, "validating the batch's records against their schemas takes more than 100 ms"],
   );
   assert.equal((await check([json(7, 'aaa')], new PayloadChecks())).status, 'ok');
 });

@@ -21,10 +21,10 @@ const pauseMs = 100;
 const ageWaitMs = 1000;
 
 const whyNoBeginning: Readonly<Record<ReadRejection['error'], string>> = {
-  absent: '__remote_log_metadata has no segment with the offset before the local start of the leader',
-  loading: '__remote_log_metadata is not read yet',
-  busy: 'too many reads of the tier wait',
-  throttled: 'the fetch quota of the tier is used up',
+  absent: "__remote_log_metadata has no segment for the offset before the leader's local log start offset",
+  loading: '__remote_log_metadata is not loaded yet',
+  busy: 'too many remote reads are queued',
+  throttled: 'the remote fetch quota is exceeded',
   failed: 'the tier cannot be read',
 };
 

@@ -286,6 +286,6 @@ test('CVE-2022-34917: before it has authenticated, a client may send only authen
     connection.peer.isAuthenticated = false;
     const [exchange] = connection.send(frame(key, 1));
     assert.equal(kept.started.length, isServed ? 1 : 0);
-    if (!isServed) assert.match(exchange!.abortReason!, /Metadata came before the client had authenticated/);
+    if (!isServed) assert.match(exchange!.abortReason!, /Metadata arrived before the client had authenticated/);
   }
 });

@@ -113,6 +113,9 @@ test('without credentials, the error says what was tried and what to do', async 
   await assert.rejects(signer(), { reason: 'forbidden', message: /absent.json/ });
   write('config', '');
   set({ AWS_CONTAINER_CREDENTIALS_FULL_URI: `${aws.url}/wrong` });
-  await assert.rejects(signer(), { reason: 'forbidden', message: /endpoint in AWS_CONTAINER_CREDENTIALS.* gave none/ });
+  await assert.rejects(signer(), {
+    reason: 'forbidden',
+    message: /endpoint in AWS_CONTAINER_CREDENTIALS.* returned none/,
+  });
   assert.deepEqual(aws.signers, []);
 });

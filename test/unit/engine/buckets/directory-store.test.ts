@@ -29,7 +29,7 @@ test('A root that is gone is unreachable, not empty, and is not made again', asy
     store.delete('a'),
   ];
   await Promise.all(
-    calls.map((call) => assert.rejects(call, { reason: 'unreachable', message: /mount is not there/ })),
+    calls.map((call) => assert.rejects(call, { reason: 'unreachable', message: /mount does not exist/ })),
   );
 });
 
@@ -43,7 +43,7 @@ test('A write under way is an unfinished upload and no object, and fails if it i
     assert.equal(upload.key, 'a/b');
     await store.abortUpload(upload);
   }
-  await assert.rejects(store.put('a/b', body()), { reason: 'damaged', message: /removed meanwhile/ });
+  await assert.rejects(store.put('a/b', body()), { reason: 'damaged', message: /removed concurrently/ });
   assert.deepEqual(readdirSync(root), []);
 });
 

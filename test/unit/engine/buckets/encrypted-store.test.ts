@@ -65,7 +65,10 @@ test('reordered chunks, another name, another key and plaintext are rejected, an
   assert.ok(!stored.includes(plain.subarray(0, 16)));
   assert.ok(!(await storeWith(2 * chunkBytes)).stored.includes(stored.subarray(100, 116)));
   const other = new EncryptedStore(bucket, Buffer.alloc(32, 8));
-  await assert.rejects(readAll(other.get('a', null), plain.length, 'a'), /it names the key \w{16}, not \w{16}/);
+  await assert.rejects(
+    readAll(other.get('a', null), plain.length, 'a'),
+    /it was encrypted with the key \w{16}, not \w{16}/,
+  );
   replace(stored, 'b');
   await assert.rejects(read(null, 'b'), /fails authentication/);
   const [first, second, third] = [0, 1, 2].map((index) => encryptionHeaderBytes + index * (chunkBytes + 16));

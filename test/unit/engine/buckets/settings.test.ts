@@ -34,11 +34,11 @@ test('A wrong configuration names its key and shows no secret', async () => {
   const otherKey = Object.values(writeKeyPair(home, 'other'))[1];
   const cases: [Record<string, string>, RegExp][] = [
     [{ 'storage.backend.class': '' }, /rsm.config.storage.backend.class is not set/],
-    [backend('gcs.GcsStorage'), /does not have. Use .*S3Storage with s3.endpoint.url=/],
-    [backend('azure.AzureBlobStorage'), /does not have. Use .*S3 gateway/],
+    [backend('gcs.GcsStorage'), /does not support. Use .*S3Storage with s3.endpoint.url=/],
+    [backend('azure.AzureBlobStorage'), /does not support. Use .*S3 gateway/],
     [{ 'storage.root': join(home, 'absent') }, /storage.root must be a writable directory/],
     [{ 'chunk.size': '4MB' }, /chunk.size must be a whole number/],
-    [{ 'key.prefix': '../up/' }, /key.prefix cannot begin/],
+    [{ 'key.prefix': '../up/' }, /key.prefix is not a valid object key prefix/],
     [{ 'segment.format': 'iceberg' }, /segment.format must be kafka/],
     [{ 'compression.enabled': 'yes' }, /must be true or false/],
     [{ 'compression.heuristic.enabled': 'TRUE' }, /needs rsm.config.compression.enabled/],
@@ -49,10 +49,10 @@ test('A wrong configuration names its key and shows no secret', async () => {
     [s3, /no credentials for S3/],
     [{ ...s3, 'storage.aws.secret.access.key': 'hush' }, /must be set together/],
     [{ ...s3, 'storage.aws.access.key.id': 'hush', 'storage.aws.credentials.file': 'f' }, /cannot both be set/],
-    [{ ...s3, 'storage.aws.credentials.provider.class': 'a.OwnCredentialsProvider' }, /has the equals of/],
+    [{ ...s3, 'storage.aws.credentials.provider.class': 'a.OwnCredentialsProvider' }, /supports the equivalents of/],
     [{ ...s3, 'storage.aws.credentials.provider.class': 'a.InstanceProfileCredentialsProvider' }, /no credentials/],
     [{ ...s3, 'storage.s3.endpoint.url': 'http://me:hush@127.0.0.1' }, /endpoint.url must be like/],
-    [{ ...s3, 'storage.s3.bucket.name': 'a/b' }, /not the name of a bucket/],
+    [{ ...s3, 'storage.s3.bucket.name': 'a/b' }, /not a valid bucket name/],
   ];
   for (const [changes, message] of cases) {
     const properties = mapOf({ ...aivenDirectoryKeys(home), ...aivenVariants.encrypted });

@@ -124,7 +124,7 @@ test('a missing metadata directory is reported with the command that formats it 
   const advised = withAdvice(error, { config: configOf(tempDirFor(t), dynamic), file }) as Error;
   const command = 'format --ignore-formatted --no-initial-controllers -t the-cluster -c config/server.properties';
   assert.ok(
-    advised.message.endsWith(`If the disk was replaced, type: bin/kafka-storage.sh ${command}`),
+    advised.message.endsWith(`If the disk was replaced, run: bin/kafka-storage.sh ${command}`),
     advised.message,
   );
   const other = new Error('something else');

@@ -90,7 +90,7 @@ test('no flipped bit in a checkpoint file changes an offset or moves it to anoth
     const files = { [file]: intact.with(bit >> 3, intact[bit >> 3]! ^ (1 << (bit & 7))) };
     const next = openCheckpoints(holdingDisk([], { directories: ['t-0', 't-1'], files }).disk, 't');
     await next.finder.find();
-    const isReported = next.logger.lines.some(({ message }) => message.includes('checkpoint file is not readable'));
+    const isReported = next.logger.lines.some(({ message }) => message.includes('checkpoint file is unreadable'));
     assert.deepEqual(
       [0, 1].map((row) => next.metadata.runtime.logStartOffset(row)),
       [isReported ? 0 : 120, 0],

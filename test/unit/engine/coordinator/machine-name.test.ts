@@ -37,5 +37,8 @@ test('hosts that may have more connections than others are known by their addres
     ['127.0.0.1', 5],
     ['localhost', 5],
   ]);
-  await assert.rejects(withExceptionalHosts(given('nowhere.invalid:5')), /a host that is not known: nowhere\.invalid/);
+  await assert.rejects(
+    withExceptionalHosts(given('nowhere.invalid:5')),
+    /a host that cannot be resolved: nowhere\.invalid/,
+  );
 });

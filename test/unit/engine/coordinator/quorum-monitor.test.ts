@@ -34,7 +34,7 @@ test('names the controllers that a node waits for, once for each change of their
   assert.deepEqual(said(), [`${before}node 2 at a:1 accepts connections, b:2 does not respond`]);
   hasLeader = true;
   clock.advance(5000);
-  assert.deepEqual(said(), ['the controllers have a leader']);
+  assert.deepEqual(said(), ['the metadata quorum has a leader']);
   // An election is no reason for a warning.
   hasLeader = false;
   clock.advance(2000);

@@ -101,7 +101,7 @@ test('what cannot be meant is refused in one sentence', () => {
     ['--port 65536', /not 65536$/],
     ['--override', /^--override takes key=value$/],
     ['--jsno', /^unknown option --jsno \(did you mean --json\?\); usage: millrace \[start\]/],
-    ['start /a /b', /^one properties file at most: \/b is the second$/],
+    ['start /a /b', /^only one properties file is allowed, but \/b is a second one$/],
     ['start start', /^cannot read start: /],
     [`--port 0 --override listeners=${two}`, /listeners has 2: use --override listeners=/],
   ];

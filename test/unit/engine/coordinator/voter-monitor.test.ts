@@ -31,19 +31,19 @@ test('a controller whose disk was replaced names the two commands that give it i
   const tool = 'bin/kafka-metadata-quorum.sh --bootstrap-controller host1:9093';
   assert.ok(
     message!.endsWith(
-      `Type: ${tool} remove-controller --controller-id 3 --controller-directory-id old && ${tool} --command-config 'a b.properties' add-controller`,
+      `Run: ${tool} remove-controller --controller-id 3 --controller-directory-id old && ${tool} --command-config 'a b.properties' add-controller`,
     ),
     message,
   );
   place.voters = [voter(1, 'one'), voter(2, 'two'), voter(3, 'new')];
-  assert.deepEqual(said(2000), ['this controller has its vote']);
+  assert.deepEqual(said(2000), ['this controller is now a voter']);
   // Later only an administrator removes the vote.
   place.voters = [voter(1, 'one')];
   assert.deepEqual(said(60_000), []);
 });
 
 test('a controller that is new to the quorum names one command; configured voters and present ones none', () => {
-  assert.match(watched([voter(1, 'one')]).said(10_000)[0]!, /To give it one, type: \S+ .* add-controller$/);
+  assert.match(watched([voter(1, 'one')]).said(10_000)[0]!, /To add it, run: \S+ .* add-controller$/);
   assert.deepEqual(watched([voter(1, 'one'), voter(3, 'new')]).said(100_000), []);
   assert.deepEqual(watched([voter(1, 'one'), voter(3, 'old')], 0).said(100_000), []);
   assert.deepEqual(watched([]).said(100_000), []);

@@ -44,7 +44,7 @@ test('members that join and leave are named, with the reason that they gave', ()
   does(scenario, 'a', 'join');
   does(scenario, 'a', 'sync');
   does(scenario, 'a', 'leave');
-  assert.equal(reasons(scenario).at(-1), '3: a-1 left (it gave no reason) [|a-1|]');
+  assert.equal(reasons(scenario).at(-1), '3: a-1 left (no reason given) [|a-1|]');
 });
 
 test('members that time out are named, also while others join', () => {
@@ -63,6 +63,6 @@ test('members that time out are named, also while others join', () => {
   }
   assert.equal(
     reasons(slow).at(-1),
-    '2: the leader a-1 joins again: topics or partitions may have changed; no JoinGroup came from b-2 within 60 s [||b-2]',
+    '2: the leader a-1 rejoined: topics or partitions may have changed; no JoinGroup was received from b-2 within 60 s [||b-2]',
   );
 });

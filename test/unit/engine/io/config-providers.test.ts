@@ -33,9 +33,9 @@ test('values come from the environment, a file and a directory, and are not fill
 test('a variable without a value is refused, with the key and the reason', (t) => {
   const { home, settings, fill } = setUp(t);
   const errors: readonly (readonly [string, RegExp])[] = [
-    ['env:MILL_NONE', /^value gets no value from the provider env: the environment has no MILL_NONE$/],
+    ['env:MILL_NONE', /^value cannot be resolved by the provider env: the environment variable MILL_NONE is not set$/],
     ['env:PATH', /PATH does not match allowlist\.pattern/],
-    ['env:a:MILL_ID', /has no path/],
+    ['env:a:MILL_ID', /cannot have a path/],
     ['file:word', /needs a path and a key/],
     [`file:${home}/open/a.properties:other`, /has no key other/],
     [`file:${home}/open/none:word`, /ENOENT/],

@@ -22,13 +22,13 @@ test('all is well: the node runs, is unfenced, its shards live and the quorum ha
 
 test('each reason is named, and one is enough', () => {
   const cases: readonly (readonly [(fixture: ReturnType<typeof metricsSource>) => void, RegExp])[] = [
-    [({ node }) => node.set('writtenAtMs', 3000), /^the coordinator has given no sign of life for 2000 ms$/],
+    [({ node }) => node.set('writtenAtMs', 3000), /^the coordinator has been unresponsive for 2000 ms$/],
     [({ node }) => node.set('brokerState', brokerState.starting), /^the node is starting$/],
     [({ node }) => node.set('brokerState', brokerState.leaving), /^the node is shutting down$/],
     [({ node }) => node.set('isFenced', true), /^the controller has fenced this broker$/],
     [({ node }) => node.set('raftLeader', -1), /^the metadata quorum has no leader$/],
     [({ node }) => node.setOfShard(1, 'isAlive', false), /^shard 1 died/],
-    [({ node }) => node.setOfShard(0, 'lateMs', 1500), /^shard 0 has given no sign of life for 1500 ms$/],
+    [({ node }) => node.setOfShard(0, 'lateMs', 1500), /^shard 0 has been unresponsive for 1500 ms$/],
     [({ offline }) => ['/a', '/b'].forEach((path) => void offline.add(path)), /^every log directory is offline$/],
   ];
   for (const [spoil, expected] of cases) {

@@ -16,8 +16,8 @@ test('the header of a request that cannot be served tells which client sent it',
   const cases: [number, number, RegExp | undefined][] = [
     [17, 1, /SASL/],
     [0, 0, /too old/],
-    [3, 99, /did not ask/],
-    [999, 0, /no Kafka client/],
+    [3, 99, /did not negotiate/],
+    [999, 0, /not a Kafka client/],
     [3, 9, undefined],
   ];
   for (const [key, version, expected] of cases) {

@@ -30,7 +30,7 @@ async function failureWithTurnedBit(at: number): Promise<string> {
 }
 
 test('a leader whose disk gives broken records to a follower fails as its metadata log does, and throws nothing', async () => {
-  assert.match(await failureWithTurnedBit(firstRecordAt), /MetadataCorruptError: .*broken/);
+  assert.match(await failureWithTurnedBit(firstRecordAt), /MetadataCorruptError: .*malformed/);
 });
 
 test("a flipped bit in a batch's epoch is found, although no checksum covers it", async () => {

@@ -150,7 +150,10 @@ test('three replicas agree, through lost leaders and a replica with an empty dis
   await quorum.until(() => quorum.agree('third'));
   assert.equal(turned.left, 0);
   const returned = quorum.nodes.get(lost)!;
-  assert.equal(returned.logger.lines.filter(({ message }) => message.includes('arrived damaged')).length, 1);
+  assert.equal(
+    returned.logger.lines.filter(({ message }) => message.includes('fetched metadata snapshot is corrupt')).length,
+    1,
+  );
   assert.ok(returned.listener.events.some((event) => event.startsWith('end ')));
   const states = [...quorum.nodes.values()].map(({ listener }) => new Map([...listener.committedState].sort()));
   assert.deepEqual(states[0], states[1]);

@@ -45,7 +45,7 @@ test('a request to a thread that dies fails when the thread has restarted', asyn
   channel.deliver();
   channel.start(1);
   channel.deliver();
-  await assert.rejects(lost, /has started again/);
+  await assert.rejects(lost, /has restarted/);
 });
 
 test('a restarted thread does not get a response meant for its predecessor', async () => {

@@ -229,7 +229,7 @@ test('an upload to a bucket that hangs is aborted and retried', async () => {
   world.bucket.fault = () => new Promise(() => {});
   world.seal(10);
   await world.run(302);
-  assert.match(world.tier.report().problems[0].message, /did nothing for 300 s/);
+  assert.match(world.tier.report().problems[0].message, /made no progress for 300 s/);
   world.bucket.fault = () => null;
   await world.run(302);
   assert.deepEqual([world.ranges, world.onDisk], [['0-9'], []]);

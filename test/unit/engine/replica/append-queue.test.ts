@@ -40,7 +40,7 @@ test('a check that throws fails only its own batch', () => {
   assert.deepEqual(responses, [refused(1), refused(2)]);
   assert.deepEqual(
     logger.lines.map(({ level, message }) => [level, message]),
-    Array.from({ length: 2 }, () => ['error', 'the check of a batch failed unexpectedly']),
+    Array.from({ length: 2 }, () => ['error', 'batch validation failed unexpectedly']),
   );
   assert.equal(queue.isIdle, true);
 });

@@ -57,7 +57,7 @@ test('a log that is truncated below its high watermark logs that first, and lowe
   await cluster.until(() => log.highWatermark === 5, 'it is committed on the follower');
   const said = cluster.logger.lines.map(({ message }) => message);
   const [parts, truncated] = [
-    'a log diverges from its leader and is truncated',
+    'truncating a log that has diverged from its leader',
     'a log was truncated to the point where it agrees with its leader',
   ];
   assert.ok(said.includes(parts) && said.indexOf(parts) < said.indexOf(truncated), said.join('\n'));

@@ -6,7 +6,7 @@ import { principalRules } from '../../../../engine/security/principal-mapping.ts
 test('a client that gets no name is refused with the reason', () => {
   const errors: readonly (readonly [rules: string, reason: RegExp])[] = [
     ['RULE:CN=bob/bob/', /^no rule of ssl.principal.mapping.rules matches$/],
-    ['RULE:CN=.*/$1/,DEFAULT', /^the replacement \$1 in .* names no group: 1$/],
+    ['RULE:CN=.*/$1/,DEFAULT', /^the replacement \$1 in .* refers to an unknown group: 1$/],
     ['RULE:CN=(.*)/$/,DEFAULT', /^the replacement \$ in .* has a \$ without a group$/],
     ['RULE:CN=(a+)+b/$1/,DEFAULT', /^the pattern CN=\(a\+\)\+b in .* takes too long for it$/],
   ];
@@ -22,6 +22,9 @@ test('a pattern that cannot be carried out is refused at start', () => {
       () => principalRules(rules),
       (error) => error instanceof ConfigError && message.test(error.message),
     );
-  refused('RULE:CN=\\p{InGreek}/x/', /^ssl.principal.mapping.rules has the pattern CN=\\p\{InGreek\}: the property/);
+  refused(
+    'RULE:CN=\\p{InGreek}/x/',
+    /^ssl.principal.mapping.rules has the pattern CN=\\p\{InGreek\}: unknown property/,
+  );
   refused('RULE:CN=x', /^Invalid rule/);
 });

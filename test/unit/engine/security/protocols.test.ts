@@ -39,7 +39,10 @@ test("a listener's own settings come before the general ones, and a mechanism's 
 test('ssl.client.auth without a name of a listener is not for clients that use SASL', () => {
   assert.equal(listenerValues(resolveBroker(fixed, noDynamicConfigs), 'OTHER').text('ssl.client.auth'), 'none');
   const [warning, ...others] = protocolWarnings(fixed);
-  assert.match(warning!, /^ssl.client.auth=required is not for OTHER, .* set listener.name.other.ssl.client.auth /);
+  assert.match(
+    warning!,
+    /^ssl.client.auth=required does not apply to OTHER, .* set listener.name.other.ssl.client.auth /,
+  );
   assert.deepEqual(others, []);
 });
 
@@ -69,7 +72,7 @@ test('settings for a listener or mechanism that does not exist are named', () =>
     ]),
   );
   const [warning, ...others] = protocolWarnings(config);
-  assert(warning?.endsWith(`in lower case there: ${wrong.join(', ')}`), warning);
+  assert(warning?.endsWith(`in lower case): ${wrong.join(', ')}`), warning);
   assert.deepEqual(others, []);
 });
 

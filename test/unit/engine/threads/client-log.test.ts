@@ -42,7 +42,7 @@ test('a client that fails in thousands of ways uses up a few lines, and none of 
 test('lines without a client have a few lines for each message, at each level, and all are logged at the debug level', () => {
   const { logger, one, written } = setUp();
   for (let n = 0; n < 50; n++) {
-    one.info({ group: `g${n}`, reason: 'a member joins' }, 'a group is rebalanced');
+    one.info({ group: `g${n}`, reason: 'a member joins' }, 'rebalancing a group');
     one.error({ api: 'Produce' }, 'a request failed');
   }
   const levels = logger.lines.map(({ level }) => level);

@@ -36,7 +36,7 @@ test('a shard that falls silent is said to be late once, with what it was at, th
   assert.deepEqual(said(), []);
   pulses[1]!.doing(activity.request + 3);
   pass(2000, [0]);
-  assert.deepEqual(said(), [{ message: 'a shard is late', shard: 1, lateMs: 1250, doing: 'a request of api 3' }]);
+  assert.deepEqual(said(), [{ message: 'a shard has stalled', shard: 1, lateMs: 1250, doing: 'a request of api 3' }]);
   assert.equal(watch.isStuck, false);
   pass(2000, [0]);
   assert.equal(watch.isStuck, true);
@@ -44,7 +44,11 @@ test('a shard that falls silent is said to be late once, with what it was at, th
   assert.equal(watch.isStuck, false);
   assert.deepEqual(
     said().map(({ message }) => message),
-    ['a shard is late', 'a shard is stuck: no heartbeats until it continues', 'a shard that was late continues'],
+    [
+      'a shard has stalled',
+      'a shard is stuck: heartbeats are suspended until it resumes',
+      'a stalled shard has resumed',
+    ],
   );
 });
 

@@ -33,18 +33,18 @@ test('each match is replaced, empty ones too', () => {
 
 test('an expression that is invalid or not supported is refused with the reason', () => {
   const refused: Readonly<Record<string, RegExp>> = {
-    '(a': /has no \)/,
-    'a)': /has no \(/,
-    '[a': /has no \]/,
-    '*a': /\* repeats nothing/,
-    'a{2,1}': /ends before it begins/,
+    '(a': /unclosed group/,
+    'a)': /unmatched closing parenthesis/,
+    '[a': /unclosed character class/,
+    '*a': /\* has nothing to repeat/,
+    'a{2,1}': /reversed/,
     '\\y': /\\y is not supported/,
-    '\\p{Nope}': /the property Nope is not known/,
+    '\\p{Nope}': /unknown property Nope/,
     '(?x) a': /the flag x is not supported/,
-    '\\k<n>': /names no group before it: n/,
+    '\\k<n>': /refers to an undefined group: n/,
     '(((a{1000}){1000}){1000})': /too long/,
     '(?:){999999999}': /too long/,
-    [`${'('.repeat(1000)}a${')'.repeat(1000)}`]: /groups are within each other/,
+    [`${'('.repeat(1000)}a${')'.repeat(1000)}`]: /groups are nested more than/,
   };
   for (const [pattern, message] of Object.entries(refused)) {
     assert.throws(

@@ -33,7 +33,7 @@ test('the id of a share group has 500 characters at most', async () => {
   const request = { groupId, memberId: 'm', subscribedTopicNames: ['jobs'] };
   for (const key of [apiKey.ShareGroupHeartbeat, apiKey.ShareFetch, apiKey.ShareAcknowledge]) {
     const { errorMessage } = (await broker.call(key, 1, request)) as { errorMessage: string };
-    assert.equal(errorMessage, 'The id of a share group may have 500 characters at most.');
+    assert.equal(errorMessage, 'A share group id can have at most 500 characters.');
   }
   const altered = (await broker.call(apiKey.AlterShareGroupOffsets, 0, request)) as { errorCode: number };
   assert.equal(altered.errorCode, errorCode.INVALID_GROUP_ID);

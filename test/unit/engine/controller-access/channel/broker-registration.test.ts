@@ -133,7 +133,7 @@ describe('broker registration', () => {
       fixture.next(62).respond({ errorCode: 101, brokerEpoch: -1n });
       fixture.clock.advance(100);
     }
-    assert.deepEqual(fixture.events, ['no controller took its registration within 60000 ms']);
+    assert.deepEqual(fixture.events, ['no controller accepted its registration within 60000 ms']);
   });
 
   it('gives up in a cluster that is not its own', () => {

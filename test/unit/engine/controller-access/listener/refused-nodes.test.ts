@@ -15,6 +15,6 @@ test('the log names super.users and each node that it lacks, once', () => {
   refused(request(apiKey.DescribeQuorum, 'client'));
   assert.deepEqual(
     logger.lines.map(({ message }) => message),
-    ['node2', 'node3'].map((user) => `a node is refused: super.users does not name User:${user}`),
+    ['node2', 'node3'].map((user) => `a node was denied access: super.users does not include User:${user}`),
   );
 });

@@ -43,7 +43,10 @@ test('a member is removed when its session ends, or when it does not give tasks 
     }
     world.beat(b);
     assert.equal(shown(b), all);
-    assert.match(world.machine.rebalances.of('g').at(-1)!.reason, isSilent ? /no heartbeat/ : /did not give tasks up/);
+    assert.match(
+      world.machine.rebalances.of('g').at(-1)!.reason,
+      isSilent ? /no heartbeat/ : /did not revoke its tasks/,
+    );
   }
 });
 
@@ -193,7 +196,10 @@ test('a text that grew too long when it was decoded is refused before it reaches
   const tags = [{ key: 'k', value: grown, unknownTaggedFields: [] }];
   for (const change of [{ processId: grown }, { groupId: grown }, { clientTags: tags }]) {
     const { response } = world.call({ ...call, request: { ...call.request, ...change } });
-    assert.deepEqual([response.errorCode, response.errorMessage], [errorCode.INVALID_REQUEST, 'A text is too long.']);
+    assert.deepEqual(
+      [response.errorCode, response.errorMessage],
+      [errorCode.INVALID_REQUEST, 'A string in the request is too long.'],
+    );
   }
 });
 

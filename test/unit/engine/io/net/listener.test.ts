@@ -275,7 +275,7 @@ describe('transport', () => {
     ledger.write(server, pattern(10, 1));
     server.uncork();
     await serverEvents.until(() => serverEvents.closedWith !== null);
-    assert.match(String(serverEvents.closedWith?.error), /file ended too soon/);
+    assert.match(String(serverEvents.closedWith?.error), /unexpected end of file/);
     assert.deepEqual([ledger.isComplete(), ledger.failures], [true, 2]);
     await clientEvents.until(() => clientEvents.hasEnded || clientEvents.closedWith !== null);
     assert.equal(clientEvents.receivedBytes, 400);

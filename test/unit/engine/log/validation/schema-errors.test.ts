@@ -47,7 +47,7 @@ test('each refused record is named with its id', () => {
   const records = [2, 3, 2, 99, 1, -1].map((id) => schemaRecord(key, withSchema(id)));
   const out = check(records);
   assert.deepEqual([out.status, out.errorCode], ['rejected', errorCode.INVALID_RECORD]);
-  const messageOf = (id: number) => `subject my-topic-value has no schema with id ${id}, which its value names`;
+  const messageOf = (id: number) => `subject my-topic-value has no schema with id ${id}, which its value refers to`;
   assert.deepEqual(out.recordErrors, [
     { batchIndex: 1, message: messageOf(3) },
     { batchIndex: 3, message: messageOf(99) },
@@ -88,11 +88,11 @@ test('a header may name the schema by its id or its GUID, and counts before the 
   assert.deepEqual(
     recordErrors.map(({ message }) => message),
     [
-      'subject my-topic-value has no schema with GUID ffeeddcc-bbaa-9988-7766-554433221100, which its value names',
+      'subject my-topic-value has no schema with GUID ffeeddcc-bbaa-9988-7766-554433221100, which its value refers to',
       'its header __value_schema_id has neither the id nor the GUID of a schema of subject my-topic-value',
       missing,
       missing,
-      `subject my-topic-key has no schema with GUID ${guidText}, which its key names`,
+      `subject my-topic-key has no schema with GUID ${guidText}, which its key refers to`,
     ],
   );
 });
@@ -108,7 +108,7 @@ test('as long as schemas are being read, producers are told to try again', () =>
   const out = check([schemaRecord(null, withSchema(2))], configOf(true, true, SchemaIds.allocate()));
   assert.deepEqual(
     [out.errorCode, out.errorMessage],
-    [errorCode.NOT_ENOUGH_REPLICAS, 'the schemas of topic my-topic are not read yet'],
+    [errorCode.NOT_ENOUGH_REPLICAS, 'the schemas of topic my-topic are not loaded yet'],
   );
 });
 

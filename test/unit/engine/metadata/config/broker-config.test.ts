@@ -54,9 +54,9 @@ test('the configurations that are accepted or rejected, and the error messages, 
 
 test('what Apache Kafka reports by an accident of its code is refused in plain words', () => {
   assert.match(outcome('listeners=PLAINTEXT://:99999,CONTROLLER://:9093'), /port is out of range/);
-  assert.match(outcome('listener.security.protocol.map=PLAINTEXT'), /not a pair NAME:PROTOCOL/);
-  assert.match(outcome('max.connections.per.ip.overrides=h'), /not a pair host:count/);
-  assert.match(outcome('max.connections.per.ip.overrides=h:x'), /not a pair host:count/);
+  assert.match(outcome('listener.security.protocol.map=PLAINTEXT'), /not a NAME:PROTOCOL pair/);
+  assert.match(outcome('max.connections.per.ip.overrides=h'), /not a host:count pair/);
+  assert.match(outcome('max.connections.per.ip.overrides=h:x'), /not a host:count pair/);
   assert.equal(outcome('log.cleaner.threads=0'), 'OK');
 });
 

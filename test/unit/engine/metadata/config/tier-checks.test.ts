@@ -22,7 +22,7 @@ const cases: readonly [string, RegExp | null, string?][] = [
   [`${on} remote.log.copy.disable=true local.retention.ms=1`, /`local.retention.ms` and `retention.ms` must be set/],
   [`${on} cleanup.policy=compact,delete`, /only supports topics with cleanup.policy=delete/],
   [compacted, null, 'cleanup.policy=compact'],
-  [compacted, /cannot become compacted/, on],
+  [compacted, /Compaction cannot be enabled/, on],
   ['retention.ms=1', /invalid to disable remote storage without deleting/, on],
   ['remote.log.delete.on.disable=true', null, on],
 ];

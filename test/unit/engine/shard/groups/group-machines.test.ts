@@ -236,7 +236,7 @@ test('records that make no sense are passed over, and the others are known; comp
     [2, 'zipped'],
     [3, 'after'],
   ]);
-  const warned = group.logger.lines.filter(({ message }) => /is broken and is skipped/.test(message));
+  const warned = group.logger.lines.filter(({ message }) => /skipping a malformed record/.test(message));
   assert.equal(warned.length, 7);
 });
 

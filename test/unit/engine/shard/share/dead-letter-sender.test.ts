@@ -228,7 +228,7 @@ test('dead-letter topics that name each other in a circle get no letters', async
   await member.take(waiting);
   await member.settle([0, 0, reject]);
   await world.pass(5_000);
-  assert.match((await world.progress())!.deadLetterProblem!, /leads from dlq.jobs in a circle/);
+  assert.match((await world.progress())!.deadLetterProblem!, /forms a cycle starting at dlq.jobs/);
 });
 
 test('dead letters that wait in a retry topic are delivered there when its key is removed', async () => {

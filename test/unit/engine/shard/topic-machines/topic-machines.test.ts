@@ -56,7 +56,7 @@ test('batches that are larger than one read, and broken records, do not hide wha
   await completed((done) => log.submit(done));
   await readAgain(group, owner, row);
   assert.deepEqual(await fetched(), ['last']);
-  assert.equal(group.logger.lines.filter(({ message }) => message.endsWith('is broken and is skipped')).length, 1);
+  assert.equal(group.logger.lines.filter(({ message }) => message.startsWith('skipping a malformed record')).length, 1);
 });
 
 test('a segment that is cleaned while a partition is read does not end the reading', async () => {

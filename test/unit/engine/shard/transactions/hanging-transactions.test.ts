@@ -99,7 +99,7 @@ test('a transaction that its coordinator does not know is aborted when none may 
   assert.deepEqual(open(), [0, 1, 2, 3], 'a coordinator may have had them until now');
   await pass(transactionLimits.hangingMarginMs + 4 * transactionLimits.hangingCheckIntervalMs);
   assert.deepEqual(open(), [1], 'its coordinator has it open');
-  const told = group.logger.lines.filter(({ message }) => /no coordinator knows/.test(message));
+  const told = group.logger.lines.filter(({ message }) => /unknown to the coordinators/.test(message));
   assert.deepEqual(told.map(({ fields }) => (fields as { readonly partition: string }).partition).sort(), [
     'orders-0',
     'orders-2',

@@ -18,7 +18,7 @@ export function needCodecs(root) {
     spawnSync(process.execPath, [`${generator}/main.ts`], { stdio: ['ignore', 2, 2] });
   }
   if (isThere()) return;
-  process.stderr.write('millrace: this checkout has no codecs yet (engine/protocol/generated): type `npm ci` first\n');
+  process.stderr.write('millrace: this checkout has no codecs yet (engine/protocol/generated): run `npm ci` first\n');
   process.exit(1);
 }
 

@@ -18,5 +18,5 @@ if (complaint !== undefined) {
 function ownNode() {
   if (!existsSync(`${root}package-lock.json`)) return '';
   const isInstalled = existsSync(`${root}node_modules/.bin/node`);
-  return `, or type ${isInstalled ? '' : '`npm ci` and then '}\`bin/millrace\` in ${root}, which has its own`;
+  return `, or run ${isInstalled ? '' : '`npm ci` and then '}\`bin/millrace\` in ${root}, which has its own`;
 }

@@ -13,7 +13,7 @@ export function parseAddresses(text: string): Address[] {
     .split(',')
     .map((part) => part.trim())
     .filter((part) => part !== '');
-  if (parts.length === 0) throw new RangeError('no broker is named: host:port is expected');
+  if (parts.length === 0) throw new RangeError('no broker was specified: host:port is expected');
   return parts.map(parseAddress);
 }
 

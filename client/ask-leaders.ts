@@ -87,7 +87,7 @@ async function askOnce<Item extends TopicPartition, Response extends PartitionRe
   const asked = [...byLeader].map(async ([node, own]) => {
     try {
       const broker = await cluster.connections.to(await cluster.addressOf(node));
-      fail(own, new NoResponse('malformed', `${broker.connection.peer} did not say anything about the partition`));
+      fail(own, new NoResponse('malformed', `${broker.connection.peer} returned no result for the partition`));
       for (const response of await ask(broker, own, attempts.requestTimeoutMs)) {
         const name = partitionName(response);
         const { errorCode } = response;

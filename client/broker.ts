@@ -63,8 +63,9 @@ export class KnownBroker {
     const served = this.served.get(apiKey);
     const version = Math.min(row.stableMaxVersion, served?.maxVersion ?? -1, newestVersion);
     if (version >= Math.max(row.schemaMinVersion, served?.minVersion ?? 0)) return version;
-    const serves = served === undefined ? 'does not serve it' : `serves ${served.minVersion} to ${served.maxVersion}`;
-    const text = `this client speaks the versions ${row.schemaMinVersion} to ${Math.min(row.stableMaxVersion, newestVersion)}`;
+    const serves =
+      served === undefined ? 'does not support it' : `supports ${served.minVersion} to ${served.maxVersion}`;
+    const text = `this client supports versions ${row.schemaMinVersion} to ${Math.min(row.stableMaxVersion, newestVersion)}`;
     throw new KafkaError(errorCode.UNSUPPORTED_VERSION, apiName(apiKey), `${this.connection.peer} ${serves}, ${text}`);
   }
 

@@ -85,7 +85,7 @@ export class ClientConnection implements AsyncDisposable {
     this.frames = new FrameAssembler(options.maxResponseBytes, (frame) => this.received(own(frame)), { keptBytes });
     socket.on('data', (bytes) => this.take(bytes));
     socket.setTimeout(idleMs, () => {
-      if (this.waiting.length === 0) this.fail('disconnected', 'the connection was idle for long and was closed');
+      if (this.waiting.length === 0) this.fail('disconnected', 'the connection was closed after being idle');
     });
     socket.on('error', (error) => this.fail('disconnected', `the connection failed: ${error.message}`, error));
     this.closed = new Promise((resolve) => {
@@ -118,7 +118,7 @@ export class ClientConnection implements AsyncDisposable {
       };
       const refused = (error: NodeJS.ErrnoException): void => fail(noConnection(address, error));
       const late = (): void => {
-        const why = `${addressText(address)} cannot be reached: nothing in ${options.connectTimeoutMs} ms`;
+        const why = `${addressText(address)} cannot be reached: no response in ${options.connectTimeoutMs} ms`;
         fail(new NoResponse('unreachable', why));
       };
       const timer = setTimeout(late, options.connectTimeoutMs);
@@ -262,7 +262,10 @@ export class ClientConnection implements AsyncDisposable {
   private take(bytes: Uint8Array): void {
     if (this.end !== null || this.frames.take(bytes)) return;
     const { maxResponseBytes } = this.options;
-    this.fail('malformed', `sent a response of more than ${maxResponseBytes} bytes, or something that is none`);
+    this.fail(
+      'malformed',
+      `sent a response of more than ${maxResponseBytes} bytes, or data that is not a Kafka response`,
+    );
   }
 
   private received(frame: Uint8Array): void {
@@ -270,7 +273,7 @@ export class ClientConnection implements AsyncDisposable {
     const reader = new Reader(frame);
     const correlationId = reader.int32();
     if (first?.correlationId !== correlationId) {
-      const expected = first === undefined ? 'nothing was asked' : `${first.correlationId} is next`;
+      const expected = first === undefined ? 'no request was pending' : `${first.correlationId} was expected`;
       this.fail('malformed', `sent a response to request ${correlationId}, but ${expected}`);
       return;
     }
@@ -280,7 +283,7 @@ export class ClientConnection implements AsyncDisposable {
       if (apiRow(first.apiKey)?.responseHeaderVersion(first.version) === 1) reader.skipTags();
       first.resolve(frame.subarray(reader.position));
     } catch (cause) {
-      const what = `${this.peer}: the response to ${apiName(first.apiKey)} has a broken header`;
+      const what = `${this.peer}: the response to ${apiName(first.apiKey)} has a malformed header`;
       first.reject(new NoResponse('malformed', what, { cause }));
     }
   }

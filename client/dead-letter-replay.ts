@@ -122,7 +122,7 @@ async function route(
 ): Promise<Routed> {
   const { target, hasRecord, retryTopic } = letter;
   const topic = to ?? target;
-  if (topic === null) return { list: 'gone', reason: 'the letter names no topic; name one with --to' };
+  if (topic === null) return { list: 'gone', reason: 'the dead letter names no topic; specify one with --to' };
   const found = await sources.recordOf(letter, ignoreTimestamps);
   if (found.record === null) return missing(found.problem, target);
   // With --to, a forged letter without a copy could still have a record of any topic copied there.
@@ -131,7 +131,9 @@ async function route(
     if (error === null && retryTopic === null && !found.isFromSource) error = await targets.copyError(topic);
     if (error !== null) {
       const isUsable = (await targets.topicError(target!)) === null;
-      const advice = isUsable ? `if the letter is genuine, replay it with --to ${target}` : '--to names another topic';
+      const advice = isUsable
+        ? `if the dead letter is genuine, replay it with --to ${target}`
+        : 'use --to to choose another topic';
       return { list: 'skipped', reason: isUsable || hasRecord ? `${error}; ${advice}` : error };
     }
   }
@@ -140,8 +142,8 @@ async function route(
 
 function missing(problem: 'gone' | 'newer' | 'denied', source: string | null): Routed {
   if (problem === 'denied')
-    return { list: 'skipped', reason: `the letter has no copy, and reading ${source} is denied` };
-  if (problem === 'gone') return { list: 'gone', reason: 'the letter has no copy, and the record is gone' };
+    return { list: 'skipped', reason: `the dead letter has no copy, and reading ${source} is denied` };
+  if (problem === 'gone') return { list: 'gone', reason: 'the dead letter has no copy, and the record is gone' };
   const advice = "if only the producer's clock was ahead, add --ignore-timestamps";
   return { list: 'gone', reason: `the record is gone: ${source} has a newer one at its offset; ${advice}` };
 }
@@ -168,7 +170,7 @@ async function write(
     await write(writer, batch.slice(0, batch.length >> 1), outcome);
     await write(writer, batch.slice(batch.length >> 1), outcome);
   } else {
-    const reason = `${error.error.message.replace(/\.$/, '')}; --to names another topic`;
+    const reason = `${error.error.message.replace(/\.$/, '')}; use --to to choose another topic`;
     for (const { place } of batch) outcome.skipped.push({ ...place, reason });
   }
 }

@@ -20,7 +20,7 @@ export async function forgeryRisk(client: Client, deadLetterTopic: string, targe
     return forger === null ? null : `${forger} may write to ${deadLetterTopic} but not to ${target}`;
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== errorCode.CLUSTER_AUTHORIZATION_FAILED) throw error;
-    return `the ACLs that say who may write to ${deadLetterTopic} need Describe on the cluster`;
+    return `checking who may write to ${deadLetterTopic} needs Describe on the cluster`;
   }
 }
 

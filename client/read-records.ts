@@ -68,7 +68,7 @@ export function readRecords(
   const walk = walkStored(stored);
   let nextOffset = fromOffset;
   while (walk.next()) {
-    if (!isIntactStoredBatch(stored, walk.at, checksum)) throw corrupt(from, nextOffset, 'the checksum differs');
+    if (!isIntactStoredBatch(stored, walk.at, checksum)) throw corrupt(from, nextOffset, 'the checksum does not match');
     const isOld = isOldBatch(stored, walk.at);
     const bytes = isOld ? upgraded(from, stored, walk.at) : stored;
     const at = isOld ? 0 : walk.at;

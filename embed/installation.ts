@@ -18,6 +18,7 @@ export function nodeProgram(): string {
 function packageRoot(directory: string): string {
   if (existsSync(join(directory, 'bin/millrace.js'))) return directory;
   const parent = dirname(directory);
-  if (parent === directory) throw new Error(`Millrace is not installed completely: ${import.meta.url} stands alone`);
+  if (parent === directory)
+    throw new Error(`Millrace is not installed completely: files are missing next to ${import.meta.url}`);
   return packageRoot(parent);
 }

@@ -95,11 +95,13 @@ export class NodeProcess {
     const { child } = this;
     this.send(order);
     const ended = this.exited.then(() => {
-      throw new RefusedStart(`the node ended with ${child.signalCode ?? `status ${child.exitCode}`} before it served`);
+      throw new RefusedStart(
+        `the node exited with ${child.signalCode ?? `status ${child.exitCode}`} before it was ready`,
+      );
     });
     const [report] = (await Promise.race([once(child, 'message'), ended])) as [EmbeddedReport];
     if (report.kind === 'refused') throw new RefusedStart(report.reason, report.isPortTaken);
-    if (report.kind !== response) throw new Error(`the node said ${report.kind} in place of ${response}`);
+    if (report.kind !== response) throw new Error(`the node sent ${report.kind} instead of ${response}`);
     return report as Extract<EmbeddedReport, { kind: Kind }>;
   }
 
@@ -118,7 +120,7 @@ export class NodeProcess {
     this.send({ kind: 'stop' });
     await this.exited;
     const { exitCode, signalCode } = this.child;
-    if (exitCode !== 0) throw new Error(`the node ended with ${signalCode ?? `status ${exitCode}`}`);
+    if (exitCode !== 0) throw new Error(`the node exited with ${signalCode ?? `status ${exitCode}`}`);
   }
 
   async kill(): Promise<void> {

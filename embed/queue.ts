@@ -94,7 +94,7 @@ async function openMember(options: QueueOptions): Promise<Queue> {
   checkNames(options, ofQueue, 'openQueue');
   const { brokers, group, topics, maxRecords = 1, onLost } = options;
   if (typeof brokers !== 'string' || typeof group !== 'string' || !Array.isArray(topics)) {
-    throw new TypeError('openQueue needs brokers and group as texts, and topics as a list');
+    throw new TypeError('openQueue needs brokers and group as strings, and topics as a list');
   }
   const client = await connectWith(options);
   try {

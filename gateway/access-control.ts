@@ -82,7 +82,7 @@ export class GatewayAccessControl implements AccessControl {
     if (this.callers.mustAuthenticate)
       Caller.current!.user = userKey(Caller.current!.authorization!, this.access.claims);
     if (isChange(route) && !this.mayChange)
-      throw new HttpError(40301, 'you can only read here: millrace.http.editors does not name you');
+      throw new HttpError(40301, 'you have read-only access: you are not listed in millrace.http.editors');
   }
 
   async readmit(route: Route, request: Request): Promise<void> {

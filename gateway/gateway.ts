@@ -90,7 +90,7 @@ export class Gateway implements AsyncDisposable {
   readonly #history = new TopicHistory();
   readonly #runs = new MaintenanceRuns(
     () => this.#callers.lastingClient(),
-    (error) => this.#options.logger.error({ err: error }, 'an operation of the console failed'),
+    (error) => this.#options.logger.error({ err: error }, 'a console operation failed'),
   );
   #sampler: TopicSampler | undefined;
   #client: Promise<Client> | null = null;
@@ -114,10 +114,7 @@ export class Gateway implements AsyncDisposable {
       topic: schemas,
       checked: (problem) => this.#monitor.checked(problem),
       passedOver: (offset, reason) =>
-        logger.warn(
-          { topic: schemas.name, offset, reason },
-          'a record that is none of a schema registry is passed over',
-        ),
+        logger.warn({ topic: schemas.name, offset, reason }, 'skipping a record that is not a schema registry record'),
     });
     this.#registry = new Registry(state, this.#schemaLog, (task) => this.#schemaProcesses.run(task));
     this.#rest = {
@@ -136,7 +133,7 @@ export class Gateway implements AsyncDisposable {
         groups: gateway.#groups(),
         maxBodyBytes: gatewayLimits.bodyBytes,
         accessControl: gateway.#accessControl,
-        failed: (error) => options.logger.error({ err: error }, 'a request over HTTP failed'),
+        failed: (error) => options.logger.error({ err: error }, 'an HTTP request failed'),
       });
       const { hosts, certificates, logger } = options;
       const failed = (error: unknown): void =>
@@ -193,7 +190,7 @@ export class Gateway implements AsyncDisposable {
     this.#sampler = new TopicSampler({
       cluster: this.#options.cluster,
       history: this.#history,
-      failed: (error) => logger.error({ err: error }, 'the console keeps no history of topics any more'),
+      failed: (error) => logger.error({ err: error }, 'the console has stopped recording topic history'),
       ...(everyMs !== undefined && { everyMs }),
     });
   }
@@ -215,7 +212,7 @@ export class Gateway implements AsyncDisposable {
       method: 'GET',
       path: '/openapi.json',
       isPublic: true,
-      summary: 'This description',
+      summary: 'This OpenAPI document',
       handle: () => openApiOf([...all, page], this.#options.version),
     };
     return [...groups, { contentType: 'application/json', routes: [page] }];

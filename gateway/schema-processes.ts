@@ -58,7 +58,7 @@ export class SchemaProcesses implements Disposable {
     const { processes, maxWaiting } = this.#limits;
     if (this.#running < processes) this.#running++;
     else if (this.#waiting.length < maxWaiting) await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    else throw new HttpError(503, 'too many long schemas are being checked: try again');
+    else throw new HttpError(503, 'too many large schemas are being checked: try again');
   }
 
   /** Returns null if the process ran out of memory. */
@@ -76,7 +76,7 @@ export class SchemaProcesses implements Disposable {
         over();
         // Node ends by a signal when its memory is full, which some systems report as a high status.
         resolve(
-          status !== null && status < 128 ? { fault: 'a process for long schemas could not start, or failed' } : null,
+          status !== null && status < 128 ? { fault: 'a process for large schemas could not start, or failed' } : null,
         );
       };
       const failed = (error: Error): void => {

@@ -65,7 +65,10 @@ export class SchemaPublisher implements AsyncDisposable {
         isFailing = false;
       } catch (error) {
         if (!isFailing && !signal.aborted) {
-          this.#logger.warn({ err: error }, 'schemas cannot be read: topics that check them may refuse good records');
+          this.#logger.warn(
+            { err: error },
+            'schemas cannot be read: topics with schema validation may reject valid records',
+          );
         }
         isFailing = true;
       }

@@ -23,7 +23,7 @@ const connecting: readonly Argument[] = [
     help: 'Controllers to connect to, separated by commas.',
   },
   { ...commandConfig, short: 'c' },
-  { name: 'config', value: 'file', help: 'The earlier name of --command-config.' },
+  { name: 'config', value: 'file', help: 'Deprecated alias of --command-config.' },
 ];
 
 function subcommand(summary: string, ...more: readonly Argument[]): Subcommand {
@@ -31,20 +31,20 @@ function subcommand(summary: string, ...more: readonly Argument[]): Subcommand {
   return { summary, arguments: [...connecting, ...more], exclusive };
 }
 
-const id: Argument = { name: 'id', short: 'i', value: 'id', required: true, help: 'Its node.id.' };
+const id: Argument = { name: 'id', short: 'i', value: 'id', required: true, help: 'The node ID.' };
 
 const program: Program<'cluster-id' | 'unregister' | 'unregister-controller' | 'list-endpoints' | 'api-versions'> = {
   name: 'kafka-cluster',
-  summary: 'Look at a cluster, or take nodes from it.',
+  summary: 'Describe a cluster, or unregister nodes.',
   commands: {
     'cluster-id': subcommand('Show the id of the cluster.'),
-    unregister: subcommand('Take away the registration of a broker that is gone.', id),
-    'unregister-controller': subcommand('The same for a controller.', id),
-    'list-endpoints': subcommand('Show where brokers or controllers are.', {
+    unregister: subcommand('Unregister a broker that has been removed.', id),
+    'unregister-controller': subcommand('Unregister a controller that has been removed.', id),
+    'list-endpoints': subcommand('List the endpoints of brokers or controllers.', {
       name: 'include-fenced-brokers',
-      help: 'Show brokers that are not in service, too.',
+      help: 'Include fenced brokers.',
     }),
-    'api-versions': subcommand('Show the requests that each node takes.'),
+    'api-versions': subcommand('Show the API versions that each node supports.'),
   },
 };
 

@@ -14,17 +14,18 @@ import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit
 import { linesTo, type Say } from '../kit/say.ts';
 
 const program: OptionProgram = {
-  summary: 'Make, renew, end and show delegation tokens, with which clients can authenticate for a limited time.',
+  summary:
+    'Create, renew, expire and describe delegation tokens, with which clients can authenticate for a limited time.',
   options: [
     requiredBootstrapServer,
     {
       name: 'command-config',
       value: 'file',
-      help: 'Properties file with settings of the client. Required: only a client that has authenticated can have tokens.',
+      help: 'A file of client properties. Required, because only authenticated clients can use tokens.',
     },
-    { name: 'create', help: 'Make a token.' },
-    { name: 'renew', help: 'Extend the life of a token.' },
-    { name: 'expire', help: 'End a token.' },
+    { name: 'create', help: 'Create a token.' },
+    { name: 'renew', help: 'Renew a token.' },
+    { name: 'expire', help: 'Expire a token.' },
     { name: 'describe', help: 'Show tokens.' },
     {
       name: 'owner-principal',
@@ -35,14 +36,18 @@ const program: OptionProgram = {
     {
       name: 'max-life-time-period',
       value: 'ms',
-      help: "With --create: the token's longest life; -1 for the broker's setting.",
+      help: "With --create: the token's maximum lifetime; -1 for the broker's setting.",
     },
     {
       name: 'renew-time-period',
       value: 'ms',
-      help: "With --renew: the life from now on; -1 for the broker's setting.",
+      help: "With --renew: the renewal period; -1 for the broker's setting.",
     },
-    { name: 'expiry-time-period', value: 'ms', help: 'With --expire: the time until the token ends; -1 for at once.' },
+    {
+      name: 'expiry-time-period',
+      value: 'ms',
+      help: 'With --expire: the time until the token expires; -1 for immediately.',
+    },
     { name: 'hmac', value: 'hmac', help: 'With --renew and --expire: the token, as --create printed it.' },
   ],
 };

@@ -13,14 +13,14 @@ import { repeated } from '../kit/repeated.ts';
 import { withClient } from '../kit/with-client.ts';
 
 const program: OptionProgram = {
-  summary: 'Delete the records of partitions that lie before given offsets.',
+  summary: 'Delete the records before the given offset of each partition.',
   options: [
     requiredBootstrapServer,
     commandConfig,
     {
       name: 'offset-json-file',
       value: 'file',
-      help: 'What to delete; -1 stands for all that is committed. Required. {"partitions": [{"topic": "foo", "partition": 1, "offset": 1}], "version": 1}',
+      help: 'The partitions and offsets; -1 means the high watermark. Required. {"partitions": [{"topic": "foo", "partition": 1, "offset": 1}], "version": 1}',
     },
   ],
 };

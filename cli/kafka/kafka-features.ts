@@ -22,17 +22,17 @@ const changes: readonly Argument[] = [
     value: 'version',
     help: 'A level of metadata.version by its name. Use --release-version instead.',
   },
-  { name: 'release-version', value: 'version', help: 'Set all features as a new cluster of this release has them.' },
+  { name: 'release-version', value: 'version', help: 'Set all features to the default levels of this release.' },
   feature,
-  { name: 'dry-run', help: 'Only check whether it can be done.' },
+  { name: 'dry-run', help: 'Validate the change without applying it.' },
 ];
-const unsafe: Argument = { name: 'unsafe', help: 'Do it even where metadata may be lost.' };
+const unsafe: Argument = { name: 'unsafe', help: 'Proceed even if metadata may be lost.' };
 
 type Name = 'describe' | 'upgrade' | 'downgrade' | 'disable' | 'version-mapping' | 'feature-dependencies';
 
 const program: Program<Name> = {
   name: 'kafka-features',
-  summary: 'Look at the features of a cluster, or change their levels.',
+  summary: 'Describe the features of a cluster, or change their levels.',
   common: [
     bootstrapServer,
     { name: 'bootstrap-controller', value: 'host:port', help: 'Controllers to connect to, separated by commas.' },
@@ -42,12 +42,12 @@ const program: Program<Name> = {
   commands: {
     describe: {
       summary: 'Show the features, and their levels.',
-      arguments: [{ name: 'node-id', value: 'id', help: 'Ask this node; otherwise any.' }],
+      arguments: [{ name: 'node-id', value: 'id', help: 'The node to query; any node by default.' }],
     },
-    upgrade: { summary: 'Raise levels.', arguments: changes },
-    downgrade: { summary: 'Lower levels.', arguments: [...changes, unsafe] },
+    upgrade: { summary: 'Upgrade features.', arguments: changes },
+    downgrade: { summary: 'Downgrade features.', arguments: [...changes, unsafe] },
     disable: {
-      summary: 'Set levels to 0.',
+      summary: 'Disable features by setting their levels to 0.',
       arguments: [
         { ...feature, value: 'name', help: 'A feature. May be given several times.' },
         unsafe,
@@ -55,11 +55,13 @@ const program: Program<Name> = {
       ],
     },
     'version-mapping': {
-      summary: 'Show the levels that a release begins with.',
-      arguments: [{ name: 'release-version', value: 'version', help: 'Such as 4.1; otherwise the latest one.' }],
+      summary: 'Show the default feature levels of a release.',
+      arguments: [
+        { name: 'release-version', value: 'version', help: 'The release, such as 4.1; the latest by default.' },
+      ],
     },
     'feature-dependencies': {
-      summary: 'Show which levels a level needs.',
+      summary: 'Show the dependencies of a feature level.',
       arguments: [{ ...feature, required: true }],
     },
   },

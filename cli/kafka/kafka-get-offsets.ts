@@ -31,18 +31,18 @@ const program: OptionProgram = {
     requiredBootstrapServer,
     commandConfig,
     { name: 'topic', value: 'pattern', help: 'Regular expressions for names of topics, separated by commas.' },
-    { name: 'partitions', value: 'ids', help: 'Numbers of partitions, separated by commas.' },
+    { name: 'partitions', value: 'ids', help: 'Partition numbers, separated by commas.' },
     {
       name: 'topic-partitions',
       value: 'patterns',
-      help: 'In place of --topic and --partitions: topic, topic:3, topic:2-5 (without 5), topic:2- or topic:-5, separated by commas.',
+      help: 'Instead of --topic and --partitions: topic, topic:3, topic:2-5 (excluding 5), topic:2- or topic:-5, separated by commas.',
     },
     {
       name: 'time',
       value: 'time',
-      help: `The first record of this time or later, in milliseconds since 1970, or one of ${placeNames.map(([, name]) => name).join(', ')}. Otherwise latest.`,
+      help: `The first record at or after this timestamp, in milliseconds since 1970, or one of ${placeNames.map(([, name]) => name).join(', ')}. Default: latest.`,
     },
-    { name: 'exclude-internal-topics', help: 'Leave out internal topics.' },
+    { name: 'exclude-internal-topics', help: 'Exclude internal topics.' },
   ],
 };
 

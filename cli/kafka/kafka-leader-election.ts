@@ -15,7 +15,7 @@ import { repeated } from '../kit/repeated.ts';
 import { withClient } from '../kit/with-client.ts';
 
 const program: OptionProgram = {
-  summary: 'Let partitions elect their leader: the preferred one, or one that is not in sync where none else is left.',
+  summary: 'Trigger a preferred leader election, or an unclean election for partitions with no in-sync replica.',
   options: [
     requiredBootstrapServer,
     { ...commandConfig, aliases: ['admin.config'] },

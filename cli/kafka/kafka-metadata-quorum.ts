@@ -9,18 +9,18 @@ import { linesTo } from '../kit/say.ts';
 import { withClient } from '../kit/with-client.ts';
 import { replicationText, statusText } from './metadata-quorum/describe-quorum.ts';
 
-const dryRun = { name: 'dry-run', help: 'Only say what would be done.' } as const;
+const dryRun = { name: 'dry-run', help: 'Show what would be done, without doing it.' } as const;
 
 const program: Program<'describe' | 'add-controller' | 'remove-controller'> = {
   name: 'kafka-metadata-quorum',
-  summary: 'Look at the quorum of controllers, or change its voters.',
+  summary: 'Describe the controller quorum, or change its voters.',
   common: [
     bootstrapServer,
     { name: 'bootstrap-controller', value: 'host:port', help: 'Controllers to connect to, separated by commas.' },
     {
       name: 'command-config',
       value: 'file',
-      help: "Properties file with settings of the client. For add-controller it is the new controller's own.",
+      help: "A file of client properties. For add-controller, use the new controller's properties file.",
     },
   ],
   exclusive: [{ names: ['bootstrap-server', 'bootstrap-controller'], required: true }],
@@ -28,19 +28,25 @@ const program: Program<'describe' | 'add-controller' | 'remove-controller'> = {
     describe: {
       summary: 'Show the quorum.',
       arguments: [
-        { name: 'status', help: 'Leader, epoch, greatest lag, and who takes part.' },
-        { name: 'replication', help: 'How far each node has read the log.' },
-        { name: 'human-readable', help: 'With --replication: times as distances from now.' },
+        { name: 'status', help: 'Show the leader, epoch, maximum lag, voters and observers.' },
+        { name: 'replication', help: 'Show the replication progress of each node.' },
+        { name: 'human-readable', help: 'With --replication: show relative times.' },
       ],
     },
-    'add-controller': { summary: 'Make a controller a voter.', arguments: [dryRun] },
+    'add-controller': { summary: 'Add a controller as a voter.', arguments: [dryRun] },
     'remove-controller': {
-      summary: 'Take the vote from a controller.',
+      summary: 'Remove a controller from the voters.',
       arguments: [
-        { name: 'controller-id', short: 'i', value: 'id', required: true, help: 'Its node.id.' },
-        { name: 'controller-directory-id', short: 'd', value: 'uuid', required: true, help: 'Its directory.id.' },
+        { name: 'controller-id', short: 'i', value: 'id', required: true, help: 'The node ID.' },
+        {
+          name: 'controller-directory-id',
+          short: 'd',
+          value: 'uuid',
+          required: true,
+          help: "The controller's directory.id.",
+        },
         dryRun,
-        { name: 'unregister', help: 'Take its registration away, too.' },
+        { name: 'unregister', help: 'Also unregister the controller.' },
       ],
     },
   },

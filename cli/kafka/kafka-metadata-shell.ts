@@ -24,7 +24,8 @@ const options: readonly Argument[] = [
 
 export const run: Command = async (parameters, streams) => {
   const { stdout, stderr } = streams;
-  const summary = 'Look at the metadata of a cluster: with a command such as "ls /image" once, without one as a shell.';
+  const summary =
+    'Inspect cluster metadata. Runs one command, such as "ls /image", or an interactive shell if none is given.';
   const parsed = parseArguments(
     'kafka-metadata-shell',
     { summary, arguments: options, words: '[command ...]' },

@@ -17,8 +17,8 @@ const program: OptionProgram = {
     { name: 'broker-list', value: 'host:port', help: 'Brokers to connect to, separated by commas. Required.' },
     { name: 'topics-include', value: 'regex', help: 'The topics; all of them unless given.' },
     { name: 'time', value: 'ms', help: 'Where to begin: a time, -1 for now (the default) or -2 for the first record.' },
-    { name: 'report-interval-ms', value: 'ms', help: 'How often to say how far it is (default: 30000).' },
-    { name: 'fetch-size', value: 'bytes', help: 'How much to read of a partition at once (default: 1048576).' },
+    { name: 'report-interval-ms', value: 'ms', help: 'The interval between progress reports (default: 30000).' },
+    { name: 'fetch-size', value: 'bytes', help: 'The fetch size per partition (default: 1048576).' },
     { name: 'max-wait-ms', value: 'ms', help: 'How long a broker may wait for new records (default: 1000).' },
   ],
 };
@@ -53,7 +53,7 @@ async function chosenPartitions(client: Client, options: ParsedOptions): Promise
   const { topics } = await client.call(apiKey.Metadata, { topics: null });
   const chosen = topics.filter(({ name, isInternal }) => !isInternal && name !== null && pattern.test(name));
   if (chosen.length === 0)
-    throw new CommandError('No topics found. Either there are none, or --topics-include leaves all out.');
+    throw new CommandError('No topics found. Either there are none, or --topics-include matches none.');
   const places = chosen.flatMap(({ name, topicId, partitions }) =>
     partitions.map(({ partitionIndex: partition, replicaNodes: replicas }) => {
       return { topic: name!, topicId, partition, replicas };

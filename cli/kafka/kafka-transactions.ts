@@ -30,17 +30,17 @@ type Name = 'list' | 'describe' | 'describe-producers' | 'abort' | 'find-hanging
 
 const program: Program<Name> = {
   name: 'kafka-transactions.sh',
-  summary: 'Look at transactions and their producers, and end transactions that hang.',
+  summary: 'Inspect transactions and their producers, and abort hanging transactions.',
   common: [commandConfig, { ...bootstrapServer, required: true }],
   commands: {
     list: {
-      summary: 'Show the transactional ids and what their transactions do.',
+      summary: 'List transactional ids and their transaction states.',
       arguments: [
-        { name: 'duration-filter', value: 'ms', help: 'Only transactions that have been open for longer.' },
+        { name: 'duration-filter', value: 'ms', help: 'Only transactions that have been open for longer than this.' },
         {
           name: 'transactional-id-pattern',
           value: 'regex',
-          help: 'Only transactional ids that match as a whole.',
+          help: 'Only transactional ids that fully match this pattern.',
         },
       ],
     },
@@ -49,20 +49,24 @@ const program: Program<Name> = {
       arguments: [{ name: 'transactional-id', value: 'id', required: true, help: 'The transactional id.' }],
     },
     'describe-producers': {
-      summary: 'Show the producers that a partition knows.',
+      summary: 'Show the active producers of a partition.',
       arguments: [
-        { name: 'broker-id', value: 'id', help: 'Ask the replica on this broker, and not the leader.' },
+        { name: 'broker-id', value: 'id', help: 'Query the replica on this broker instead of the leader.' },
         topic,
         partition,
       ],
     },
     abort: {
-      summary: 'End a hanging transaction in one partition.',
+      summary: 'Abort a hanging transaction in one partition.',
       arguments: [
         topic,
         partition,
-        { name: 'start-offset', value: 'offset', help: 'Where it begins, as find-hanging shows it.' },
-        { name: 'producer-id', value: 'id', help: 'In place of --start-offset, with the next two.' },
+        { name: 'start-offset', value: 'offset', help: "The transaction's start offset, as shown by find-hanging." },
+        {
+          name: 'producer-id',
+          value: 'id',
+          help: 'Use with --producer-epoch and --coordinator-epoch, instead of --start-offset.',
+        },
         { name: 'producer-epoch', value: 'epoch', help: "The producer's epoch." },
         { name: 'coordinator-epoch', value: 'epoch', help: "The coordinator's epoch." },
       ],
@@ -74,7 +78,7 @@ const program: Program<Name> = {
         {
           name: 'max-transaction-timeout',
           value: 'minutes',
-          help: 'Only transactions whose last record is older; 15 minutes unless given.',
+          help: 'Only transactions whose last record is older than this; 15 minutes by default.',
         },
         { name: 'topic', value: 'topic', help: 'Search this topic.' },
         { name: 'partition', value: 'number', help: 'Search this partition of --topic.' },

@@ -15,14 +15,14 @@ import { eventWriter } from './verifiable/events.ts';
 
 const program: VerifiableProgram = {
   name: 'verifiable-producer',
-  summary: 'Write rising numbers to a topic, and print a line of JSON for each that is acknowledged or fails.',
+  summary: 'Write increasing numbers to a topic, and print a line of JSON for each that is acknowledged or fails.',
   arguments: [
     { name: 'topic', value: 'TOPIC', required: true, help: 'The topic to write to.' },
-    { name: 'max-messages', value: 'COUNT', help: 'How many records to write; until a signal comes by default.' },
-    { name: 'throughput', value: 'RATE', help: 'At most about so many records a second.' },
+    { name: 'max-messages', value: 'COUNT', help: 'How many records to write; unlimited by default.' },
+    { name: 'throughput', value: 'RATE', help: 'The approximate maximum number of records per second.' },
     { name: 'acks', value: 'ACKS', help: '-1 for all in-sync replicas (the default), 1 for the leader, 0 for none.' },
     { name: 'message-create-time', value: 'MS', help: 'The time of the first record; later ones follow the clock.' },
-    { name: 'value-prefix', value: 'NUMBER', help: 'Put in front of each number, with a dot between.' },
+    { name: 'value-prefix', value: 'NUMBER', help: 'A prefix for each value, separated from the number by a dot.' },
     { name: 'repeating-keys', value: 'COUNT', help: 'Keys go from 0 up to this number, and start again.' },
   ],
   oldConfig: 'producer.config',

@@ -39,7 +39,7 @@ const maxBatchBytes = 512 * 1024;
 /** Throws CommandError. */
 export function producerSettings(properties: PropertyValues): ProducerSettings {
   if (properties.has('transactional.id')) {
-    throw new CommandError('transactional.id: this command does not write in transactions');
+    throw new CommandError('transactional.id: this command does not support transactions');
   }
   const compression = choiceProperty(properties, 'compression.type', codecs);
   const settings = givenOnly<ProducerSettings>({
@@ -74,7 +74,7 @@ function assignorsOf(properties: PropertyValues): readonly AssignorName[] | unde
   return text?.split(',').map((name) => {
     const assignor = assignorsByClass.get(name.trim());
     if (assignor !== undefined) return assignor;
-    throw new CommandError(`partition.assignment.strategy: there is no ${name.trim()} here; range and round robin are`);
+    throw new CommandError(`partition.assignment.strategy: ${name.trim()} is not supported; use range or round robin`);
   });
 }
 

@@ -58,7 +58,7 @@ export async function connectTo(
       if (error instanceof RangeError || error instanceof KeyStoreError) throw new SettingsError(error.message);
       if (!(error instanceof NoResponse)) throw error;
       if (!mayListenSoon(error) || performance.now() + pauseMs > endMs) throw new CommandError(error.message);
-      if (isFirst) stderr?.write(`${error.message}; waiting for it for ${waitMs / 1000} s\n`);
+      if (isFirst) stderr?.write(`${error.message}; waiting up to ${waitMs / 1000} s\n`);
       await sleep(pauseMs);
     }
   }

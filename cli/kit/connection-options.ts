@@ -12,7 +12,7 @@ export const requiredBootstrapServer = { ...bootstrapServer, help: `${bootstrapS
 export const commandConfig = {
   name: 'command-config',
   value: 'file',
-  help: 'Properties file with settings of the client.',
+  help: 'A file of client properties.',
 } as const;
 
 /** Throws OptionError for an option that is given twice. */

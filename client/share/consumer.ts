@@ -77,7 +77,7 @@ export class ShareConsumer implements AsyncDisposable {
     const settings = { ...defaultShareFetch, ...given };
     if (group.trim() === '' || topics.length === 0) throw new RangeError('a share consumer needs a group and topics');
     if (!Number.isInteger(settings.maxRecords) || settings.maxRecords < 1 || settings.maxRecords > maxInt32) {
-      throw new RangeError(`maxRecords must be a whole number from 1 on, not ${settings.maxRecords}`);
+      throw new RangeError(`maxRecords must be a positive integer, not ${settings.maxRecords}`);
     }
     this.cluster = cluster;
     this.connections = cluster.openConnections();

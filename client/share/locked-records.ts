@@ -70,7 +70,7 @@ export class LockedRecord implements ReadRecord {
   /** Throws RangeError for a second word: the broker would refuse it, and all that travel with it. */
   private acknowledge(type: AcknowledgeType): void {
     const lock = this.lock;
-    if (lock === null) throw new RangeError(`offset ${this.offset} of ${partitionName(this)} is acknowledged already`);
+    if (lock === null) throw new RangeError(`offset ${this.offset} of ${partitionName(this)} is already acknowledged`);
     if (type !== 'renew') this.lock = null;
     lock.acknowledge(this.offset, type);
   }

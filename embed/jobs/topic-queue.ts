@@ -42,7 +42,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true });
 const json: JobCodec<never> = {
   encode(data) {
     const text = JSON.stringify(data);
-    if (text === undefined) throw new TypeError(`add: JSON has no form for ${typeof data}`);
+    if (text === undefined) throw new TypeError(`add: ${typeof data} cannot be serialized as JSON`);
     return text;
   },
   decode: (value) => JSON.parse(decoder.decode(value)) as never,

@@ -93,7 +93,8 @@ function parse(bytes: Uint8Array): MetaProperties {
   if (clusterId === undefined || clusterId === '') throw new MetaPropertiesError('no cluster.id');
   const nodeText = entries.get('node.id') ?? '';
   const nodeId = Number(nodeText);
-  if (!/^\d+$/.test(nodeText) || nodeId > 0x7fffffff) throw new MetaPropertiesError('no node.id that is a number');
+  if (!/^\d+$/.test(nodeText) || nodeId > 0x7fffffff)
+    throw new MetaPropertiesError('node.id is missing or not a number');
   const directoryId = entries.get('directory.id') ?? null;
   if (directoryId !== null && !isUuid(directoryId)) throw new MetaPropertiesError('directory.id is not a uuid');
   return { clusterId, nodeId, directoryId };

@@ -89,7 +89,7 @@ export class ReadFailures {
     if (!isRepeated || !partition.isOnline || leadership === null || !host.moves.areDirectoriesAssigned()) return;
     // The last in-sync replica keeps serving the records that it can read.
     if (leadership.isr.length < 2 || leadership.isChanging) return;
-    host.logger.error({ partition: name }, 'the log of a leader is damaged; a replica that is in sync takes over');
+    host.logger.error({ partition: name }, "a leader's log is damaged; an in-sync replica will take over");
     resignDamaged(partition);
   }
 }

@@ -101,7 +101,7 @@ export class TransactionMachine implements Machine {
     return this.tail === null ? -1 : 0;
   }
 
-  /** Resumes the prepared commits and aborts, which are now durable, as any other leader would. */
+  /** Resumes the prepared commits and aborts, which are now durable, as another leader would. */
   tailCommitted(now: Moment): void {
     this.now = now;
     if (this.tail === null) return;

@@ -7,7 +7,7 @@ export function callerRoutes({ caller }: ConsoleServices): Route[] {
     {
       method: 'GET',
       path: '/console/api/user',
-      summary: 'The name with which the caller is authenticated, and whether the gateway takes changes from it',
+      summary: "The caller's authenticated name, and whether the caller may make changes",
       handle: () => {
         const { user, ...rest } = caller();
         return { name: user, ...rest };
@@ -17,7 +17,7 @@ export function callerRoutes({ caller }: ConsoleServices): Route[] {
       method: 'POST',
       path: '/console/api/log-out',
       onlyReads: true,
-      summary: 'Makes a browser forget the name and password that it sends',
+      summary: 'Makes a browser clear its cached credentials',
       handle: () => new Reply(204, null, { 'Clear-Site-Data': '"cookies"' }),
     },
   ];

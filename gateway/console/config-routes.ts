@@ -133,7 +133,10 @@ async function setUpQueue(client: Client, name: string, set: ReadonlyMap<string,
 async function needDeadLetterTopic(client: Client, name: string): Promise<void> {
   if ((await client.admin.findTopic(name)) !== null) {
     if (await takesDeadLetters(client, name)) return;
-    throw new HttpError(409, `The topic ${name} exists, and takes no dead letters because it lacks ${enableKey}=true.`);
+    throw new HttpError(
+      409,
+      `The topic ${name} exists, but does not accept dead letters because it lacks ${enableKey}=true.`,
+    );
   }
   try {
     await client.admin.createTopic({ name, configs: { [enableKey]: 'true' } });

@@ -36,7 +36,7 @@ export function deadLetterRoutes(services: ConsoleServices): Route[] {
       method: 'GET',
       path: '/console/api/dead-letters',
       query: { withDenied: 'boolean' },
-      summary: 'The topics for dead letters, and how many each holds; `withDenied` adds those whose configs are denied',
+      summary: 'The dead-letter topics, and how many each holds; `withDenied` adds those whose configs are denied',
       handle: async (call) => {
         const found = await deadLetterTopics(await client());
         return call.flag('withDenied') ? found : found.topics;
@@ -46,20 +46,22 @@ export function deadLetterRoutes(services: ConsoleServices): Route[] {
       method: 'GET',
       path,
       query: { group: 'string', partition: 'integer', offset: 'integer' },
-      summary: 'Dead letters from a place on: what failed, why, how often, and whether it was sent back',
+      summary: 'Dead letters from a given position: what failed, why, how often, and whether it was replayed',
       handle: (call) => inTopic(services, call, (connected, topic) => page(connected, topic, call)),
     },
     {
       method: 'GET',
       path: `${path}/record`,
       query: { partition: 'integer', offset: 'integer' },
-      summary: 'The record that failed; null if the letter has no copy and its topic has lost it',
+      summary: 'The record that failed; null if the dead letter has no copy and the source topic no longer has it',
       handle: (call) => inTopic(services, call, (connected, topic) => failedRecord(services, connected, topic, call)),
     },
     withBody(replay, {
       method: 'POST',
       path: `${path}/replays`,
-      summary: 'Sends dead letters back: those of `only`, or all, or all of a group. Each goes once, unless `again`',
+      summary:
+        'Replays the dead letters in `only`, those of a group, or all. Each is replayed only once, unless ' +
+        '`again` is set',
       handle: async (call) => {
         const options = await call.body();
         return inTopic(services, call, (connected, topic) => replayDeadLetters(connected, topic, options));
@@ -68,7 +70,7 @@ export function deadLetterRoutes(services: ConsoleServices): Route[] {
     withBody(purge, {
       method: 'POST',
       path: `${path}/purges`,
-      summary: 'Deletes all dead letters, or in each partition those before the first that was not sent back',
+      summary: 'Deletes all dead letters, or in each partition those before the first that was not replayed',
       handle: async (call) => {
         const options = await call.body();
         return {
@@ -88,7 +90,7 @@ async function inTopic<T>(
   const client = await services.client();
   const topic = call.part('topic');
   if (await takesDeadLetters(client, topic)) return work(client, topic);
-  throw new HttpError(404, `${topic} is no topic for dead letters: it does not have ${enableKey}=true`);
+  throw new HttpError(404, `${topic} is not a dead-letter topic: it does not have ${enableKey}=true`);
 }
 
 function letterPlace(call: Call) {

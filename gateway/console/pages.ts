@@ -21,7 +21,7 @@ export function pageRoutes(folder: string): Route[] {
   const send = (name: string): Reply => {
     files ??= readFiles(folder);
     const file = files?.get(name);
-    if (files === undefined) throw new HttpError(404, 'The console is not built: `npm run build` does it.');
+    if (files === undefined) throw new HttpError(404, 'The console is not built: run `npm run build`.');
     if (file === undefined) throw new HttpError(404, 'HTTP 404 Not Found');
     const isPage = name === 'index.html';
     return new Reply(200, file.gzipped, {

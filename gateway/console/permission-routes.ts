@@ -13,7 +13,7 @@ export function permissionRoutes({ client }: ConsoleServices): Route[] {
     {
       method: 'GET',
       path: '/console/api/permissions',
-      summary: 'All permissions, and whether resources without any are open to everybody',
+      summary: 'All ACLs, and whether resources without any are open to everybody',
       handle: async () => {
         const connected = await client();
         const [rules, isOpen] = await Promise.all([describeAcls(connected), isOpenWithoutRule(connected)]);

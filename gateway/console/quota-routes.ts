@@ -35,7 +35,7 @@ export function quotaRoutes({ client }: ConsoleServices): Route[] {
     withBody(changedQuota, {
       method: 'PUT',
       path,
-      summary: 'Sets the limits of one entity. Those that are null are removed, and others stay',
+      summary: 'Sets the quotas of one entity. Null values remove a quota, and omitted ones are unchanged',
       handle: async (call) => {
         const change = await call.body();
         await changeQuotas(await client(), [change]);

@@ -37,14 +37,14 @@ export function transactionRoutes({ client }: ConsoleServices): Route[] {
       method: 'GET',
       path: `${path}/hanging`,
       query: { minutes: 'integer', topic: 'string' },
-      summary: 'Transactions that have been idle for so many minutes, and that no coordinator will end',
+      summary: 'Transactions that have been idle for the given number of minutes, and that no coordinator will end',
       handle: async (call) => hanging(await client(), call),
     },
     {
       method: 'DELETE',
       path: `${path}/hanging`,
       query: { minutes: 'integer', topic: 'string', partition: 'integer', startOffset: 'integer' },
-      summary: 'Aborts a transaction in one partition, if it still hangs',
+      summary: 'Aborts a transaction in one partition, if it is still hanging',
       handle: async (call) => abortHanging(await client(), call),
     },
   ];
@@ -54,7 +54,7 @@ export function transactionRoutes({ client }: ConsoleServices): Route[] {
 async function terminate(client: Client, id: string, startedAtMs: number): Promise<Reply> {
   const { transactionState, transactionStartTimeMs } = await describeTransaction(client, id);
   if (transactionState !== 'Ongoing' || Number(transactionStartTimeMs) !== startedAtMs)
-    throw new HttpError(409, 'This transaction has ended meanwhile, so nothing was aborted.');
+    throw new HttpError(409, 'This transaction has already ended, so nothing was aborted.');
   await terminateTransaction(client, id, timeouts);
   return new Reply(204, null);
 }
@@ -97,7 +97,7 @@ async function abortHanging(client: Client, call: Call): Promise<Reply> {
   if (chosen === undefined)
     throw new HttpError(
       409,
-      `No transaction hangs at offset ${startOffset} of ${partitionName(place)}, so nothing was aborted.`,
+      `There is no hanging transaction at offset ${startOffset} of ${partitionName(place)}, so nothing was aborted.`,
     );
   if (chosen.doubts.length > 0)
     throw new HttpError(409, `This transaction may be live, so nothing was aborted. ${chosen.doubts.join(' ')}`);

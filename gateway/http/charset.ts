@@ -28,7 +28,7 @@ export class BodyDecoder {
       // The decoder removes a byte order mark, which editors may put at the beginning.
       return this.decoder.decode(...input);
     } catch {
-      throw new HttpError(400, `the body is not valid ${this.decoder.encoding}: name its charset in Content-Type`);
+      throw new HttpError(400, `the body is not valid ${this.decoder.encoding}: specify its charset in Content-Type`);
     }
   }
 }

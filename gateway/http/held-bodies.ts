@@ -37,7 +37,7 @@ export class HeldBodies {
       add(bytes);
       const held = caller.user === null ? 0 : (this.#bytesOfUser.get(caller.user) ?? 0);
       if (bytes > 0 && !isWithinShare(held, this.#bytes, this.#maxBytes))
-        throw new HttpError(503, 'too many long bodies arrive at the same time: try again');
+        throw new HttpError(503, 'too many large request bodies are being received: try again');
     };
   }
 }

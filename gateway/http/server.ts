@@ -106,12 +106,12 @@ function refusePages({ headers, method }: Request, isLocal: boolean, allowed: re
   if (isLocal && !namesThisMachine(headers.get('host') ?? undefined, allowed)) {
     return refused(
       421,
-      'this server does not serve that host name: millrace.http.allowed.hosts in the properties of the node can name it',
+      "this host name is not allowed: add it to millrace.http.allowed.hosts in the node's properties",
     );
   }
   const isSafe = method === 'GET' || method === 'HEAD' || method === 'OPTIONS';
   if (isLocal ? isFromOtherOrigin(headers, allowed) : !isSafe && isFromOtherSite(headers))
-    return refused(403, 'requests from pages of other sites are refused');
+    return refused(403, 'cross-site requests are refused');
   return undefined;
 }
 

@@ -33,7 +33,7 @@ export function openIdRoutes({ provider, sessions, publicUrl, checkToken, notRev
       method: 'GET',
       path: loginPath,
       isPublic: true,
-      summary: 'Sends a browser to the OpenID provider, and later to the page `next`',
+      summary: 'Redirects a browser to the OpenID provider, and later to the page `next`',
       query: { next: 'string' },
       handle: withFailurePage(home, async (call) => {
         const returnTo = addressOf(call, returnPath);
@@ -49,7 +49,7 @@ export function openIdRoutes({ provider, sessions, publicUrl, checkToken, notRev
       method: 'GET',
       path: returnPath,
       isPublic: true,
-      summary: 'Where the OpenID provider sends browsers back',
+      summary: 'The redirect URI for the OpenID provider',
       handle: withFailurePage(home, async (call) => {
         const { searchParams } = new URL(call.request.url);
         const { session, next } = await sessions.finish(searchParams, cookieOf(call.request, stateCookie), checkToken);

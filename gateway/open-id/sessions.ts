@@ -72,7 +72,7 @@ export class OpenIdSessions {
   ): Promise<{ session: string; next: string }> {
     const login = this.logins.get(response.get('state') ?? '');
     if (login === undefined || login.state !== state || this.now() - login.beganAtMs > loginMs)
-      throw new HttpError(400, 'this login has ended, or began in another browser: open the console again');
+      throw new HttpError(400, 'this login has expired, or began in another browser: open the console again');
     this.logins.delete(login.state);
     const address = new URL(login.returnTo);
     address.search = response.toString();

@@ -19,7 +19,7 @@ export function checkText(bytes: Buffer, at: number, end: number): void {
     while (place < end && bytes[place]! < 0x80) place++;
     if (place === end) return;
   }
-  if (!isUtf8(bytes.subarray(at, end))) throw new Misfit('a text is not UTF-8');
+  if (!isUtf8(bytes.subarray(at, end))) throw new Misfit('a string is not valid UTF-8');
 }
 
 /** Calls `compare`, which throws a Misfit for a reason. */

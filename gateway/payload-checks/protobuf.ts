@@ -102,7 +102,7 @@ class Walk {
   /** The place of a message, after the places of those that contain it. A zero stands for the first message. */
   path(): number[] {
     const count = this.index();
-    if (count > maxLevels) throw new Misfit(`it names a message within ${count} others`);
+    if (count > maxLevels) throw new Misfit(`it refers to a message nested ${count} levels deep`);
     return count === 0 ? [0] : Array.from({ length: count }, () => this.index());
   }
 
@@ -172,7 +172,7 @@ class Walk {
 
   private index(): number {
     const zigzag = this.varint(this.bytes.length);
-    if (zigzag % 2 !== 0) throw new Misfit('the place of its message is negative');
+    if (zigzag % 2 !== 0) throw new Misfit('its message index is negative');
     return zigzag / 2;
   }
 

@@ -61,7 +61,7 @@ function subjectRoutes(registry: () => Promise<Registry>): Route[] {
     {
       method: 'DELETE',
       path: '/subjects/:subject',
-      summary: 'Deletes a subject: softly first, then for good',
+      summary: 'Deletes a subject: a soft delete first, then a permanent one',
       query: { permanent: 'boolean' },
       handle: async (call) => {
         const known = await registry();
@@ -142,7 +142,7 @@ function versionRoutes(registry: () => Promise<Registry>): Route[] {
     {
       method: 'DELETE',
       path: '/subjects/:subject/versions/:version',
-      summary: 'Deletes a version: softly first, then for good',
+      summary: 'Deletes a version: a soft delete first, then a permanent one',
       query: { permanent: 'boolean' },
       handle: async (call) => {
         const known = await registry();
@@ -156,7 +156,7 @@ function registrationRoute(registry: () => Promise<Registry>): Route {
   return withBody<SchemaFields>(schemaShape, {
     method: 'POST',
     path: '/subjects/:subject/versions',
-    summary: 'Registers a schema. `force`: also an incompatible one',
+    summary: 'Registers a schema; with `force`, even an incompatible one',
     query: { normalize: 'boolean', force: 'boolean', ...formats },
     handle: async (call) => {
       const flags = { normalize: call.flag('normalize'), force: call.flag('force') };

@@ -58,7 +58,8 @@ function faultOf(
   names: ReadonlySet<string>,
 ): string | undefined {
   if (name === undefined) return 'it has no name';
-  if (!ruleName.test(name)) return `the name '${name}' has other signs than letters, digits, _ and -, or is too long`;
+  if (!ruleName.test(name))
+    return `the name '${name}' has characters other than letters, digits, _ and -, or is too long`;
   if (names.has(name)) return `the name '${name}' appears twice`;
   if (type === undefined) return `'${name}' has no type`;
   if (!modes.includes(mode)) return `the mode of '${name}' can only be ${modes.join(', ')}`;

@@ -74,7 +74,7 @@ export class Steps {
 
 /** What the stack's end means for code that calls itself for each level of a schema. */
 export function tooDeep(error: unknown): HttpError | undefined {
-  return error instanceof RangeError ? refused.invalidSchema('its types contain each other too deeply') : undefined;
+  return error instanceof RangeError ? refused.invalidSchema('its types are nested too deeply') : undefined;
 }
 
 /** The JSON in the text of a schema. Throws InvalidSchema. */

@@ -46,7 +46,7 @@ export function schemaRoutes(registry: () => Promise<Registry>): Route[] {
       method: 'GET',
       path: '/schemas/types',
       isPublic: true,
-      summary: 'The types of schemas that are served',
+      summary: 'The supported schema types',
       handle: () => schemaTypes,
     },
     {

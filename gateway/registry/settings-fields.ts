@@ -30,7 +30,7 @@ export function configOf(fields: ValueOf<typeof configShape>): ConfigChanges {
   if (validateRules === true)
     throw refused.notPermitted('validateRules: this registry does not check the expressions of rules');
   if ((aliasForDeks ?? '') !== '')
-    throw refused.notPermitted('aliasForDeks: this registry does not keep keys for encryption');
+    throw refused.notPermitted('aliasForDeks: this registry does not store encryption keys');
   return {
     ...others,
     compatibilityLevel: levelOf(compatibility === undefined ? compatibilityLevel : compatibility),

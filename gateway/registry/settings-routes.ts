@@ -40,8 +40,13 @@ function configRoutes(registry: () => Promise<Registry>): Route[] {
       query: defaultToGlobal,
       handle: get,
     },
-    withBody(configShape, { method: 'PUT', path: '/config/:subject', summary: 'Changes them', handle: put }),
-    { method: 'DELETE', path: '/config/:subject', summary: 'Takes them back', handle: remove },
+    withBody(configShape, {
+      method: 'PUT',
+      path: '/config/:subject',
+      summary: 'Changes the settings of a subject',
+      handle: put,
+    }),
+    { method: 'DELETE', path: '/config/:subject', summary: 'Resets the settings of a subject', handle: remove },
   ];
 }
 
@@ -78,8 +83,20 @@ function modeRoutes(registry: () => Promise<Registry>): Route[] {
     }),
     { method: 'DELETE', path: '/mode', summary: 'Resets the global mode', query: recursive, handle: remove },
     { method: 'GET', path: '/mode/:subject', summary: 'The mode of a subject', query: defaultToGlobal, handle: get },
-    withBody(modeShape, { method: 'PUT', path: '/mode/:subject', summary: 'Changes it', query: force, handle: put }),
-    { method: 'DELETE', path: '/mode/:subject', summary: 'Takes it back', query: recursive, handle: remove },
+    withBody(modeShape, {
+      method: 'PUT',
+      path: '/mode/:subject',
+      summary: 'Changes the mode of a subject',
+      query: force,
+      handle: put,
+    }),
+    {
+      method: 'DELETE',
+      path: '/mode/:subject',
+      summary: 'Resets the mode of a subject',
+      query: recursive,
+      handle: remove,
+    },
   ];
 }
 
@@ -117,7 +134,7 @@ function compatibilityRoutes(registry: () => Promise<Registry>): Route[] {
       method: 'POST',
       path: `${path}/:version`,
       onlyReads: true,
-      summary: 'Whether a schema could follow this version',
+      summary: 'Whether a schema is compatible with this version',
       query,
       handle: (call) => check(call, false),
     }),

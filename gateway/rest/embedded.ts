@@ -77,7 +77,8 @@ export async function toBytes(
 
 /** Throws HttpError if `value` is not such a text: decoding it would lose something. */
 export function bytesOfBase64(value: unknown): Uint8Array {
-  const errorOf = () => new HttpError(codes.invalidValue, `not a valid base64 text: ${writeJson(value).slice(0, 100)}`);
+  const errorOf = () =>
+    new HttpError(codes.invalidValue, `not a valid base64 string: ${writeJson(value).slice(0, 100)}`);
   if (typeof value !== 'string') throw errorOf();
   const bytes = Buffer.from(value, 'base64');
   const given = value.replace(/\s+/g, '').replaceAll('-', '+').replaceAll('_', '/');
@@ -99,7 +100,7 @@ export async function fromBytes(
   if (format === 'binary') return Buffer.from(bytes).toString('base64');
   if (format === 'json') return readJsonText(utf8Of(bytes), 'a key or value');
   const decoded = await payloads.decode(record, part);
-  if (decoded === null) throw new HttpError(codes.noSchema, `a record has no schema, as ${format} needs one`);
+  if (decoded === null) throw new HttpError(codes.noSchema, `a record has no schema, but ${format} needs one`);
   return decoded.value;
 }
 

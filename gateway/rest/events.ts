@@ -15,7 +15,7 @@ export function eventRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: '/topics/:topic/events',
       summary:
-        'Records as they come, as server-sent events; the id of an event is the place to go on from. `readable` shows decimals and times',
+        'Streams records as server-sent events; the id of an event is the position to resume from. `readable` shows decimals and times',
       query: { from: 'string', partition: 'integer', filter: 'string', readable: 'boolean' },
       handle: async (call) => {
         const client = await services.client();

@@ -34,7 +34,8 @@ function tokensOf(text: string): Token[] {
   token.lastIndex = 0;
   while (/\S/.test(text.slice(token.lastIndex))) {
     const at = token.lastIndex;
-    const [, quoted, number, name, sign] = token.exec(text) ?? fail(`what is this? ${text.slice(at, at + 20).trim()}`);
+    const [, quoted, number, name, sign] =
+      token.exec(text) ?? fail(`unexpected input: ${text.slice(at, at + 20).trim()}`);
     if (quoted !== undefined) tokens.push({ kind: 'text', value: quoted.slice(1, -1).replace(/\\(.)/g, '$1') });
     else if (number !== undefined) tokens.push({ kind: 'number', value: numberIn(number) });
     else if (name !== undefined) tokens.push({ kind: 'name', value: name });
@@ -202,5 +203,5 @@ function textOf(value: unknown): string {
 }
 
 function fail(reason: string): never {
-  throw new HttpError(400, `The filter is not understood: ${reason}`);
+  throw new HttpError(400, `The filter is invalid: ${reason}`);
 }

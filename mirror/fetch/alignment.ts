@@ -151,7 +151,7 @@ async function compareEpochs(connection: SourceConnection, entries: readonly Ent
         if ('epoch' in found) next.set(entry, found.epoch);
         else entry.commonOffset = found.offset;
       } else if (entry.sourceEpoch >= 0 && entry.sourceEpoch < epoch) {
-        const message = `The source is in leader epoch ${entry.sourceEpoch}, but the records here have epoch ${epoch}, so its topic was created anew.`;
+        const message = `The source is in leader epoch ${entry.sourceEpoch}, but the records here have epoch ${epoch}, so its topic was recreated.`;
         entry.outcome = { kind: 'failed', reason: 'recreated', message };
       }
     }
@@ -197,7 +197,7 @@ async function compareLastBatch({ destination }: FetchEnvironment, connection: S
   const code = response.errorCode || (data?.errorCode ?? errorCode.THROTTLING_QUOTA_EXCEEDED);
   if (code !== 0) entry.outcome = retryAfter(code, `${name} at the source`);
   else if (differAt(offset, own, data!.records ?? emptyBytes, topic.tombstoneRetentionMs !== null)) {
-    const message = `The source has another record at offset ${offset}, so its topic was probably created anew.`;
+    const message = `The source has a different record at offset ${offset}, so its topic was probably recreated.`;
     entry.outcome = { kind: 'failed', reason: 'recreated', message };
   }
 }

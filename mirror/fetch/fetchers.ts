@@ -351,5 +351,5 @@ function topicNames(partitions: readonly MirroredPartition[]): string[] {
 }
 
 function recreatedWith({ index }: MirroredPartition): string {
-  return `The source's topic was created anew, as partition ${index} shows.`;
+  return `The source's topic was recreated, as partition ${index} shows.`;
 }

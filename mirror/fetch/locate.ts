@@ -59,7 +59,7 @@ function topicOutcome(
   if (found?.errorCode !== 0)
     return retryAfter(found?.errorCode ?? errorCode.UNKNOWN_TOPIC_OR_PARTITION, `${name} at the source`);
   if (sourceId === null || found.topicId === zeroUuid || found.topicId === sourceId) return null;
-  const message = `The source's topic was created anew: its ID is ${found.topicId}, not ${sourceId}.`;
+  const message = `The source's topic was recreated: its ID is ${found.topicId}, not ${sourceId}.`;
   return { kind: 'failed', reason: 'recreated', message };
 }
 
@@ -69,6 +69,6 @@ function missingPartition({ topic, name }: MirroredPartition): AlignmentOutcome 
   return {
     kind: 'failed',
     reason: 'recreated',
-    message: 'The source no longer has this partition, so its topic was created anew.',
+    message: 'The source no longer has this partition, so its topic was recreated.',
   };
 }

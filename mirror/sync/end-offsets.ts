@@ -69,7 +69,7 @@ export class EndOffsets {
     if (restless.length > 0) {
       const moved = restless.find((name) => this.ends.get(name)?.hasMoved);
       const cause = moved === undefined ? '' : ` Partition ${moved} got new records.`;
-      findings.wait(`The source's end offsets have not stood still for ${quietMs} ms yet.${cause}`);
+      findings.wait(`The source's end offsets have not been stable for ${quietMs} ms yet.${cause}`);
     }
     for (const [index, partition] of requests.entries()) {
       const blocker = blockerOf(partitionName(partition), source[index]!, stable[index]!, local[index]!);

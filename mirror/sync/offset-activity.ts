@@ -31,7 +31,7 @@ export class OffsetActivity {
     const neededMs = protocolType === '' ? standaloneFactor * quietMs : quietMs;
     const seen = this.seen.get(groupId)!;
     if (positions.every((position) => nowMs - seen.get(partitionName(position))!.sinceMs >= neededMs)) return null;
-    return `The offsets of group ${groupId} have not stood still for ${neededMs} ms at the source yet.`;
+    return `The offsets of group ${groupId} have not been stable for ${neededMs} ms at the source yet.`;
   }
 
   keepOnly(groups: ReadonlyMap<string, unknown>): void {

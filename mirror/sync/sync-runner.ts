@@ -91,9 +91,9 @@ export class SyncRunner {
   private succeeded({ count, missingCount, skipped, failures: blockers }: Findings, startMs: number): void {
     const { name: mirror, logger } = this.context.options;
     const { task, error, skipped: before } = this.last;
-    if (error !== null) logger.info({ mirror, task }, 'a mirror task succeeds again');
+    if (error !== null) logger.info({ mirror, task }, 'a mirror task has recovered');
     const added = skipped.filter((sentence) => !before.includes(sentence));
-    if (added.length > 0) logger.info({ mirror, task, skipped: added }, 'a mirror task leaves something out');
+    if (added.length > 0) logger.info({ mirror, task, skipped: added }, 'a mirror task skipped some items');
     this.last = { task, succeededAtMs: startMs, count, missingCount, error: null, skipped, blockers };
     this.successes.set(task, { atMs: startMs, blockers, missingCount });
   }

@@ -70,7 +70,7 @@ export function copiedConfigs(definition: ConfigExclusions, described: readonly 
 
 function whyUnsupported(name: string, value: string): string | null {
   const key = topicKeys.get(name);
-  if (key === undefined) return 'Millrace does not have it';
+  if (key === undefined) return 'Millrace does not support it';
   try {
     parseValue(key, value);
     return null;

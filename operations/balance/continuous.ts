@@ -33,14 +33,15 @@ export async function balanceContinuously(
   };
   const look = async (): Promise<void> => {
     // Reassignments in progress may be those of a `node drain`. If they are of a killed run, they end by themselves.
-    if ((await cluster.glance([])).moving.size > 0) return sayOnce('Waiting for the moves that are under way.');
+    if ((await cluster.glance([])).moving.size > 0) return sayOnce('Waiting for ongoing reassignments.');
     await cluster.withLease(() => executor.finishEarlierRun(0));
     const plan = planBalance(traffic.add(await cluster.weigh(settings.sampleMs)), settings);
     if (signal.aborted) return;
     const isUneven = plan.moves.length > 0 && (last === null || hasNews(plan, last, settings.tolerance));
     wasUneven = isUneven && !wasUneven;
     if (!isUneven) return sayOnce(...shortcomings({ ...plan, left: [] }), 'Nothing to move.');
-    if (wasUneven) return sayOnce('The cluster is uneven. Partitions move if it still is at the next look.');
+    if (wasUneven)
+      return sayOnce('The cluster is unbalanced. Partitions will be reassigned if it still is at the next check.');
     sayOnce(...shortcomings(plan), planSummary(plan, settings.bytesPerSecond));
     last = null;
     await cluster.withLease(async () => {

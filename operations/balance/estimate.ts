@@ -67,7 +67,7 @@ export class RunEstimate {
     const leftAt = (speed: number): string => timeText(Math.max(1, (1000 * bytes) / speed + overheadMs));
     const speed = this.speed(bytesPerSecond);
     if (this.observedMs < minObservedMs) return `at least ${leftAt(speed)} left`;
-    if (speed <= 0) return 'no end in sight: the new replicas do not gain on their leaders';
+    if (speed <= 0) return 'no estimate: the new replicas are not catching up with their leaders';
     return `about ${leftAt(speed)} left at ${sizeText(speed)}/s`;
   }
 }

@@ -58,7 +58,7 @@ function causeText(cause: ReassignmentCause): string {
     case 'rack':
       return `too many of its replicas are ${cause.rack === null ? 'in no rack' : `in rack ${JSON.stringify(cause.rack)}`}`;
     case 'exchange':
-      return `it changes places with ${partitionName(cause.partner)}`;
+      return `it is swapped with ${partitionName(cause.partner)}`;
     case 'preferred':
       return 'that is its preferred leader';
     case 'unfinished':
@@ -104,7 +104,7 @@ export function summaryText(moves: readonly PlannedReassignment[]): string {
 }
 
 const stuckReasons: Readonly<Record<StuckReplica['reason'], string>> = {
-  offline: 'no replica in sync is up to copy from',
+  offline: 'no in-sync replica is online to copy from',
   brokers: 'every broker that is up and not cordoned has a replica already. Add a broker first',
   room: 'no other broker has enough free disk space',
 };
@@ -119,7 +119,7 @@ export function stuckSentences(stuck: readonly StuckReplica[]): string[] {
 /** What a plan does not achieve. */
 export function shortcomings({ stuck, left, down, cordoned }: BalancePlan): string[] {
   return [
-    ...down.map((id) => `Broker ${id} is down. Nothing is evened out until it is back, or drained.`),
+    ...down.map((id) => `Broker ${id} is down. Nothing is balanced until it is back, or drained.`),
     ...cordoned.map(
       (id) =>
         `Broker ${id} is cordoned and gets no replicas. After a drain, \`millrace node add ${id}\` fills it again.`,

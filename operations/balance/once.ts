@@ -43,5 +43,5 @@ export async function balanceOnce(cluster: ReassignableCluster, settings: RunSet
     if (leaving.length === 0) return;
     plan = planBalance(await cluster.weigh(0), { ...settings, evensOut: false });
   }
-  throw new CommandError(`New partitions keep coming to broker ${leaving.join(' or ')}.`);
+  throw new CommandError(`New partitions keep being assigned to broker ${leaving.join(' or ')}.`);
 }

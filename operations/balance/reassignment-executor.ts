@@ -186,7 +186,7 @@ export class ReassignmentExecutor {
       const work = lacking + copying.length;
       if (work < best.work) best = { work, atMs: nowMs };
       if (nowMs - best.atMs > stallMs) {
-        throw stopped(`the moves have not come closer to their end for ${timeText(stallMs)}. Is the throttle too low?`);
+        throw stopped(`the reassignments have made no progress for ${timeText(stallMs)}. Is the throttle too low?`);
       }
       const undone = astray.length === 0 ? null : `another command has changed ${partitionName(astray[0].of)}`;
       await this.react(healthProblemIn(now, start, this.settings.slowestResponseMs) ?? undone, copying);
@@ -212,7 +212,9 @@ export class ReassignmentExecutor {
     else if (trouble === null && sameRateMs >= speedUpAfterMs && this.halvings > 0) this.halvings--;
     else return;
     this.rateSinceMs = nowMs;
-    this.settings.say(`The throttle is now ${sizeText(this.bytesPerSecond)}/s: ${trouble ?? 'all is well again'}.`);
+    this.settings.say(
+      `The throttle is now ${sizeText(this.bytesPerSecond)}/s: ${trouble ?? 'the cluster is healthy again'}.`,
+    );
     await this.throttle(moves);
   }
 
@@ -232,7 +234,7 @@ export class ReassignmentExecutor {
       await cluster.throttle([], 0);
     } catch (error) {
       const advice = 'The throttle may still be set; the next run removes it.';
-      throw new CommandError(`${cause.message}\nTidying up failed: ${(error as Error).message}\n${advice}`);
+      throw new CommandError(`${cause.message}\nCleanup failed: ${(error as Error).message}\n${advice}`);
     }
   }
 }

@@ -33,6 +33,6 @@ export function runSettings(flags: MoveFlags, signal: AbortSignal, say: (line: s
 
 export async function warnOfOwnThrottles(cluster: LiveCluster, say: (line: string) => void): Promise<void> {
   for (const id of await cluster.ownThrottles()) {
-    say(`Broker ${id} has a replication throttle already. It stays, and holds there in place of --throttle.`);
+    say(`Broker ${id} already has a replication throttle, which applies there instead of --throttle.`);
   }
 }

@@ -218,7 +218,7 @@ export class Lease {
       await this.retried(releaseTimeoutMs, () => this.withdraw());
     } catch (error) {
       if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
-      this.request.say(`The lease could not be released, and expires by itself: ${error.message}`);
+      this.request.say(`The lease could not be released, and will expire automatically: ${error.message}`);
     }
   }
 

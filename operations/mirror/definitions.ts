@@ -95,7 +95,7 @@ export async function checkNewMirror(client: Client, name: string, definition: M
     if (error !== null) throw new CommandError(`Broker ${node} does not confirm its support: ${error.message}`);
   }
   if (definitionsIn(brokers).has(name)) {
-    throw new CommandError(`Mirror ${name} exists already; \`millrace mirror alter ${name}\` changes it`);
+    throw new CommandError(`Mirror ${name} already exists; \`millrace mirror alter ${name}\` changes it`);
   }
   // Only a controller with mirroring refuses a new mirror whose version is not 1.
   if ((await store(client, randomUUID(), { ...definition, version: 2 }, {}, true)) === null) {
@@ -173,7 +173,7 @@ export function isMoved(before: MirrorOptions, after: MirrorOptions): boolean {
 }
 
 export function refuseStopped(name: string, { state }: MirrorDefinition): void {
-  if (state === 'STOPPED') throw new CommandError(`Mirror ${name} has stopped, and that is final`);
+  if (state === 'STOPPED') throw new CommandError(`Mirror ${name} has stopped permanently`);
 }
 
 /** Pauses, resumes or stops a mirror. Throws CommandError. */

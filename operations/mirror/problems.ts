@@ -76,7 +76,8 @@ function failedPartitions({ name, topics }: MirrorStatus): MirrorProblem[] {
 }
 
 export function recoveryAdvice(mirror: string, reason: FailureReason): string {
-  if (reason === 'deleted') return 'The topic is kept here. Delete it, or let a promotion open it with --waive-topics.';
+  if (reason === 'deleted')
+    return 'The topic is kept here. Delete it, or let a promotion make it writable with --waive-topics.';
   if (reason === 'rejected') return `Fix the cause, and then let \`millrace mirror recover ${mirror}\` try again.`;
   return `\`millrace mirror recover ${mirror}\` shows what would be lost, and continues after confirmation.`;
 }

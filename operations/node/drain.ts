@@ -40,14 +40,14 @@ async function cordon(work: NodeWork, id: number): Promise<void> {
   } catch (error) {
     const errors: readonly number[] = [errorCode.INVALID_CONFIG, errorCode.INVALID_REQUEST];
     if (!(error instanceof KafkaError && errors.includes(error.code))) throw error;
-    work.say(`Going on without a cordon, so new topics may still use the broker: ${error.text}`);
+    work.say(`Continuing without a cordon, so new topics may still use the broker: ${error.text}`);
   }
 }
 
 /** Removes the cordon of a drain. With `fill`, it then balances the cluster. */
 export async function fillBroker(work: NodeWork, id: number, fill: RunSettings | null): Promise<void> {
   await untilBrokerIs(work, id, 'up');
-  work.say(`Broker ${id} serves.`);
-  await uncordon(work, id, `Opening broker ${id} for new replicas.`);
+  work.say(`Broker ${id} is online.`);
+  await uncordon(work, id, `Uncordoning broker ${id}.`);
   if (fill !== null) await balanceOnce(work.cluster, fill);
 }

@@ -50,7 +50,9 @@ export function quorumRisks(id: number, members: readonly QuorumMember[]): StopR
   if (!voters.some((each) => each.id === id) || lost.includes(id)) return [];
   const majority = Math.floor(voters.length / 2) + 1;
   if (voters.length - 1 < majority) {
-    return [{ text: `a quorum of ${countText(voters.length, 'voter')} stops without it`, isLasting: true }];
+    return [
+      { text: `a quorum of ${countText(voters.length, 'voter')} loses its majority without it`, isLasting: true },
+    ];
   }
   const weak = voters.filter((each) => each.id !== id && (lost.includes(each.id) || !isCaughtUp(each)));
   if (voters.length - 1 - weak.length >= majority) return [];

@@ -28,8 +28,8 @@ export async function uncordon(work: NodeWork, id: number, message: string): Pro
   work.say(message);
   await work.cluster.confirmLease();
   await alterConfigs(work.client, brokerResource(id), { set: new Map([[cordonKey, '']]) });
-  await work.waitFor(`broker ${id} is open`, async () =>
-    (await readSetting(work, id, cordonKey)) === '*' ? 'it has not heard of the change yet' : null,
+  await work.waitFor(`broker ${id} is uncordoned`, async () =>
+    (await readSetting(work, id, cordonKey)) === '*' ? 'the change has not reached it yet' : null,
   );
 }
 
@@ -67,7 +67,7 @@ export function refuseLasting(work: NodeWork, id: number, risks: readonly StopRi
 }
 
 export async function untilSafeToStop(work: NodeWork, id: number): Promise<void> {
-  work.say(`Checking that the cluster can do without node ${id}.`);
+  work.say(`Checking that node ${id} can be stopped safely.`);
   await work.waitFor(`node ${id} can stop`, async () => {
     const risks = await readRisks(work, id);
     refuseLasting(work, id, risks);
@@ -80,14 +80,14 @@ export function untilBrokerIs(work: NodeWork, id: number, state: 'up' | 'down'):
   return work.waitFor(`broker ${id} is ${state}`, async () => {
     const isUp = isUpIn(await work.survey(), id);
     if (isUp === (state === 'up')) return null;
-    return isUp ? 'it still serves' : 'it does not serve yet; its log says why';
+    return isUp ? 'it is still online' : 'it is not online yet; check its log';
   });
 }
 
 /** Until the broker serves, has all its replicas in sync, and leads the partitions that prefer it. */
 export async function untilWhole(work: NodeWork, id: number): Promise<void> {
   await untilBrokerIs(work, id, 'up');
-  work.say(`Broker ${id} serves. Its replicas are catching up.`);
+  work.say(`Broker ${id} is online. Its replicas are catching up.`);
   await work.waitFor(`broker ${id} is in sync`, async () => {
     const survey = await work.survey();
     const behind = lagOn(id, survey.partitions.values());
@@ -100,7 +100,7 @@ export async function untilWhole(work: NodeWork, id: number): Promise<void> {
       ({ replicas, leader, inSync }) => replicas[0] === id && leader >= 0 && leader !== id && inSync.includes(id),
     );
     if (ledByOthers.length === 0) return null;
-    if (!isSaid) work.say(`Giving broker ${id} the lead of ${countText(ledByOthers.length, 'partition')} back.`);
+    if (!isSaid) work.say(`Restoring broker ${id} as the leader of ${countText(ledByOthers.length, 'partition')}.`);
     isSaid = true;
     await work.cluster.elect(ledByOthers);
     return `other brokers lead ${partitionsText(ledByOthers)}`;

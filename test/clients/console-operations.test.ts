@@ -303,7 +303,7 @@ const changes: Readonly<Record<string, object | undefined>> = {
 
 test('changes are refused for read-only users, without ACLs, from other sites, and without their input', async () => {
   for (const [line, body] of Object.entries(changes)) {
-    assert.match((await ask('reader', line, body)).body.message, /you can only read here/, line);
+    assert.match((await ask('reader', line, body)).body.message, /you have read-only access/, line);
     assert.equal((await ask('limited', line, body)).status, 403, line);
     assert.equal((await ask('admin', line, body, { origin: 'http://other.example' })).status, 403, line);
     assert.equal((await ask('admin', line.split('?')[0], body && {})).status, 422, line);

@@ -112,7 +112,7 @@ async function seeDeadLetters({ page, broker, markup, respond, picture }: Tour):
   await page.reload();
 
   const ordinary = await page.request.post('/console/api/dead-letters/jobs/purges', { data: { onlyReplayed: false } });
-  assert.match(await ordinary.text(), /jobs is no topic for dead letters/);
+  assert.match(await ordinary.text(), /jobs is not a dead-letter topic/);
   await page.getByRole('button', { name: 'Delete replayed' }).click();
   await respond(page, 'Delete them');
   await page.getByText('Deleted: 2 dead letters.').waitFor();

@@ -306,7 +306,7 @@ test('a letter that its target does not take is named, and the others are sent o
   }
   const printed = await millrace('dlq replay dlq.sizes --all', 1);
   assert.match(printed, /MESSAGE_TOO_LARGE.*: 0:1\n/);
-  assert.match(printed, /the topic deleted does not exist; --to names another topic\): 0:4\n/);
+  assert.match(printed, /the topic deleted does not exist; use --to to choose another topic\): 0:4\n/);
   assert.deepEqual(await replayedIn('dlq.sizes'), [true, false, true, true, false, true]);
   await using uncommitted = client.reader({ topics: ['sizes'], from: 'earliest' });
   const seen: string[] = [];

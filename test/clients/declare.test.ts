@@ -123,12 +123,12 @@ test('nothing is changed if the cluster refuses a part', async () => {
   const errors: [string, RegExp][] = [
     ['topics: {new: , orders: {partitions: 2}}', /has 8 partitions and cannot shrink to 2/],
     ['topics: {new: , orders: {configs: {retention.ms: soon}}}', /topic orders: INVALID_CONFIG.*soon/],
-    ['topics: {new: , orders: {replication: 4}}', /cannot get 4 replicas, because 3 brokers run/],
+    ['topics: {new: , orders: {replication: 4}}', /cannot get 4 replicas, because 3 brokers are running/],
     ['topics: {new: }\nschemas: {orders-value: {schema: \'"int"\'}}', /orders-value refuses the new version/],
     ['topics: {new: }\nschemas: {other: {schema: nonsense}}', /other/],
     ['topics: {new: }\nusers: {ann: {mechanisms: SCRAM-SHA-256}}', /user ann needs a password/],
     ['topics: {new: }\nusers: {ann: {password: {env: NOT_SET}}}', /needs the variable NOT_SET/],
-    ['topics: {new: }\nbrokers: {7: {configs: {}}}', /broker 7 is declared, and does not run/],
+    ['topics: {new: }\nbrokers: {7: {configs: {}}}', /broker 7 is declared, but is not running/],
   ];
   for (const [text, reason] of errors) {
     const { code, stderr } = await apply(text);
@@ -205,7 +205,7 @@ test('a change of replication needs the lease, and leaves a cordoned broker out'
   assert.doesNotMatch(await exported(), /cordoned/);
   assert.doesNotMatch((await apply('brokers: {}', ['--prune', '--dry-run'])).stdout, /cordoned/);
   const refused = await apply('topics: {narrow: {replication: 3}}', ['--dry-run']);
-  assert.match(refused.stderr, /cannot get 3 replicas, because 2 brokers run that are not cordoned/);
+  assert.match(refused.stderr, /cannot get 3 replicas, because 2 brokers are running that are not cordoned/);
   const { signal } = new AbortController();
   await clusterLease(client, { holder: thisProcess('node drain 3'), waitMs: null, signal, say: () => {} })(async () => {
     const { code, stderr } = await apply('topics: {unborn: , narrow: {replication: 2}}');
@@ -234,7 +234,7 @@ test('a refused config is named with its line, secrets are not printed, and like
     [`brokers: {1: {configs: {${listener}: 'a.B required password="hunter2";'}}}`, /jaas.config: \(secret\)/],
     [
       'brokers: {1: {configs: {log.retention.hour: 1}}}',
-      /no config that Millrace knows \(did you mean log.retention.hours/,
+      /not a config that Millrace recognizes \(did you mean log.retention.hours/,
     ],
     ['acls: {principal: "user:shop", topic: a, operations: Read}', /user:shop matches no user/],
     ['acls: {principal: "User:shop", topic: "orders-*", operations: Read}', /orders-\* matches nothing/],

@@ -124,9 +124,9 @@ test('replays that run at the same time send each letter once', async () => {
 });
 
 test('dlq says what is wrong with its words', async () => {
-  await assert.rejects(dlq('show', 'dlq.jobs', '17'), /"17" names no letter/);
+  await assert.rejects(dlq('show', 'dlq.jobs', '17'), /"17" does not identify a dead letter/);
   await assert.rejects(dlq('show', 'dlq.jobs', '7:0'), /has no dead letter at 7:0/);
-  await assert.rejects(dlq('replay', 'dlq.jobs'), /either some letters or --all/);
+  await assert.rejects(dlq('replay', 'dlq.jobs'), /either individual dead letters or --all/);
   await assert.rejects(dlq('purge', 'dlq.jobs'), /either --all or --replayed/);
   await assert.rejects(dlq('list', 'absent'), /topic absent: UNKNOWN_TOPIC_OR_PARTITION/);
 });

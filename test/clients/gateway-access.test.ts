@@ -183,7 +183,7 @@ test('a browser logs in at the OpenID provider, and only editors may change some
   const change = { method: 'PUT', headers: { cookie: vera }, body: '{"compatibility": "NONE"}' };
   const refused = await fetch(`${root}/config/orders?x=1`, change);
   assert.equal(refused.status, 403);
-  assert.match(await refused.text(), /you can only read here/);
+  assert.match(await refused.text(), /you have read-only access/);
   for (const action of ['replays', 'purges']) {
     const path = `/console/api/dead-letters/dlq.orders/${action}`;
     const response = await fetch(`${root}${path}`, { method: 'POST', headers: { cookie: vera }, body: '{}' });

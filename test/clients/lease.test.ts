@@ -36,7 +36,7 @@ test('the lease survives a restart of the only node, and a waiting command gets 
     await cluster.node(1).stop();
     await cluster.node(1).start();
     await lease.confirm();
-    assert.doesNotMatch(waiting.printed.text, /serves/);
+    assert.doesNotMatch(waiting.printed.text, /is online/);
   });
   assert.equal(await waiting!.ended, 0, waiting!.printed.text);
 });
@@ -53,7 +53,7 @@ for (const signal of ['SIGINT', 'SIGHUP'] as const) {
     process.emit(signal, signal);
     writeFileSync(go, '');
     assert.deepEqual([await first.ended, await second.ended], [1, 1]);
-    assert.match(first.printed.text, /Node 1 is started again before the command ends/);
+    assert.match(first.printed.text, /Node 1 will be restarted before the command exits/);
     assert.equal(readFileSync(log, 'utf8'), 'stop\nstart\n');
   });
 }

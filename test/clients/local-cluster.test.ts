@@ -61,7 +61,7 @@ test('a cluster is started, stopped by Ctrl-C, and goes on with its data', async
 
   const second = new Terminal(['--dir', directory]);
   await second.says('the cluster serves');
-  assert.match(second.output, /^going on with cluster /m);
+  assert.match(second.output, /^resuming cluster /m);
   await until(async () => {
     const isr = await client.isrOf('kept').catch((error: unknown) => {
       if (error instanceof NoResponse) return null;
@@ -71,7 +71,7 @@ test('a cluster is started, stopped by Ctrl-C, and goes on with its data', async
   }, 'the topic is there');
   const third = new Terminal(['--dir', directory, '--clean']);
   assert.equal(await third.ended, 1, third.output);
-  assert.match(third.output, /node-1 is in use by process .*: it is not removed/);
+  assert.match(third.output, /node-1 is in use by process .*: it was not removed/);
   assert.ok(existsSync(join(directory, 'cluster.json')));
   second.close();
   assert.equal(await second.ended, 0, second.output);

@@ -124,21 +124,21 @@ test('a topic goes through JSON into another one with nothing lost', async () =>
   assert.deepEqual(await dump('second'), lines);
   const tooFew = await millrace(['produce', 'narrow', '--json'], saved);
   assert.equal(tooFew.code, 1);
-  assert.match(tooFew.stderr, /^narrow has no partition 1: it has 0 to 0; --partition by-key lets/m);
+  assert.match(tooFew.stderr, /^narrow has no partition 1: it has 0 to 0; --partition by-key partitions/m);
   await output(['produce', 'narrow', '--json', '--partition', 'by-key'], saved);
 });
 
 test('a line that is no record is named, and what was written before it is counted', async () => {
   const refused: readonly (readonly [string, RegExp])[] = [
     ['hello', /line 2: .*not valid JSON/],
-    ['["a"]', /line 2: the line is no object/],
+    ['["a"]', /line 2: the line is not an object/],
     ['{"vlaue":"a"}', /line 2: the line has an unknown field "vlaue" \(did you mean value\?\)/],
     ['{"key":"a"}', /line 2: there is no "value"/],
-    ['{"value":1}', /line 2: "value" is neither a text nor null/],
-    ['{"value":"a","time":"soon"}', /line 2: "time" is no time/],
-    ['{"value":"a","partition":-1}', /line 2: "partition" is no partition/],
-    ['{"valueBase64":"?"}', /line 2: "valueBase64" is no base64/],
-    ['{"value":"a","headers":[{"value":"b"}]}', /line 2: a header has no "key"/],
+    ['{"value":1}', /line 2: "value" is neither a string nor null/],
+    ['{"value":"a","time":"soon"}', /line 2: "time" is not a valid time/],
+    ['{"value":"a","partition":-1}', /line 2: "partition" is not a partition number/],
+    ['{"valueBase64":"?"}', /line 2: "valueBase64" is not valid base64/],
+    ['{"value":"a","headers":[{"value":"b"}]}', /line 2: a header's "key" is missing/],
   ];
   await output(['topic', 'create', 'typed']);
   for (const [line, message] of refused) {
@@ -170,7 +170,7 @@ test('what cannot be done is said in a line', async () => {
       /--partitions <count>' argument 'many' is invalid\. "many" is not a whole number/,
     ],
     [['topic', 'describe', 'nothing'], /^topic nothing: UNKNOWN_TOPIC_OR_PARTITION: [^\n]+\n$/],
-    [['consume', 'letters', '--from', 'yesterday-ish'], /is no place in a topic/],
+    [['consume', 'letters', '--from', 'yesterday-ish'], /is not a valid position/],
     [['produce', 'letters', '--file', '/nowhere'], /^the input cannot be read: ENOENT[^\n]+\n$/],
     [['config', 'planet', 'mars'], /"planet" has no settings/],
     [['bogus'], /unknown command 'bogus'/],
@@ -199,7 +199,7 @@ test('a broker that does not listen is waited for, which is said at once', async
   const { code, stdout, stderr } = await runOurs(run, ['topic', 'list', '--server', server, '--wait', '1']);
   assert.deepEqual([code, stdout], [1, '']);
   const [first, second, advice] = stderr.split('\n');
-  assert.equal(first, `${server} cannot be reached: ECONNREFUSED; waiting for it for 1 s`);
+  assert.equal(first, `${server} cannot be reached: ECONNREFUSED; waiting up to 1 s`);
   assert.equal(second, `${server} cannot be reached: ECONNREFUSED`);
   assert.match(advice!, /`millrace doctor 127\.0\.0\.1:\d+` finds out why/);
 });

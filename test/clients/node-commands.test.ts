@@ -100,7 +100,7 @@ longTest("Apache Kafka's brokers are measured, throttled, filled and drained", a
     await millrace.run('node drain 2 --sample 0'),
     /Cordoning broker 2, so that it gets no new replicas.\n\d+ moves/,
   );
-  assert.match(await millrace.run('node add 2 --sample 0'), /Opening broker 2[\s\S]*to broker 2/);
+  assert.match(await millrace.run('node add 2 --sample 0'), /Uncordoning broker 2[\s\S]*to broker 2/);
   assert.match(await millrace.run(`node drain 2 --sample 0 --remove ${stopWith}`), /has left the cluster/);
   const configs = await describeConfigs(client, [
     { type: resourceType.topic, name: 'orders' },
@@ -150,7 +150,7 @@ test('under a supervisor, voters restart in turn, are replaced, and leave dead o
   );
   assert.match(
     await millrace.run(`node replace ${lost.file} --force ${startWith}`),
-    /Node 3 votes[\s\S]*Node 3 is back/,
+    /Node 3 is a voter[\s\S]*Node 3 is back/,
   );
   await client.admin.deleteTopic('single');
 

@@ -112,11 +112,11 @@ test('a controller without a vote names the commands that give it one, and they 
   const status = async () => {
     const { stdout } = await runOurs(millrace, ['status', '--server', first.running.bootstrap, '--format', 'json']);
     const { nodes: shown, warnings } = JSON.parse(stdout);
-    return { third: shown[2].controller, warnings: warnings.map(({ what }: { what: string }) => what.slice(0, 24)) };
+    return { third: shown[2].controller, warnings: warnings.map(({ what }: { what: string }) => what.slice(0, 27)) };
   };
-  assert.deepEqual(await status(), { third: 'observer', warnings: ['controller 3 has no vote'] });
+  assert.deepEqual(await status(), { third: 'observer', warnings: ['controller 3 is not a voter'] });
   const { stdout } = await runOurs(millrace, ['doctor', first.running.bootstrap]);
-  assert.match(stdout, /^look +controller 3 has no vote/m);
+  assert.match(stdout, /^look +controller 3 is not a voter/m);
   await obey(third);
   assert.deepEqual(await status(), { third: 'standby', warnings: [] });
 });

@@ -80,7 +80,7 @@ async function assertWhole({ id }: PageHost): Promise<void> {
 }
 
 step('step 1: one node founds the cluster, and two join it with their votes', async () => {
-  assert.match(await page.next(4), new RegExp(`Giving node ${third.id} a vote\\.\nNode ${third.id} votes`));
+  assert.match(await page.next(4), new RegExp(`Adding node ${third.id} as a voter\\.\nNode ${third.id} is a voter`));
   client = await connect({ bootstrap: page.bootstrap });
   assert.deepEqual(await voters(), votersOnDisks(three));
 });
@@ -110,12 +110,12 @@ step('step 4: a node restarts, and is in sync and leads when the command ends', 
 step('what would do harm is refused before anything changes', async () => {
   assert.match(await millrace.run(`node drain ${third.id}`, 1), /cannot leave broker \d+: .* Add a broker first/);
   assert.match(await millrace.run('node drain 9', 1), /The cluster has no node 9/);
-  assert.match(await millrace.run(`node restart ${first.id}`, 1), /Say how it stops and starts/);
+  assert.match(await millrace.run(`node restart ${first.id}`, 1), /Specify how to stop and start it/);
   assert.match(await millrace.run('node restart', 1), /Name the nodes to restart/);
   const twin = join(fourth.home, 'twin.properties');
   writeFileSync(twin, readFileSync(join(third.home, 'server.properties'), 'utf8').replace(third.data, fourth.data));
-  assert.match(await millrace.run(`node add ${twin}`, 1), /The cluster has a node \d+ already/);
-  assert.match(await millrace.run(`node replace ${twin}`, 1), /still runs/);
+  assert.match(await millrace.run(`node add ${twin}`, 1), /The cluster already has a node \d+/);
+  assert.match(await millrace.run(`node replace ${twin}`, 1), /is still running/);
   assert.deepEqual(readdirSync(fourth.data), []);
   await client.admin.createTopic({ name: 'single', partitions: 3, replicationFactor: 1 });
   await allInformed();
@@ -186,7 +186,7 @@ step(
     for (const command of ['status', 'balance plan --sample 0']) {
       assert.match(await millrace.run(command), new RegExp(`Broker ${fourth.id} is cordoned`));
     }
-    assert.match(await millrace.run(`node add ${fourth.id} --no-fill`), /Opening broker/);
+    assert.match(await millrace.run(`node add ${fourth.id} --no-fill`), /Uncordoning broker/);
     const replicas = three.map(({ id }) => id);
     await alterReassignments(
       client,
@@ -224,7 +224,10 @@ step('step 6: while a node is dead no other may restart; it comes back with its 
   const error = await millrace.run(`node restart ${first.id} --stop-with false --start-with false --timeout 0`, 1);
   assert.match(error, /Gave up .* can stop: too few other replicas are in sync/);
   await writer.goesOn(12);
-  assert.match(await page.next(), /Taking the vote from[\s\S]*Giving node \d+ a vote[\s\S]*is back/);
+  assert.match(
+    await page.next(),
+    /Removing directory .* from the quorum[\s\S]*Adding node \d+ as a voter[\s\S]*is back/,
+  );
   assert.deepEqual(await voters(), votersOnDisks(three));
   await assertWhole(third);
   assert.deepEqual(writer.failures, []);

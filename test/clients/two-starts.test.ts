@@ -193,7 +193,7 @@ test('--override wins over the file; keys that nobody knows and keys without eff
   const made = await callOnce<CreateTopicsResponse>(node.port, apiKey.CreateTopics, 7, request);
   assert.equal(made.topics[0]!.numPartitions, 3);
   const named = (reason: string) => node.lines.find((line) => line.includes(reason)) ?? '';
-  assert.match(named('are unknown and were ignored'), /alone: num\.partition \(did you mean num\.partitions\?\)"/);
+  assert.match(named('are unknown and were ignored'), /ignored: num\.partition \(did you mean num\.partitions\?\)"/);
   assert.match(named('are accepted and have no effect'), /\blog\.preallocate\b/);
   await node.stop();
 });

@@ -33,16 +33,16 @@ const shortForms: readonly (readonly [option: string, type: EntityType, help: st
   ['client', 'clients', 'The client id.'],
   ['user', 'users', 'The user principal.'],
   ['broker', 'brokers', 'The id of the broker.'],
-  ['broker-logger', 'broker-loggers', 'The id of the broker whose log levels are meant.'],
-  ['ip', 'ips', 'The address of clients.'],
-  ['client-metrics', 'client-metrics', 'The subscription to metrics of clients.'],
+  ['broker-logger', 'broker-loggers', 'The id of the broker whose log levels to describe or alter.'],
+  ['ip', 'ips', 'The client IP address.'],
+  ['client-metrics', 'client-metrics', 'The name of the client metrics subscription.'],
   ['group', 'groups', 'The group.'],
 ];
 const defaults: readonly (readonly [option: string, type: EntityType, help: string])[] = [
-  ['client-defaults', 'clients', 'What holds for clients without configs of their own.'],
-  ['user-defaults', 'users', 'What holds for users without configs of their own.'],
-  ['broker-defaults', 'brokers', 'What holds for brokers without configs of their own.'],
-  ['ip-defaults', 'ips', 'What holds for addresses without configs of their own.'],
+  ['client-defaults', 'clients', 'The default configs for all clients.'],
+  ['user-defaults', 'users', 'The default configs for all users.'],
+  ['broker-defaults', 'brokers', 'The default configs for all brokers.'],
+  ['ip-defaults', 'ips', 'The default configs for all IP addresses.'],
 ];
 
 const named: readonly Option[] = [
@@ -58,15 +58,17 @@ export const program: OptionProgram = {
     commandConfig,
     { name: 'describe', help: 'Show the configs.' },
     { name: 'alter', help: 'Change the configs.' },
-    { name: 'all', help: 'With --describe: also those that the entity has from elsewhere, such as defaults.' },
+    { name: 'all', help: 'With --describe: include inherited configs, such as defaults.' },
     { name: 'entity-type', value: 'type', help: `One of ${entityTypes.join(', ')}.` },
-    { name: 'entity-name', value: 'name', help: 'Name of the entity; the id of a broker.' },
-    { name: 'entity-default', help: 'What holds for clients, users, brokers or ips without configs of their own.' },
+    { name: 'entity-name', value: 'name', help: 'The entity name, or the id for a broker.' },
+    { name: 'entity-default', help: 'The default entity for clients, users, brokers or ips.' },
     ...named,
     {
       name: 'add-config',
       value: 'key=value,...',
-      help: 'With --alter: configs to set, separated by commas; brackets hold a value with commas: k1=v1,k2=[v1,v2].',
+      help:
+        'With --alter: configs to set, separated by commas; put values that contain commas in brackets: ' +
+        'k1=v1,k2=[v1,v2].',
     },
     { name: 'add-config-file', value: 'file', help: 'With --alter: a properties file with configs to set.' },
     { name: 'delete-config', value: 'key,...', help: 'With --alter: configs to remove, separated by commas.' },

@@ -18,27 +18,27 @@ export const renamedInBoth = {
 } as const satisfies Record<string, RenamedOption>;
 
 export const printOptions: readonly Option[] = [
-  { name: 'max-messages', value: 'count', help: 'End after so many records.' },
-  { name: 'timeout-ms', value: 'ms', help: 'End when no record came for so long.' },
+  { name: 'max-messages', value: 'count', help: 'Exit after this many records.' },
+  { name: 'timeout-ms', value: 'ms', help: 'Exit if no record arrives for this long.' },
   {
     name: 'formatter-property',
     value: 'key=value',
-    help: 'What is printed; may be given several times. print.timestamp, print.partition, print.offset, print.delivery, print.epoch, print.headers, print.key, print.value (true or false); key.separator, line.separator, headers.separator, null.literal; key.deserializer, value.deserializer, headers.deserializer.',
+    help: 'A formatter property; may be given several times. print.timestamp, print.partition, print.offset, print.delivery, print.epoch, print.headers, print.key, print.value (true or false); key.separator, line.separator, headers.separator, null.literal; key.deserializer, value.deserializer, headers.deserializer.',
   },
   {
     name: 'formatter-config',
     value: 'file',
-    help: 'Properties file with the same; --formatter-property wins over it.',
+    help: 'A file of formatter properties; --formatter-property overrides it.',
   },
   {
     name: 'formatter',
     value: 'class',
-    help: "One of Apache Kafka's: DefaultMessageFormatter, LoggingMessageFormatter, NoOpMessageFormatter, and for internal topics OffsetsMessageFormatter, GroupMetadataMessageFormatter, TransactionLogMessageFormatter, with org.apache.kafka.tools.consumer. in front.",
+    help: "One of Apache Kafka's: DefaultMessageFormatter, LoggingMessageFormatter, NoOpMessageFormatter, and for internal topics OffsetsMessageFormatter, GroupMetadataMessageFormatter, TransactionLogMessageFormatter, all in the package org.apache.kafka.tools.consumer.",
   },
   { name: 'key-deserializer', value: 'class', help: 'The same as the property key.deserializer.' },
   { name: 'value-deserializer', value: 'class', help: 'The same as the property value.deserializer.' },
-  { name: 'command-config', value: 'file', help: 'Properties file with settings of the consumer.' },
-  { name: 'command-property', value: 'key=value', help: 'A setting of the consumer; wins over --command-config.' },
+  { name: 'command-config', value: 'file', help: 'A file of consumer properties.' },
+  { name: 'command-property', value: 'key=value', help: 'A consumer property; overrides --command-config.' },
   { name: 'enable-systest-events', help: 'Print shutdown_complete at the end.' },
 ];
 

@@ -46,7 +46,7 @@ export function deserializerOf(className: string): Deserializer {
   if (found !== undefined) return found;
   const known = Object.keys(deserializers).join(', ');
   throw new CommandError(
-    `Unable to instantiate a deserializer from ${className}: known are, in ${classPrefix}, ${known}`,
+    `Unable to instantiate a deserializer from ${className}: the supported classes in ${classPrefix} are ${known}`,
   );
 }
 

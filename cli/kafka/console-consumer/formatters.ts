@@ -22,5 +22,7 @@ export async function formatterOf(className: string, properties: PropertyValues)
   const name = className.startsWith(prefix) ? className.slice(prefix.length) : '';
   const make = Object.hasOwn(formatters, name) ? formatters[name] : undefined;
   if (make !== undefined) return make(properties);
-  throw new CommandError(`${className}: known formatters are, in ${prefix}, ${Object.keys(formatters).join(', ')}`);
+  throw new CommandError(
+    `${className}: the supported formatters in ${prefix} are ${Object.keys(formatters).join(', ')}`,
+  );
 }

@@ -32,18 +32,18 @@ const program: OptionProgram = {
   options: [
     requiredBootstrapServer,
     { name: 'topic', value: 'name', help: 'The topic to read. This or --include is required.' },
-    { name: 'include', value: 'pattern', help: 'A regular expression: all topics whose whole name it fits are read.' },
+    { name: 'include', value: 'pattern', help: 'Consume all topics whose whole name matches this regular expression.' },
     { name: 'partition', value: 'number', help: 'Read only this partition of the topic.' },
     {
       name: 'offset',
       value: 'offset',
-      help: 'Where to begin in that partition: a number, earliest or latest (the default).',
+      help: 'The start offset in that partition: a number, earliest or latest (the default).',
     },
-    { name: 'from-beginning', help: 'Begin with the oldest record where the group has no offset yet.' },
-    { name: 'group', value: 'id', help: 'Read as a member of this group, which keeps its offsets.' },
+    { name: 'from-beginning', help: 'Start from the earliest record if the group has no committed offset.' },
+    { name: 'group', value: 'id', help: 'The consumer group to join and commit offsets for.' },
     ...printOptions,
     { name: 'isolation-level', value: 'level', help: 'read_uncommitted (the default) or read_committed.' },
-    { name: 'skip-message-on-error', help: 'Go on after a record that cannot be printed.' },
+    { name: 'skip-message-on-error', help: 'Skip records that cannot be printed, instead of exiting.' },
     ...Object.values(renamed).map(({ old }) => ({ name: old, value: 'value' })),
   ],
 };

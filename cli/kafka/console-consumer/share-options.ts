@@ -31,7 +31,7 @@ const program: OptionProgram = {
     { name: 'group', value: 'id', help: `The share group; ${defaultName} by default.` },
     { name: 'release', help: 'Release each record, so that it is delivered again.' },
     { name: 'reject', help: 'Reject each record, so that it is never delivered again.' },
-    { name: 'reject-message-on-error', help: 'Reject a record that cannot be printed, and go on.' },
+    { name: 'reject-message-on-error', help: 'Reject a record that cannot be printed, and continue.' },
     ...printOptions,
     ...Object.values(renamed).map(({ old }) => ({ name: old, value: 'value' })),
   ],

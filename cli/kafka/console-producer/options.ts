@@ -51,11 +51,11 @@ const program: OptionProgram = {
     {
       name: 'reader-property',
       value: 'key=value',
-      help: 'How a line becomes a record; may be given several times. parse.key and parse.headers (true or false): the line has "headers, headers.delimiter, key, key.separator, value" or what of these is parsed. key.separator and headers.delimiter are tabs, headers.separator is a comma and headers.key.separator a colon unless set. null.marker: a part with this text is null. ignore.error=true: a line that lacks a separator is a value.',
+      help: 'How a line becomes a record; may be given several times. parse.key and parse.headers (true or false): the line has "headers, headers.delimiter, key, key.separator, value" or only the parts that are enabled. key.separator and headers.delimiter are tabs, headers.separator is a comma and headers.key.separator a colon unless set. null.marker: a part with this text is null. ignore.error=true: a line that lacks a separator is a value.',
     },
-    { name: 'reader-config', value: 'file', help: 'Properties file with the same; --reader-property wins over it.' },
-    { name: 'command-config', value: 'file', help: 'Properties file with settings of the producer.' },
-    { name: 'command-property', value: 'key=value', help: 'A setting of the producer; wins over --command-config.' },
+    { name: 'reader-config', value: 'file', help: 'A file of reader properties; --reader-property overrides it.' },
+    { name: 'command-config', value: 'file', help: 'A file of producer properties.' },
+    { name: 'command-property', value: 'key=value', help: 'A producer property; overrides --command-config.' },
     {
       name: 'compression-codec',
       value: 'codec',
@@ -63,21 +63,21 @@ const program: OptionProgram = {
       help: 'none, gzip (without a value), snappy, lz4 or zstd.',
     },
     { name: 'sync', help: 'Wait for the response to each record before the next one is sent.' },
-    { name: 'timeout', value: 'ms', help: 'How long a record waits for others to share its batch.' },
-    { name: 'batch-size', value: 'bytes', help: 'How large a batch becomes before it is sent.' },
+    { name: 'timeout', value: 'ms', help: 'How long to wait for a batch to fill.' },
+    { name: 'batch-size', value: 'bytes', help: 'The batch size in bytes.' },
     { name: 'request-required-acks', value: 'acks', help: 'all or -1 (all in-sync replicas), 1 (the leader) or 0.' },
-    { name: 'request-timeout-ms', value: 'ms', help: 'How long one request may take.' },
-    { name: 'max-block-ms', value: 'ms', help: 'How long to wait for the topic to be found.' },
-    { name: 'max-memory-bytes', value: 'bytes', help: 'How many bytes of records may be on their way.' },
-    { name: 'retry-backoff-ms', value: 'ms', help: 'The wait before a second attempt.' },
-    { name: 'metadata-expiry-ms', value: 'ms', help: 'How long leaders of partitions are taken for known.' },
+    { name: 'request-timeout-ms', value: 'ms', help: 'The request timeout.' },
+    { name: 'max-block-ms', value: 'ms', help: 'How long to wait for topic metadata.' },
+    { name: 'max-memory-bytes', value: 'bytes', help: 'The maximum bytes of buffered and in-flight records.' },
+    { name: 'retry-backoff-ms', value: 'ms', help: 'The backoff before a retry.' },
+    { name: 'metadata-expiry-ms', value: 'ms', help: 'How long metadata is cached before it is refreshed.' },
     {
       name: 'line-reader',
       value: 'class',
       help: 'Only org.apache.kafka.tools.LineMessageReader, which is the default.',
     },
-    { name: 'message-send-max-retries', value: 'count', help: 'Taken, and of no effect: time limits the attempts.' },
-    { name: 'socket-buffer-size', value: 'bytes', help: 'Taken, and of no effect.' },
+    { name: 'message-send-max-retries', value: 'count', help: 'Accepted but ignored: retries are limited by time.' },
+    { name: 'socket-buffer-size', value: 'bytes', help: 'Accepted but ignored.' },
     { name: 'max-partition-memory-bytes', value: 'bytes' },
     ...Object.values(renamed).map(({ old }) => ({ name: old, value: 'value' })),
   ],
@@ -100,7 +100,7 @@ export function parseProducerOptions(parameters: readonly string[], say: (line: 
   }
   const bootstrap = requireAddresses(parsed.value('bootstrap-server'));
   const reader = parsed.value('line-reader') ?? defaultReader;
-  if (reader !== defaultReader) throw new CommandError(`${reader}: only ${defaultReader} is there to read lines`);
+  if (reader !== defaultReader) throw new CommandError(`${reader}: the only supported line reader is ${defaultReader}`);
   const format = lineFormat(fileAndValues(parsed.value('reader-config'), valuesOf(parsed, renamed.reader)));
   const properties = producerProperties(parsed);
   return {

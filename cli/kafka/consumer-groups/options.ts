@@ -23,18 +23,18 @@ export const scenarioOptions: OptionProgram['options'] = [
   { name: 'dry-run', help: 'With --reset-offsets: show the new offsets and change nothing.' },
   { name: 'execute', help: 'With --reset-offsets: set the new offsets.' },
   { name: 'export', help: 'With --reset-offsets: print the new offsets as CSV, for --from-file.' },
-  { name: 'to-earliest', help: 'To the first record.' },
-  { name: 'to-latest', help: 'To the end.' },
-  { name: 'to-current', help: 'To the present offset.' },
-  { name: 'to-offset', value: 'offset', help: 'To this offset.' },
-  { name: 'shift-by', value: 'count', help: 'Forth by so many offsets, or back by a negative number.' },
+  { name: 'to-earliest', help: 'Reset to the earliest offset.' },
+  { name: 'to-latest', help: 'Reset to the latest offset.' },
+  { name: 'to-current', help: 'Reset to the current offset.' },
+  { name: 'to-offset', value: 'offset', help: 'Reset to this offset.' },
+  { name: 'shift-by', value: 'count', help: 'Shift offsets by this amount, which may be negative.' },
   {
     name: 'to-datetime',
     value: 'time',
-    help: 'To the first record since YYYY-MM-DDThh:mm:ss.sss, in UTC unless a zone follows.',
+    help: 'Reset to the first record since YYYY-MM-DDThh:mm:ss.sss, in UTC unless a zone follows.',
   },
-  { name: 'by-duration', value: 'duration', help: 'To the first record of the last PnDTnHnMnS.' },
-  { name: 'from-file', value: 'file', help: 'To the offsets in a CSV file, as --export prints them.' },
+  { name: 'by-duration', value: 'duration', help: 'Reset to the first record of the last PnDTnHnMnS.' },
+  { name: 'from-file', value: 'file', help: 'Reset to the offsets in a CSV file, as --export prints them.' },
 ];
 
 const program: OptionProgram = {
@@ -64,18 +64,22 @@ const program: OptionProgram = {
       name: 'state',
       value: 'states',
       isValueOptional: true,
-      help: 'With --describe: state and coordinator. With --list: show the states, or only groups in some, such as stable,empty.',
+      help: 'With --describe: state and coordinator. With --list: show the states, or only groups in the given states, such as stable,empty.',
     },
     {
       name: 'type',
       value: 'types',
       isValueOptional: true,
-      help: 'With --list: show the types, or only groups of some: classic,consumer.',
+      help: 'With --list: show the types, or only groups of the given types: classic,consumer.',
     },
     { name: 'verbose', help: 'With --describe: more columns.' },
-    { name: 'timeout', value: 'ms', help: 'How long a call may take.' },
+    { name: 'timeout', value: 'ms', help: 'The timeout for each call.' },
     ...scenarioOptions,
-    { name: 'validate-regex', value: 'pattern', help: 'Say whether brokers take this regular expression.' },
+    {
+      name: 'validate-regex',
+      value: 'pattern',
+      help: 'Check whether this regular expression is valid for a subscription.',
+    },
   ],
 };
 

@@ -21,11 +21,14 @@ const program: OptionProgram = {
   options: [
     requiredBootstrapServer,
     { name: 'topic', value: 'name', help: 'The topic to read. This or --include is required.' },
-    { name: 'include', value: 'pattern', help: 'A regular expression: all topics whose whole name it fits are read.' },
-    { name: 'group', value: 'id', help: 'The group to read as; a new one by default.' },
-    { name: 'from-latest', help: 'Begin at the end where the group has no offset yet, not at the first record.' },
-    { name: 'show-detailed-stats', help: 'Print a line for each interval, in place of one at the end.' },
-    { name: 'fetch-size', value: 'bytes', help: 'How much one response may hold of a partition.' },
+    { name: 'include', value: 'pattern', help: 'Consume all topics whose whole name matches this regular expression.' },
+    { name: 'group', value: 'id', help: 'The consumer group; a new one by default.' },
+    {
+      name: 'from-latest',
+      help: 'Start from the latest offset instead of the earliest if the group has no committed offset.',
+    },
+    { name: 'show-detailed-stats', help: 'Print a line for each interval, instead of one at the end.' },
+    { name: 'fetch-size', value: 'bytes', help: 'The maximum bytes per partition in a fetch.' },
     ...measureOptions,
   ],
 };

@@ -30,7 +30,7 @@ const program: OptionProgram = {
     { name: 'threads', value: 'count', help: 'How many consumers share the work; 1 by default.' },
     { name: 'show-consumer-stats', help: 'Print a line for each consumer at the end.' },
     { name: 'show-detailed-stats', help: 'Print a line for each consumer and interval.' },
-    { name: 'fetch-size', value: 'bytes', help: 'How much one response may hold; 1048576 by default.' },
+    { name: 'fetch-size', value: 'bytes', help: 'The maximum bytes in a fetch; 1048576 by default.' },
     ...measureOptions,
   ],
 };

@@ -28,19 +28,24 @@ const options: readonly Option[] = [
     isValueOptional: true,
     help: 'Only org.apache.kafka.tools.api.StringDecoder, which is the default: Java classes cannot be loaded.',
   },
-  { name: 'key-decoder-class', value: 'CLASS', isValueOptional: true, help: 'The same for keys.' },
+  {
+    name: 'key-decoder-class',
+    value: 'CLASS',
+    isValueOptional: true,
+    help: 'Like --value-decoder-class, but for keys.',
+  },
   { name: 'index-sanity-check', help: 'Check indexes as a node does when it starts, without showing them.' },
   { name: 'verify-index-only', help: 'Compare indexes with their log, without showing them.' },
   {
     name: 'max-message-size',
     value: 'BYTES',
-    help: `How much of the log is read for an entry of an index (default: ${defaultMaxMessageBytes}).`,
+    help: `The maximum bytes of the log to read per index entry (default: ${defaultMaxMessageBytes}).`,
   },
-  { name: 'max-bytes', value: 'BYTES', help: 'Read only so much of each log.' },
+  { name: 'max-bytes', value: 'BYTES', help: 'Read at most this many bytes of each log.' },
 ];
 
 export const program: OptionProgram = {
-  summary: 'Show what log segments, their indexes, and snapshots hold.',
+  summary: 'Print the contents of log segments, indexes and snapshots.',
   options,
 };
 

@@ -54,7 +54,7 @@ const described: Readonly<Record<number, Described>> = {
 export function controlText(record: RecordFields): string {
   const { bytes, offset, keyAt, keyLength, valueAt, valueLength } = record;
   const type = readControlRecordType(bytes, keyAt, keyLength);
-  if (type < 0) throw new CommandError(`the record at offset ${offset} has no key of a control record`);
+  if (type < 0) throw new CommandError(`the record at offset ${offset} has no valid control record key`);
   if (type === controlRecordType.abort || type === controlRecordType.commit) {
     const epoch = readEndTxnMarkerEpoch(bytes, valueAt, valueLength);
     if (epoch === null) throw new CommandError(`the marker at offset ${offset} has no epoch`);

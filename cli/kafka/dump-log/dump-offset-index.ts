@@ -48,7 +48,7 @@ function lastOffsetAt(log: FileWindow, position: number, maxBytes: number): numb
   const end = Math.min(log.sizeBytes, position + maxBytes);
   const { value: batch } = position < 0 ? {} : storedBatches(log, position, end).next();
   if (batch === undefined)
-    throw new CommandError(`${log.path}: no batch at position ${position}, which the index names`);
+    throw new CommandError(`${log.path}: no batch at position ${position}, which the index points to`);
   return storedLastOffset(batch.header, 0);
 }
 

@@ -7,7 +7,7 @@ export function startOffset(path: string): number {
   const [digits = ''] = basename(path).split('.');
   const offset = Number(digits);
   if (!/^[+-]?\d+$/.test(digits) || !Number.isSafeInteger(offset)) {
-    throw new CommandError(`${path}: a file of a segment is named by its first offset, not "${digits}"`);
+    throw new CommandError(`${path}: a segment file must be named after its base offset, not "${digits}"`);
   }
   return offset;
 }
@@ -19,7 +19,7 @@ export function snapshotLine(path: string): string {
   const match = /^(\d{20})-(\d{10})\.checkpoint$/.exec(name);
   if (match === null) {
     throw new CommandError(
-      `${path}: a snapshot is named by its end offset and epoch, as 00000000000000000007-0000000001`,
+      `${path}: a snapshot must be named after its end offset and epoch, such as 00000000000000000007-0000000001`,
     );
   }
   return `Snapshot end offset: ${Number(match[1])}, epoch: ${Number(match[2])}`;

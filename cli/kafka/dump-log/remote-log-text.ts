@@ -71,6 +71,6 @@ function custom(metadata: Uint8Array | null): string {
 
 function nameOf(names: readonly string[], number: number): string {
   const name = names[number];
-  if (name === undefined) throw new ProtocolError('out-of-range', `no state has the number ${number}`);
+  if (name === undefined) throw new ProtocolError('out-of-range', `unknown state ${number}`);
   return name;
 }

@@ -22,7 +22,7 @@ async function readQuorum(client: Client): Promise<Quorum> {
   const response = await client.call(apiKey.DescribeQuorum, { topics }, { controller: true });
   refuseError(response.errorCode, 'DescribeQuorum', response.errorMessage);
   const partition = response.topics[0]?.partitions[0];
-  if (partition === undefined) throw new CommandError('the response says nothing about the quorum');
+  if (partition === undefined) throw new CommandError('the response has no quorum information');
   refuseError(partition.errorCode, 'DescribeQuorum', partition.errorMessage);
   const leader = partition.currentVoters.find(({ replicaId }) => replicaId === partition.leaderId);
   if (leader === undefined) throw new CommandError('the quorum has no leader at present');

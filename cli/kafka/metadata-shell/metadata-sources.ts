@@ -27,7 +27,7 @@ export function metadataSources(path: string): readonly MetadataSource[] {
   if (statSync(path).isDirectory()) {
     const inside = join(path, metadataDirectory);
     const found = upTo(existsSync(inside) ? inside : path, Number.POSITIVE_INFINITY);
-    if (found.length === 0) throw new CommandError(`${path}: no log of metadata is in this directory`);
+    if (found.length === 0) throw new CommandError(`${path}: this directory has no metadata log`);
     return found;
   }
   const name = parseOffsetFileName(basename(path));

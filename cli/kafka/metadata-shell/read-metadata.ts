@@ -63,7 +63,7 @@ class MetadataReading implements ReadMetadata {
     using file = new FileWindow(path);
     for (const batch of storedBatches(file)) {
       if (batch.magic < magicV2) {
-        this.report(`${path}: the batch at position ${batch.position} is older than this log can be`);
+        this.report(`${path}: the batch at position ${batch.position} has a format that is too old for a metadata log`);
         continue;
       }
       if (batchLastOffset(batch.header, 0) < fromOffset) continue;
@@ -115,7 +115,7 @@ class MetadataReading implements ReadMetadata {
       else this.open.push({ bytes: bytes.slice(start, end), offset });
     } catch (error) {
       if (!(error instanceof ProtocolError || error instanceof InvariantError)) throw error;
-      this.report(`the record at offset ${offset} is left out: ${error.message}`);
+      this.report(`the record at offset ${offset} is skipped: ${error.message}`);
     }
   }
 

@@ -27,16 +27,23 @@ interface ShellCommand {
 
 export const shellCommands: Readonly<Record<string, ShellCommand>> = {
   cat: {
-    summary: 'Show what files hold.',
+    summary: 'Print the contents of files.',
     words: 'targets [targets ...]',
     min: 1,
     max: Number.POSITIVE_INFINITY,
     run: cat,
   },
-  cd: { summary: 'Go to a directory.', words: '[target]', min: 0, max: 1, isForSession: true, run: changeDirectory },
+  cd: {
+    summary: 'Change the working directory.',
+    words: '[target]',
+    min: 0,
+    max: 1,
+    isForSession: true,
+    run: changeDirectory,
+  },
   exit: { summary: 'Leave the shell.', words: '', min: 0, max: 0, isForSession: true, run: () => [] },
   find: {
-    summary: 'List everything below directories.',
+    summary: 'List directories recursively.',
     words: '[paths ...]',
     min: 0,
     max: Number.POSITIVE_INFINITY,
@@ -44,7 +51,7 @@ export const shellCommands: Readonly<Record<string, ShellCommand>> = {
   },
   help: { summary: 'List the commands.', words: '', min: 0, max: 0, isForSession: true, run: help },
   history: {
-    summary: 'Show the last lines that were typed.',
+    summary: 'Show the command history.',
     words: '[numEntriesToShow]',
     min: 0,
     max: 1,
@@ -54,7 +61,7 @@ export const shellCommands: Readonly<Record<string, ShellCommand>> = {
   ls: { summary: 'List directories.', words: '[targets ...]', min: 0, max: Number.POSITIVE_INFINITY, run: list },
   man: { summary: 'Explain a command.', words: 'cmd', min: 1, max: 1, isForSession: true, run: manual },
   pwd: {
-    summary: 'Tell the directory.',
+    summary: 'Print the working directory.',
     words: '',
     min: 0,
     max: 0,
@@ -62,7 +69,7 @@ export const shellCommands: Readonly<Record<string, ShellCommand>> = {
     run: ({ directory }) => [`/${directory.join('/')}`],
   },
   tree: {
-    summary: 'Show directories with what their files hold.',
+    summary: 'Show directory trees with the contents of their files.',
     words: 'targets [targets ...]',
     min: 1,
     max: Number.POSITIVE_INFINITY,

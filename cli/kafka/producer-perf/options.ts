@@ -41,35 +41,43 @@ const known: readonly Argument[] = [
   { name: 'bootstrap-server', value: 'HOST:PORT', help: 'Brokers to connect to, separated by commas.' },
   { name: 'topic', value: 'TOPIC', required: true, help: 'The topic to write to.' },
   { name: 'num-records', value: 'COUNT', required: true, help: 'How many records to send.' },
-  { name: 'record-size', value: 'BYTES', help: 'Send random letters, so many in each record.' },
+  { name: 'record-size', value: 'BYTES', help: 'Send records of this many random letters.' },
   { name: 'payload-file', value: 'FILE', help: 'Send lines of this file, in random order.' },
-  { name: 'payload-monotonic', help: 'Send the numbers from 0 on.' },
-  { name: 'payload-delimiter', value: 'TEXT', help: 'What separates payloads in the file; a line end by default.' },
+  { name: 'payload-monotonic', help: 'Send increasing numbers, starting at 0.' },
+  {
+    name: 'payload-delimiter',
+    value: 'TEXT',
+    help: 'The delimiter between payloads in the file; a newline by default.',
+  },
   {
     name: 'throughput',
     value: 'RATE',
     required: true,
-    help: 'At most about so many records a second; -1 for no limit.',
+    help: 'The approximate maximum number of records per second; -1 for no limit.',
   },
-  { name: 'command-property', ...properties, help: 'Settings of the producer, such as linger.ms=10 batch.size=65536.' },
-  { name: 'command-config', value: 'FILE', help: 'Properties file with settings of the producer.' },
-  { name: 'producer-props', ...properties, help: 'The older name of --command-property.' },
-  { name: 'producer.config', value: 'FILE', help: 'The older name of --command-config.' },
-  { name: 'print-metrics', help: 'Print counters of the producer at the end.' },
-  { name: 'transactional-id', value: 'ID', help: 'Refused: this command does not write in transactions.' },
-  { name: 'transaction-duration-ms', value: 'MS', help: 'Refused likewise.' },
-  { name: 'warmup-records', value: 'COUNT', help: 'A second summary leaves out so many records at the start.' },
+  { name: 'command-property', ...properties, help: 'Producer properties, such as linger.ms=10 batch.size=65536.' },
+  { name: 'command-config', value: 'FILE', help: 'A file of producer properties.' },
+  { name: 'producer-props', ...properties, help: 'Deprecated alias of --command-property.' },
+  { name: 'producer.config', value: 'FILE', help: 'Deprecated alias of --command-config.' },
+  { name: 'print-metrics', help: 'Print producer metrics at the end.' },
+  { name: 'transactional-id', value: 'ID', help: 'Not supported: this command does not use transactions.' },
+  { name: 'transaction-duration-ms', value: 'MS', help: 'Not supported: this command does not use transactions.' },
+  {
+    name: 'warmup-records',
+    value: 'COUNT',
+    help: 'The number of warm-up records to exclude from the steady-state summary.',
+  },
   { name: 'reporting-interval', value: 'MS', help: 'How often progress is printed; 5000 by default.' },
   {
     name: 'key-distribution',
     value: 'KIND',
-    help: 'none (the default), range or random: the keys, see --record-key-range.',
+    help: 'The key distribution: none (the default), range or random. See --record-key-range.',
   },
-  { name: 'record-key-range', value: 'COUNT', help: 'Keys are the numbers below this one.' },
+  { name: 'record-key-range', value: 'COUNT', help: 'The exclusive upper bound of the numeric keys.' },
   {
     name: 'random-seed',
     value: 'NUMBER',
-    help: 'Random letters and keys are the same for the same seed; 0 by default.',
+    help: 'The seed for random payloads and keys; 0 by default.',
   },
 ];
 
@@ -113,7 +121,7 @@ export function parsePerfOptions(parameters: readonly string[], say: (line: stri
   positive(given, 'record-size');
   const settings = producerProperties(given, say);
   if (given.has('transactional-id') || given.has('transaction-duration-ms')) {
-    throw refuse('--transactional-id and --transaction-duration-ms: this command does not write in transactions');
+    throw refuse('--transactional-id and --transaction-duration-ms: this command does not support transactions');
   }
   const throughput = integer(given, 'throughput')!;
   if (throughput === 0) throw refuse('--throughput 0 would send nothing; -1 stands for no limit.');

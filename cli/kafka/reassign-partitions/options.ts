@@ -10,13 +10,16 @@ export const program: OptionProgram = {
   summary: 'Move partitions to other brokers or log directories.',
   options: [
     bootstrapServer,
-    { name: 'bootstrap-controller', value: 'host:port', help: 'Controllers to connect to, in place of brokers.' },
+    { name: 'bootstrap-controller', value: 'host:port', help: 'Controllers to connect to instead of brokers.' },
     commandConfig,
     { name: 'generate', help: 'Propose a plan that spreads the partitions of topics over brokers. Nothing is moved.' },
-    { name: 'execute', help: 'Begin to move partitions as a plan says.' },
-    { name: 'verify', help: 'Show how far the moves of a plan are, and end the throttles once all are complete.' },
-    { name: 'cancel', help: 'End the moves of a plan that are under way.' },
-    { name: 'list', help: 'List the partitions that are being moved.' },
+    { name: 'execute', help: 'Start the reassignments in a plan.' },
+    {
+      name: 'verify',
+      help: "Show the progress of a plan's reassignments, and remove the throttles once all are complete.",
+    },
+    { name: 'cancel', help: "Cancel a plan's ongoing reassignments." },
+    { name: 'list', help: 'List ongoing reassignments.' },
     {
       name: 'reassignment-json-file',
       value: 'file',
@@ -28,28 +31,31 @@ export const program: OptionProgram = {
       help: 'With --generate: {"topics": [{"topic": "foo"},{"topic": "bar"}], "version": 1}',
     },
     { name: 'broker-list', value: 'ids', help: 'With --generate: the brokers to use, as 0,1,2.' },
-    { name: 'disable-rack-aware', help: 'With --generate: do not look at the racks of brokers.' },
+    { name: 'disable-rack-aware', help: 'With --generate: disable rack-aware assignment.' },
     {
       name: 'throttle',
       value: 'bytes',
-      help: 'With --execute: what the moves between brokers may take on each broker, in bytes a second.',
+      help: 'With --execute: the inter-broker replication throttle of each broker, in bytes per second.',
     },
     {
       name: 'replica-alter-log-dirs-throttle',
       value: 'bytes',
-      help: 'With --execute: the same for moves between log directories of a broker.',
+      help: 'With --execute: the throttle for moves between log directories of a broker.',
     },
     {
       name: 'timeout',
       value: 'ms',
-      help: 'How long to wait until moves between log directories begin, 10000 otherwise.',
+      help: 'How long to wait until moves between log directories begin; 10000 by default.',
     },
     {
       name: 'additional',
-      help: 'With --execute: go on while other partitions are being moved; also changes throttles.',
+      help: 'With --execute: proceed even if other reassignments are in progress; also changes throttles.',
     },
-    { name: 'disallow-replication-factor-change', help: 'With --execute: refuse a plan with more or fewer replicas.' },
-    { name: 'preserve-throttles', help: 'With --verify and --cancel: leave the throttles.' },
+    {
+      name: 'disallow-replication-factor-change',
+      help: 'With --execute: reject a plan that changes the replication factor.',
+    },
+    { name: 'preserve-throttles', help: 'With --verify and --cancel: keep the throttles.' },
   ],
 };
 

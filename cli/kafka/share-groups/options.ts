@@ -8,28 +8,30 @@ const scopes = ['topic', 'all-topics', 'from-file'];
 const scenarios = ['to-offset', 'to-datetime', 'to-earliest', 'to-latest', 'to-current', 'from-file'];
 
 const program: OptionProgram = {
-  summary: 'List, describe and delete share groups, and change where they begin.',
+  summary: 'List, describe and delete share groups, and reset their start offsets.',
   options: [
     requiredBootstrapServer,
     { name: 'list', help: 'List the share groups.' },
     { name: 'describe', help: 'Show start offsets and lag of groups, or what --members or --state asks for.' },
     { name: 'delete', help: 'Delete share groups that have no members.' },
-    { name: 'delete-offsets', help: 'Make a group without members forget topics.' },
+    { name: 'delete-offsets', help: "Delete an empty group's offsets for the given topics." },
     {
       name: 'reset-offsets',
-      help: 'Set where a group without members begins; it forgets all deliveries. Takes --dry-run or --execute, --topic or --all-topics, and one of the options --to-…; or --from-file.',
+      help: 'Reset the start offsets of an empty group, which discards its delivery state. Takes --dry-run or --execute, --topic or --all-topics, and one of the options --to-…; or --from-file.',
     },
     { name: 'group', value: 'id', help: 'The share group; --describe and --delete take several.' },
     { name: 'all-groups', help: 'All share groups.' },
     { name: 'topic', value: 'topic', help: 'A topic; for --reset-offsets also some partitions, as topic:0,1,2.' },
-    { name: 'all-topics', help: 'All topics that the group knows.' },
+    { name: 'all-topics', help: 'All topics for which the group has offsets.' },
     { name: 'offsets', help: 'With --describe: start offsets and lag, which is the default.' },
     { name: 'members', help: 'With --describe: the members and their partitions.' },
     {
       name: 'state',
       value: 'states',
       isValueOptional: true,
-      help: 'With --describe: state and coordinator. With --list: the states, or only groups in some: stable,empty,dead.',
+      help:
+        'With --describe: state and coordinator. With --list: the states, or only groups in the given states: ' +
+        'stable,empty,dead.',
     },
     { name: 'verbose', help: 'With --describe: epochs too.' },
     { name: 'dry-run', help: 'Show the new start offsets and change nothing.' },
@@ -37,11 +39,11 @@ const program: OptionProgram = {
     { name: 'export', help: 'Print the new start offsets as CSV, for --from-file.' },
     { name: 'to-earliest', help: 'Begin at the first record.' },
     { name: 'to-latest', help: 'Begin at the end.' },
-    { name: 'to-current', help: 'Begin at the present start offset.' },
+    { name: 'to-current', help: 'Begin at the current start offset.' },
     { name: 'to-offset', value: 'offset', help: 'Begin at this offset.' },
     { name: 'to-datetime', value: 'time', help: 'Begin at the first record since YYYY-MM-DDThh:mm:ss.sss.' },
     { name: 'from-file', value: 'file', help: 'Begin at the offsets in a CSV file, as --export prints them.' },
-    { name: 'timeout', value: 'ms', help: 'How long a call may take; 30000 by default.' },
+    { name: 'timeout', value: 'ms', help: 'The timeout for each call; 30000 by default.' },
     commandConfig,
   ],
 };

@@ -42,11 +42,11 @@ const program: OptionProgram = {
       name: 'state',
       value: 'states',
       isValueOptional: true,
-      help: 'With --describe: state and coordinator. With --list: the states, or only groups in some, such as stable,notready.',
+      help: 'With --describe: state and coordinator. With --list: the states, or only groups in the given states, such as stable,notready.',
     },
     { name: 'verbose', help: 'With --describe: offsets, epochs and targets too.' },
     ...scenarioOptions,
-    { name: 'timeout', value: 'ms', help: 'How long a call may take; 30000 by default.' },
+    { name: 'timeout', value: 'ms', help: 'The timeout for each call; 30000 by default.' },
     commandConfig,
   ],
 };

@@ -70,8 +70,8 @@ export function parseVerifiable(
       help: 'Brokers to connect to, separated by commas.',
     },
     ...program.arguments,
-    { name: 'command-config', value: 'FILE', help: 'Properties file with settings of the client.' },
-    { name: program.oldConfig, value: 'FILE', help: 'The older name of --command-config.' },
+    { name: 'command-config', value: 'FILE', help: 'A file of client properties.' },
+    { name: program.oldConfig, value: 'FILE', help: 'Deprecated alias of --command-config.' },
   ];
   const parsed = parseArguments(program.name, { summary: program.summary, arguments: known }, parameters);
   return new VerifiableArguments(program, parsed, warn);

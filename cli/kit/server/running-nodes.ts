@@ -149,7 +149,7 @@ export function signalNodes(
       // The process has ended meanwhile, as intended.
       if (code === 'ESRCH') return [];
       if (code !== 'EPERM') throw error;
-      return [`process ${pid} is another user's and was not signalled`];
+      return [`process ${pid} belongs to another user and was not signalled`];
     }
   });
 }

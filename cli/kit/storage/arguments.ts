@@ -42,7 +42,7 @@ const program: Program<CommandName> = {
   name: 'kafka-storage',
   summary: 'Prepares the log directories of a node.',
   commands: {
-    info: { summary: 'What the log directories of a node hold.', arguments: [config] },
+    info: { summary: 'Show information about the log directories of a node.', arguments: [config] },
     format: {
       summary: 'Format the log directories of a node.',
       arguments: [
@@ -55,27 +55,27 @@ const program: Program<CommandName> = {
           multiple: true,
           help: 'A user, as SCRAM-SHA-256=[name=alice,password=secret] (or SCRAM-SHA-512); may be given several times.',
         },
-        { name: 'ignore-formatted', short: 'g', help: 'Pass over directories that are formatted already.' },
+        { name: 'ignore-formatted', short: 'g', help: 'Skip directories that are already formatted.' },
         release,
         feature,
-        { name: 'standalone', short: 's', help: 'The quorum begins with this node as its only voter.' },
+        { name: 'standalone', short: 's', help: 'Initialize the quorum with this node as its only voter.' },
         {
           name: 'no-initial-controllers',
           short: 'N',
-          help: 'The node is formatted without saying who the voters are; it joins a cluster that has them.',
+          help: 'Format the node without initial voters, to join an existing quorum.',
         },
         {
           name: 'initial-controllers',
           short: 'I',
           value: 'INITIAL_CONTROLLERS',
-          help: 'The voters that the quorum begins with, as id@host:port:directory separated by commas; the same on all nodes.',
+          help: 'The initial voters of the quorum, as id@host:port:directory separated by commas; the same on all nodes.',
         },
       ],
       exclusive: [{ names: ['standalone', 'no-initial-controllers', 'initial-controllers'] }],
     },
-    'version-mapping': { summary: 'The feature levels that a new cluster of a release has.', arguments: [release] },
+    'version-mapping': { summary: 'Show the default feature levels of a release.', arguments: [release] },
     'feature-dependencies': {
-      summary: 'What a level of a feature depends on.',
+      summary: 'Show the dependencies of a feature level.',
       arguments: [{ ...feature, required: true }],
     },
     'random-uuid': { summary: 'Print a random uuid.', arguments: [] },

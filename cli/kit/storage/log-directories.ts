@@ -36,7 +36,7 @@ export function makeDirectory(path: string): void {
   try {
     mkdirSync(path, { recursive: true });
   } catch (error) {
-    throw new CommandError(`Cannot make the log directory ${path}: ${(error as Error).message}`);
+    throw new CommandError(`Cannot create the log directory ${path}: ${(error as Error).message}`);
   }
 }
 

@@ -18,7 +18,7 @@ export async function readAccess(client: Client, warn: (text: string) => void): 
   for (const { user: name, credentialInfos } of response.results) {
     for (const { mechanism, iterations, ...keys } of credentialInfos) {
       if (keys.salt === undefined || keys.storedKey === undefined || keys.serverKey === undefined) {
-        warn('SCRAM users are left out: this broker does not give out their keys');
+        warn('SCRAM users are left out: this broker does not export their keys');
       } else {
         const [salt, storedKey, serverKey] = [base64(keys.salt), base64(keys.storedKey), base64(keys.serverKey)];
         users.push({ name, mechanism, iterations, salt, storedKey, serverKey });

@@ -26,12 +26,16 @@ export class BackupMetrics implements Disposable {
       [
         'last_success_timestamp_seconds',
         takenAtMs / 1000,
-        'The time that the newest backup shows; 0 if there is none.',
+        'The point in time that the newest backup captures; 0 if there is none.',
       ],
-      ['late_after_seconds', this.lateAfterMs / 1000, 'The age from which the newest backup counts as late.'],
-      ['duration_seconds', (finishedAtMs - takenAtMs) / 1000, 'From that time until the backup was complete.'],
+      ['late_after_seconds', this.lateAfterMs / 1000, 'The age at which the newest backup counts as late.'],
+      [
+        'duration_seconds',
+        (finishedAtMs - takenAtMs) / 1000,
+        "The time from the newest backup's point in time until its completion.",
+      ],
       ['size_bytes', sizeBytes, 'The records in the newest backup.'],
-      ['warnings', warnings.length, 'Things that the newest backup lacks.'],
+      ['warnings', warnings.length, 'The number of warnings about data missing from the newest backup.'],
       ['failures_total', this.failureCount, 'Backups that have failed since the command started.'],
     ] as const;
     return metrics

@@ -30,7 +30,7 @@ export async function checkSegment(
       crc = checksum.crc32c(piece, crc);
       progress(piece.length);
     }
-    if (sizeBytes !== entry.sizeBytes) return `it has ${sizeBytes} bytes in place of ${entry.sizeBytes}`;
+    if (sizeBytes !== entry.sizeBytes) return `it has ${sizeBytes} bytes instead of ${entry.sizeBytes}`;
     if (!batches.isAtBoundary) return damaged();
     if (entry.checksums !== null && entry.checksums.log !== crc) return 'the checksum of its log is wrong';
     return null;
@@ -64,6 +64,6 @@ function checkIndexes(indexes: Indexes, { checksums, startOffset, sizeBytes }: S
     throw new Fault('an index is out of order');
   }
   if (decodeProducerSnapshot(indexes.producerSnapshot, checksum) === null) {
-    throw new Fault('its snapshot of producers is damaged');
+    throw new Fault('its producer snapshot is damaged');
   }
 }

@@ -95,10 +95,10 @@ async function tryConsistentPoint(
   }
   if (typeof seen === 'string') return seen;
   const now = new Map((await client.admin.listTopics()).visible.map((topic) => [topic.name, topic]));
-  if (epochsOf(now.get(transactionTopic)) !== epochsOf(log)) return 'the coordinators of transactions keep moving';
+  if (epochsOf(now.get(transactionTopic)) !== epochsOf(log)) return 'the transaction coordinators keep moving';
   if (now.get(offsetsTopic)?.id !== offsets?.id) return `${offsetsTopic} was just created`;
   if (log !== null && (await hasCommit(reading, log, offsetsOf(seen.before), offsetsOf(seen.after)))) {
-    return 'transactions are committed all the time, and the brokers do not let them wait';
+    return 'transactions are committing continuously, and the brokers do not delay commits';
   }
   // A topic that was deleted meanwhile is not part of the backup.
   const topics = seen.topics.filter(({ name, id }) => now.get(name)?.id === id);
@@ -130,7 +130,7 @@ async function readEnds(
     topic === null ? [] : (await offsetsAt(client, [topic], 'latest')).get(topic.name)!;
   const before = await endsOf(log);
   const [id] = await ask();
-  if (id !== undefined) return `the commit of transaction ${id} does not end`;
+  if (id !== undefined) return `the commit of transaction ${id} has not completed`;
   const atMs = Date.now();
   const ofGroups = await endsOf(offsets);
   const topics = (await client.admin.listTopics()).visible.filter(({ name }) => isOfData(name));

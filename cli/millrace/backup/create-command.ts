@@ -39,7 +39,7 @@ export async function create(command: Command, context: Context): Promise<void> 
   const flags = command.optsWithGlobals<CreateFlags>();
   const { every, metricsFile } = flags;
   if (flags.metrics !== undefined && every === undefined) {
-    throw new CommandError('--metrics needs --every; a command that ends writes them with --metrics-file');
+    throw new CommandError('--metrics needs --every; for a single backup, use --metrics-file');
   }
   const note = (text: string): void => void context.streams.stderr.write(`${printable(text)}\n`);
   await withDestination(flags.to, flags, context, async (place, properties) => {

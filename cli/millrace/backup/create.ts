@@ -180,7 +180,7 @@ class BackupRun {
       if (round < maxRounds) continue;
       for (const [name, doubt] of doubts) {
         if (doubt === 'truncated')
-          throw new CommandError(`The log of ${name} was truncated again and again during the backup`);
+          throw new CommandError(`The log of ${name} was truncated repeatedly during the backup`);
         this.warnings.add(`${name} was compacted faster than it was read: keys that changed just then may be missing`);
       }
       return point;
@@ -196,7 +196,8 @@ class BackupRun {
       const isRestoring = restoring.some((name) => pattern.test(name));
       if (names.length === 0 && isRestoring) throw new CommandError(`Topic ${wanted} is being restored`);
       const isHidden = this.hidden.some((name) => pattern.test(name));
-      if (names.length === 0 && isHidden) throw new CommandError(`The user may not describe topic ${wanted}`);
+      if (names.length === 0 && isHidden)
+        throw new CommandError(`The user is not authorized to describe topic ${wanted}`);
       if (isRestoring || isHidden) continue;
       if (names.length === 0 || this.earlier.previous === null) {
         throw new CommandError(`The cluster has no topic ${wanted} to back up`);

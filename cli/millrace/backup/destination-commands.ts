@@ -95,7 +95,7 @@ async function listTopics(
 }
 
 export function verify(id: string | undefined, flags: DestinationFlags, context: Context): Promise<void> {
-  if (id !== undefined && flags.all) throw new CommandError('name either a backup or --all');
+  if (id !== undefined && flags.all) throw new CommandError('specify either a backup or --all');
   return withBackups(flags, context, async (place) => {
     if ((await place.backupIds()).length === 0) throw new CommandError(`${place.objects.address} has no backup`);
     const waiting = { onWait: (text: string) => note(context, text) };
@@ -119,7 +119,7 @@ export function verify(id: string | undefined, flags: DestinationFlags, context:
     }
     if (flags.format === 'json') context.print(rows, 'json');
     else if (context.status !== 0)
-      context.say('`millrace backup create --full` makes a backup that shares nothing with these.');
+      context.say('`millrace backup create --full` takes a backup that shares nothing with these.');
   });
 }
 
@@ -145,7 +145,7 @@ export function prune(flags: DestinationFlags, context: Context): Promise<void> 
     if (flags.format === 'json') return context.say(JSON.stringify({ ...pruned, isDryRun }, null, 2));
     const verb = isDryRun ? 'Would remove' : 'Removed';
     for (const id of pruned.removed) context.say(`${verb} backup ${id}`);
-    for (const id of pruned.pinned) context.say(`Backup ${id} stays, because a restored cluster reads it`);
+    for (const id of pruned.pinned) context.say(`Backup ${id} is kept, because a restored cluster reads it`);
     const freed = `${countText(pruned.objectCount, 'unused object')}, ${sizeText(pruned.sizeBytes)}`;
     context.say(`${verb} ${countText(pruned.removed.length, 'backup')} and ${freed}; ${pruned.keptCount} kept.`);
   });

@@ -30,7 +30,7 @@ export class Lock implements AsyncDisposable {
   private writtenAtMs = Date.now();
   private isLost = false;
   private renewal: Promise<void> = Promise.resolve();
-  private failure = 'the command stood still';
+  private failure = 'the command stalled';
 
   private constructor(objects: ObjectStore, kind: LockKind, staleMs: number) {
     this.objects = objects;
@@ -56,7 +56,9 @@ export class Lock implements AsyncDisposable {
       }
       await objects.delete(lock.key);
       const other = kind === 'prune' ? 'A backup, restore or verify' : 'A prune';
-      const text = `${other} is at work (${objects.address}${rival}); the lock of a dead one ends after ${staleMs / 1000} s`;
+      const text =
+        `${other} is in progress (${objects.address}${rival}); if it has crashed, its lock expires after ` +
+        `${staleMs / 1000} s`;
       if (performance.now() >= untilMs) throw new CommandError(text);
       if (round === 0) onWait?.(text);
       await sleep(randomInt(50, Math.min(100 * 2 ** round, 5000)), undefined, { signal });

@@ -60,7 +60,7 @@ export async function prune(place: BackupDestination, options: PruneOptions): Pr
   await using lock = options.isDryRun ? null : await Lock.take(objects, 'prune', undefined, waiting);
   const { kept, used, ...plan } = await planPrune(place, options).catch((error: unknown) => {
     if (!(error instanceof DamagedBackup)) throw error;
-    const advice = '`millrace backup verify --all` names the damaged backups; --remove and --unpin take them away.';
+    const advice = '`millrace backup verify --all` lists the damaged backups; --remove and --unpin remove them.';
     throw new CommandError(`${error.message}\nNothing was removed, because it is not known what is in use. ${advice}`);
   });
   const remove = (keys: readonly string[]) =>

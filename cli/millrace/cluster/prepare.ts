@@ -107,11 +107,11 @@ export async function formatNode(
 /** Empties a directory only if it holds one of our clusters, and that is not running. */
 async function removeCluster(directory: string, facts: string): Promise<void> {
   if (!existsSync(directory)) return;
-  if (!existsSync(facts)) throw new CommandError(`${directory} holds no ${factsFile}: it is not removed`);
+  if (!existsSync(facts)) throw new CommandError(`${directory} contains no ${factsFile}, so it was not removed`);
   const nodes = layOut(readFacts(facts).shape).map(({ nodeId }) => join(directory, `node-${nodeId}`));
   const locks = await lockDirectories(nodes.filter((node) => existsSync(node))).catch((error: unknown) => {
     if (!(error instanceof DirectoryLockError)) throw error;
-    throw new CommandError(`${error.message}: it is not removed`);
+    throw new CommandError(`${error.message}: it was not removed`);
   });
   rmSync(directory, { recursive: true });
   for (const lock of locks) await lock.release();
@@ -133,7 +133,7 @@ function readFacts(path: string): ClusterFacts {
     const facts = JSON.parse(readFileSync(path, 'utf8')) as ClusterFacts;
     const numbers = [facts.shape.brokers, facts.shape.controllers, facts.shape.basePort];
     if (!numbers.every((value) => Number.isSafeInteger(value) && value >= 0 && value < 65_536)) {
-      throw new Error('the shape is not numbers');
+      throw new Error('the saved settings are not numbers');
     }
     if (facts.shape.brokers + facts.shape.controllers > clusterLimits.nodes) throw new Error('too many nodes');
     return facts;
@@ -148,8 +148,8 @@ function unchanged(facts: ClusterFacts, asked: Partial<ClusterShape>, directory:
     const value = asked[key];
     if (value !== undefined && value !== facts.shape[key]) {
       throw new CommandError(
-        `The cluster in ${directory} was made with ${flags[key]} ${facts.shape[key]}, not ${value}: ` +
-          'use that, another --dir, or --clean to start again without data.',
+        `The cluster in ${directory} was created with ${flags[key]} ${facts.shape[key]}, not ${value}: use that, ` +
+          'another --dir, or --clean to start again without data.',
       );
     }
   }

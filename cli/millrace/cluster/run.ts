@@ -95,7 +95,7 @@ export class ClusterProcesses {
 
   private nowEnded(node: PreparedNode, status: number | null): void {
     if (this.isStopping) return;
-    const how = status === null ? 'was killed' : `ended with status ${status}`;
+    const how = status === null ? 'was killed' : `exited with status ${status}`;
     this.run.say(`node ${node.nodeId} ${how}`);
     // If one node dies, the others show fail-over. If it never served, or no other is left, the cluster ends.
     const isLast = [...this.children.values()].every(({ isRunning }) => !isRunning);

@@ -14,7 +14,7 @@ export async function startCluster(options: ClusterArguments, say: (line: string
   if (process.stdout.isTTY) process.env.MILLRACE_LOG_FORMAT ??= 'text';
   const prepared = await prepareCluster(options);
   const { nodes, clusterId, isOld } = prepared;
-  say(`${isOld ? 'going on with' : 'formatted'} cluster ${clusterId} of ${nodes.length} nodes in ${options.directory}`);
+  say(`${isOld ? 'resuming' : 'formatted'} cluster ${clusterId} of ${nodes.length} nodes in ${options.directory}`);
   for (const { nodeId, isBroker, isController, port, controllerPort } of nodes) {
     const places = [
       ...(isBroker ? [`broker 127.0.0.1:${port}`] : []),

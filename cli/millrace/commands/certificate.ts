@@ -46,9 +46,9 @@ interface Files {
 
 /** Writes a file with a private key and its certificate. Throws CommandError if the file exists. */
 function issue(directory: string, name: string, hosts: readonly string[]): Files {
-  if (!/^[\w@.:-]+$/.test(name) || name === authority) throw new CommandError(`"${name}" cannot be the name of a file`);
+  if (!/^[\w@.:-]+$/.test(name) || name === authority) throw new CommandError(`"${name}" is not a valid file name`);
   const keyStore = resolve(directory, `${name.replaceAll(':', '_')}.pem`);
-  if (existsSync(keyStore)) throw new CommandError(`${keyStore} exists already`);
+  if (existsSync(keyStore)) throw new CommandError(`${keyStore} already exists`);
   mkdirSync(directory, { recursive: true });
   const { key, certificate } = makeCertificate(authorityIn(directory), name, hosts);
   writeFileSync(keyStore, `${key}${certificate}`, { mode: readableByOwner });

@@ -61,7 +61,9 @@ async function consume(
       const records = await reader.read({ maxWaitMs: waitMs, maxRecords: Math.min(left, 500) });
       if (!isTold && reader.assigned.length === 0 && performance.now() > lateMs) {
         isTold = true;
-        context.streams.stderr.write(`group ${options.group} has given this reader no partitions yet; still waiting\n`);
+        context.streams.stderr.write(
+          `group ${options.group} has not assigned this consumer any partitions yet; still waiting\n`,
+        );
       }
       // Records that came after the start are left to the next call.
       const due = ends === null ? records : records.filter(({ partition, offset }) => offset < ends.get(partition)!);
@@ -83,7 +85,7 @@ async function openReader(client: Client, topic: string, options: ConsumeOptions
   const place = placeOf(start);
   if (group !== undefined) {
     if (typeof place === 'number')
-      throw new CommandError('--group goes on where it has committed: --from takes no offset');
+      throw new CommandError('--group resumes from its committed offsets, so --from cannot be an offset');
     return client.reader({ topics: [topic], group, from: place, isolation });
   }
   const own = partitions.filter((each) => partition === undefined || each.partition === partition);
@@ -97,7 +99,7 @@ export function placeOf(text: string): Place | number {
   if (/^\d+$/.test(text)) return Number(text);
   const timestampMs = Date.parse(text);
   if (Number.isNaN(timestampMs)) {
-    throw new CommandError(`"${text}" is no place in a topic: earliest, latest, an offset or a time is expected`);
+    throw new CommandError(`"${text}" is not a valid position: earliest, latest, an offset or a time is expected`);
   }
   return { timestampMs };
 }

@@ -13,7 +13,7 @@ export function addDashboards(program: Command, context: Context): void {
     .requiredOption('--out <directory>', 'the output directory; existing files are overwritten')
     .action(({ out }: { readonly out: string }) => {
       const files = [
-        ['millrace-alerts.yml', rulesFile(), 'name it in rule_files of Prometheus'],
+        ['millrace-alerts.yml', rulesFile(), 'add it to rule_files in Prometheus'],
         ['millrace-dashboard.json', dashboardFile(), 'import it in Grafana'],
       ] as const;
       for (const [name, text, use] of files) {

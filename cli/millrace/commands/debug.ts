@@ -35,8 +35,10 @@ export function addDebug(program: Command, context: Context): void {
         const bundle = await gather(options, command, context);
         writeFileSync(file, bundle.toArchive(Date.now()));
         tellMissing(bundle, context);
-        context.say(`wrote ${out} with ${bundle.fileCount} parts. It names hosts, users, topics and groups.`);
-        if (options.log === undefined) context.say("It has no node's log: --log FILE adds one.");
+        context.say(
+          `wrote ${out} with ${bundle.fileCount} parts. It contains the names of hosts, users, topics and groups.`,
+        );
+        if (options.log === undefined) context.say('It contains no server log: --log FILE adds one.');
       } catch (error) {
         rmSync(out);
         throw error;

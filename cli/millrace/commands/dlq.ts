@@ -79,7 +79,8 @@ export function addDlq(program: Command, context: Context): void {
     .option('--ignore-timestamps', 'use the source record even if it is newer than the dead letter')
     .option('--dry-run', 'show the targets and the dead letters that would be skipped, without replaying')
     .action(async (topic: string, places: string[], options: ReplayOptions, command: Command) => {
-      if (places.length > 0 === (options.all === true)) throw new CommandError('name either some letters or --all');
+      if (places.length > 0 === (options.all === true))
+        throw new CommandError('specify either individual dead letters or --all');
       const only = options.all === true ? undefined : places.map(placeOf);
       await context.withClient(command, async (client, { format }) => {
         const { gone, skipped, targets, ...counts } = await replayDeadLetters(client, topic, { ...options, only });
@@ -96,7 +97,7 @@ export function addDlq(program: Command, context: Context): void {
     .option('--all', 'all dead letters')
     .option('--replayed', 'in each partition, the dead letters before the first one that has not been replayed')
     .action(async (topic: string, { all, replayed }: PurgeOptions, command: Command) => {
-      if (all === replayed) throw new CommandError('name either --all or --replayed');
+      if (all === replayed) throw new CommandError('specify either --all or --replayed');
       await context.withClient(command, async (client, { format }) => {
         context.print([{ deleted: await purgeDeadLetters(client, topic, { onlyReplayed: replayed }) }], format);
       });
@@ -115,10 +116,10 @@ function reportSkipped(letters: readonly SkippedLetter[], context: Context): voi
   const { stderr } = context.streams;
   const byReason = [...Map.groupBy(letters, ({ reason }) => reason)];
   for (const [reason, own] of byReason.slice(0, maxNamed)) {
-    stderr.write(`not sent back (${printable(reason)}): ${some(own.map(placeText))}\n`);
+    stderr.write(`not replayed (${printable(reason)}): ${some(own.map(placeText))}\n`);
   }
   const others = byReason.slice(maxNamed).flatMap(([, own]) => own.map(placeText));
-  if (others.length > 0) stderr.write(`not sent back for other reasons: ${some(others)}\n`);
+  if (others.length > 0) stderr.write(`not replayed for other reasons: ${some(others)}\n`);
   context.status = 1;
 }
 
@@ -170,6 +171,7 @@ const placeText = ({ partition, offset }: LetterPlace): string => `${partition}:
 
 function placeOf(text: string): LetterPlace {
   const match = /^(\d{1,9}):(\d{1,15})$/.exec(text.trim());
-  if (match === null) throw new CommandError(`"${text}" names no letter: PARTITION:OFFSET is expected, such as 0:17`);
+  if (match === null)
+    throw new CommandError(`"${text}" does not identify a dead letter: PARTITION:OFFSET is expected, such as 0:17`);
   return { partition: Number(match[1]), offset: Number(match[2]) };
 }

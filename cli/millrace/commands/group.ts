@@ -60,7 +60,7 @@ export function addGroup(program: Command, context: Context): void {
     .action(async (name: string, _options: object, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
         const rebalances = await rebalancesOf(client, name);
-        if (rebalances === null) throw new CommandError(`the coordinator of ${name} remembers no rebalances`);
+        if (rebalances === null) throw new CommandError(`the coordinator of ${name} has recorded no rebalances`);
         // This throws for an unknown group, which has no rebalances either.
         if (rebalances.length === 0) await describeAnyGroup(client, name);
         if (format === 'table') for (const line of explain(name, rebalances)) context.say(line);

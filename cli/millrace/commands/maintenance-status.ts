@@ -64,7 +64,7 @@ function leftovers({ lease, throttleBytesPerSecond, cordoned = [] }: Maintenance
     advice: `After a drain, \`millrace node add ${id}\` fills it again, and \`millrace node drain ${id} --remove\` removes it.`,
   }));
   if (typeof throttleBytesPerSecond !== 'number') return warnings;
-  const what = `A run that has ended left a replication throttle of ${sizeText(throttleBytesPerSecond)}/s.`;
+  const what = `An earlier run left a replication throttle of ${sizeText(throttleBytesPerSecond)}/s.`;
   return [
     ...warnings,
     { what, advice: 'Run its command again, or `millrace balance run`, to finish its moves and remove it.' },

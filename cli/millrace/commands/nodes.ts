@@ -24,7 +24,7 @@ export function addNodes(program: Command, context: Context): void {
     .option('--faults-port <port>', 'with --faults: the port of that API (default: a free one)', wholeNumber(0, 65_535))
     .option('--nodes <count>', 'with --faults: the number of nodes (default: 1)', wholeNumber(1))
     .action(async (file: string | undefined, options: FaultStartOptions & { readonly faults?: true }) => {
-      if (options.faults === undefined) throw new CommandError('`start` must be the first word');
+      if (options.faults === undefined) throw new CommandError('`start` must be the first argument');
       if (file !== undefined) throw new CommandError('--faults takes no properties file; use --override key=value');
       const { startWithFaults } = await import('../faults/start-with-faults.ts');
       await startWithFaults(options, context);

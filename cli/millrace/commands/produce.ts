@@ -77,10 +77,10 @@ export function lineReader(options: ProduceOptions): ReadLine {
   const { json, key, keySeparator, partition, header = [] } = options;
   const headers = header.map(keyAndValue).map(([name, value]) => ({ key: name, value }));
   if (key !== undefined && keySeparator !== undefined) {
-    throw new CommandError('--key and --key-separator exclude each other');
+    throw new CommandError('--key and --key-separator cannot be used together');
   }
   if (json === true && (key !== undefined || keySeparator !== undefined)) {
-    throw new CommandError('with --json each line has its own key: --key and --key-separator have no meaning');
+    throw new CommandError('with --json each line has its own key: --key and --key-separator cannot be used');
   }
   const content = json === true ? jsonContent : textContent(key ?? null, keySeparator);
   return (line, lineNumber) => {
@@ -157,6 +157,6 @@ async function countPartitions(client: Client, topic: string): Promise<number> {
 }
 
 function noPartition(topic: string, partition: number, count: number): CommandError {
-  const advice = `--partition ${byKey} lets the keys of the records choose`;
+  const advice = `--partition ${byKey} partitions the records by key`;
   return new CommandError(`${topic} has no partition ${partition}: it has 0 to ${count - 1}; ${advice}`);
 }

@@ -12,15 +12,15 @@ const because: Readonly<Record<Cause, string>> = {
   timedOut: 'because members timed out',
   left: 'because members left',
   joined: 'because members joined',
-  other: 'although no member came or went',
+  other: 'although no member joined or left',
 };
 
 const advice: Readonly<Record<Cause, string>> = {
   timedOut:
-    'A member that does not poll or join in time takes too long for its records. Give it fewer (max.poll.records) or more time (max.poll.interval.ms). A member that sends no heartbeat was killed, paused or cut off from the network.',
-  left: 'Find out why these processes end. A member with a group.instance.id can be restarted without a rebalance.',
-  joined: 'This is normal while processes start. If it continues, find out why they start again.',
-  other: 'The subscriptions or the partitions of topics change.',
+    'A member that does not poll or join in time is taking too long to process its records. Give it fewer (max.poll.records) or more time (max.poll.interval.ms). A member that sends no heartbeat was killed, paused or cut off from the network.',
+  left: 'Find out why these processes exit. A member with a group.instance.id can be restarted without a rebalance.',
+  joined: 'This is normal while processes start. If it continues, find out why they keep restarting.',
+  other: 'Subscriptions or partition counts are changing.',
 };
 
 /** The likely cause, in a few sentences. */

@@ -59,8 +59,8 @@ class FieldError extends Error {}
 function readRecord(line: string): Omit<ProducerRecord, 'topic'> {
   const fields = objectOf(JSON.parse(line), 'the line', recordFields);
   const { partition, time, headers = [] } = fields;
-  if (!Array.isArray(headers)) throw new FieldError('"headers" is no list');
-  if (partition !== undefined && !isPartition(partition)) throw new FieldError('"partition" is no partition');
+  if (!Array.isArray(headers)) throw new FieldError('"headers" is not a list');
+  if (partition !== undefined && !isPartition(partition)) throw new FieldError('"partition" is not a partition number');
   return {
     key: fields.key === undefined && fields.keyBase64 === undefined ? null : bytesOf(fields, 'key'),
     value: bytesOf(fields, 'value'),
@@ -71,7 +71,8 @@ function readRecord(line: string): Omit<ProducerRecord, 'topic'> {
 }
 
 function objectOf(json: unknown, what: string, known: readonly string[]): Fields {
-  if (typeof json !== 'object' || json === null || Array.isArray(json)) throw new FieldError(`${what} is no object`);
+  if (typeof json !== 'object' || json === null || Array.isArray(json))
+    throw new FieldError(`${what} is not an object`);
   const unknown = Object.keys(json).find((name) => !known.includes(name));
   if (unknown === undefined) return json as Fields;
   throw new FieldError(`${what} has an unknown field "${unknown}"${didYouMean(unknown, known)}`);
@@ -81,7 +82,7 @@ const isPartition = (value: unknown): value is number =>
   Number.isInteger(value) && Number(value) >= 0 && Number(value) <= 0x7fff_ffff;
 
 function headerOf(fields: Fields): NonNullable<ProducerRecord['headers']>[number] {
-  if (typeof fields.key !== 'string') throw new FieldError('a header has no "key" that is a text');
+  if (typeof fields.key !== 'string') throw new FieldError('a header\'s "key" is missing or not a string');
   return { key: fields.key, value: bytesOf(fields, 'value') };
 }
 
@@ -89,18 +90,18 @@ function bytesOf(fields: Fields, name: 'key' | 'value'): Uint8Array | string | n
   const base64 = fields[`${name}Base64`];
   if (base64 !== undefined) {
     if (typeof base64 !== 'string' || !/^[\w+/-]*={0,2}$/.test(base64))
-      throw new FieldError(`"${name}Base64" is no base64`);
+      throw new FieldError(`"${name}Base64" is not valid base64`);
     return Buffer.from(base64, 'base64');
   }
   const value = fields[name];
   if (value === null || typeof value === 'string') return value;
-  throw new FieldError(value === undefined ? `there is no "${name}"` : `"${name}" is neither a text nor null`);
+  throw new FieldError(value === undefined ? `there is no "${name}"` : `"${name}" is neither a string nor null`);
 }
 
 /** ISO 8601, or milliseconds since 1970. */
 function timeOf(time: unknown): number {
   if (time === null) return noTimestamp;
   const ms = typeof time === 'string' ? Date.parse(time) : time;
-  if (typeof ms !== 'number' || !Number.isInteger(ms)) throw new FieldError('"time" is no time');
+  if (typeof ms !== 'number' || !Number.isInteger(ms)) throw new FieldError('"time" is not a valid time');
   return ms;
 }

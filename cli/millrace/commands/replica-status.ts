@@ -49,7 +49,7 @@ function offlineOnRunningBrokers({ brokers, topics }: MetadataResponse): Obstacl
   }
   return [...byBroker].flatMap(([id, names]) => {
     if (names.length === 0) return [];
-    const what = `Broker ${id} runs, but its replicas of ${someOf(names)} are offline.`;
+    const what = `Broker ${id} is running, but its replicas of ${someOf(names)} are offline.`;
     const advice =
       "The broker's log names the cause. A replica that has lost records is refilled when another broker leads; if no other replica has survived, restore its files or restart the broker to accept the loss.";
     return [{ what, advice }];

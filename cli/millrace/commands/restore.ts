@@ -4,7 +4,7 @@ import { keyFileOption, parseTopics } from './backup-commands.ts';
 
 function parseName(text: string): string {
   if (/^[\w.-]{1,249}$/.test(text.trim())) return text.trim();
-  throw new InvalidArgumentError(`"${text}" is not the name of a topic.`);
+  throw new InvalidArgumentError(`"${text}" is not a valid topic name.`);
 }
 
 export function addRestore(backup: Command, context: Context): void {

@@ -14,10 +14,10 @@ const waitMs = 15_000;
 const advices: Readonly<Record<string, string>> = {
   forbidden: 'Check the credentials and permissions that the broker has for the store.',
   full: 'Make room in the store, or raise its quota.',
-  throttled: 'The store asks for fewer requests: lower remote.log.manager.copier.thread.pool.size.',
-  unreachable: 'Check that the store runs, and that the broker can reach it.',
+  throttled: 'The store is throttling requests: lower remote.log.manager.copier.thread.pool.size.',
+  unreachable: 'Check that the store is running, and that the broker can reach it.',
   missing: 'Run `millrace remote check` to see which objects are gone.',
-  damaged: 'Run `millrace remote check`; the store loses or changes what it is given.',
+  damaged: 'Run `millrace remote check`; the store is losing or corrupting data.',
   unlisted:
     'Run `millrace remote rebuild` to list the segments again. If their objects are gone, accept the loss with kafka-delete-records.sh.',
   refused: 'Check the rsm.config keys of the broker.',
@@ -40,7 +40,10 @@ async function describeBroker(client: Client, node: number): Promise<{ rows: Row
     return { rows: [rowOf(node, status)], warnings: status.problems.map((problem) => warningOf(node, problem)) };
   } catch (error) {
     if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
-    return { rows: [], warnings: [{ what: `Broker ${node} did not tell how its tier does.`, advice: error.message }] };
+    return {
+      rows: [],
+      warnings: [{ what: `Broker ${node} did not report its tiered storage status.`, advice: error.message }],
+    };
   }
 }
 
@@ -52,7 +55,7 @@ function rowOf(node: number, { address, prefix, total }: TierStatus): Row {
 function warningOf(node: number, { work, reason, message, sinceMs }: TierProblem): Obstacle {
   return {
     what: `On broker ${node}, since ${new Date(sinceMs).toISOString()}, ${tierTroubles[work]}: ${message}`,
-    advice: `${advices[reason] ?? "The broker's log has more."} The broker keeps trying.`,
+    advice: `${advices[reason] ?? "See the broker's log for details."} The broker keeps trying.`,
   };
 }
 

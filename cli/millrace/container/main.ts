@@ -56,7 +56,7 @@ function configure(file: string, mounted: string, environment: Environment): voi
     writeFileSync(file, containerProperties(environment, text));
   } catch (error) {
     if (error instanceof PropertiesError) throw new CommandError(`${mounted}: ${error.message}`);
-    throw new CommandError(`${file} cannot be made: ${(error as Error).message}`);
+    throw new CommandError(`${file} cannot be created: ${(error as Error).message}`);
   }
 }
 
@@ -78,7 +78,7 @@ async function launch(file: string, environment: Environment, streams: Streams):
     MILLRACE_LOG_LEVEL: environment.MILLRACE_LOG_LEVEL || levelOf(environment.KAFKA_LOG4J_ROOT_LOGLEVEL),
     MILLRACE_READY_MESSAGE: environment.MILLRACE_READY_MESSAGE || readyMessage(config.nodeId),
   });
-  throw new CommandError('the node could not take the place of this process');
+  throw new CommandError('the node could not replace this process');
 }
 
 /** STORAGE_FORMAT_ARGS has further ones, as for apache/kafka: for example --initial-controllers. */

@@ -105,11 +105,11 @@ export function metricsListenerIn(
 /** Where this machine reaches the metrics of a broker that clients know as `host`. Throws if it cannot. */
 export function metricsAddress(listener: string | null | undefined, host: string): string {
   const url = URL.parse(listener ?? '');
-  if (url === null) throw new Error('the broker names no address for metrics');
+  if (url === null) throw new Error('the broker reports no metrics address');
   const own = url.hostname.replace(/^\[|\]$/g, '');
   if (['0.0.0.0', '::'].includes(own)) url.hostname = host.includes(':') ? `[${host}]` : host;
   else if (isLoopback(own) && !isLoopback(host) && host.split('.')[0] !== hostname().split('.')[0]) {
-    throw new Error(`only ${host} reaches its ${url.origin}: run the command there`);
+    throw new Error(`only ${host} can reach its ${url.origin}: run the command there`);
   }
   return url.origin;
 }

@@ -55,7 +55,7 @@ function* filesIn(directory: string, depth: number): Generator<string> {
 
 /** The last whole lines of a node's output. Throws for a file that is no text: segments end in `.log`, too. */
 export function logTail(path: string): string {
-  if (!statSync(path).isFile()) throw new Error(`${path} is no file`);
+  if (!statSync(path).isFile()) throw new Error(`${path} is not a file`);
   const file = openSync(path, 'r');
   try {
     const { size } = fstatSync(file);
@@ -64,7 +64,7 @@ export function logTail(path: string): string {
       return bytes.subarray(0, readSync(file, bytes, 0, length, from));
     };
     // A segment begins with an offset, whose first byte is 0.
-    if (read(0, 8).includes(0)) throw new Error(`${path} is no text, and may hold records`);
+    if (read(0, 8).includes(0)) throw new Error(`${path} is not a text file, and may contain records`);
     const from = Math.max(0, size - logTailBytes);
     const text = read(from, size - from).toString();
     return from === 0 ? text : text.slice(text.indexOf('\n') + 1);

@@ -184,7 +184,8 @@ class TreeBuilder {
     if (isSeq(node)) return node.items.map((item) => this.field(item, here.name, this.lineOf(item, here)));
     if (isMap(node)) return this.mapOf(node.items, here);
     if (!isAlias(node)) return null;
-    const known = this.anchors.get(node.source) ?? here.refuse(`names *${node.source}, and no anchor has that name`);
+    const known =
+      this.anchors.get(node.source) ?? here.refuse(`refers to *${node.source}, but no anchor has that name`);
     this.valueCount += known.valueCount;
     return known.value;
   }
@@ -192,9 +193,9 @@ class TreeBuilder {
   private mapOf(pairs: readonly { readonly key: unknown; readonly value: unknown }[], here: Field): Value {
     const own = new Map<string, Field>();
     for (const { key, value } of pairs) {
-      if (!isScalar(key)) here.refuse('has a key that is no text');
+      if (!isScalar(key)) here.refuse('has a key that is not a string');
       const field = this.field(value, String(key.value), this.lineOf(key, here));
-      if (own.has(field.name)) field.refuse(`stands twice in ${here.name}`);
+      if (own.has(field.name)) field.refuse(`appears twice in ${here.name}`);
       own.set(field.name, field);
     }
     const merged = own.get('<<')?.list() ?? [];

@@ -21,7 +21,7 @@ export function readFiles(paths: readonly string[], secrets?: string): Declared 
   const named = new Set(files.map((file) => resolve(file)));
   for (const file of paths.flatMap((path) => filesIn(path, /\.json$/i) ?? [])) {
     if (named.has(resolve(file)) || !mayDeclare(file)) continue;
-    declared.doubts.push(`${file} is not read, because JSON files in a folder may be schemas; name it as an argument`);
+    declared.doubts.push(`${file} is not read, because JSON files in a folder may be schemas; pass it as an argument`);
   }
   if (declared.kinds.size + declared.keptPrincipals.size === 0) {
     throw new CommandError([`Nothing is declared in ${paths.join(', ')}`, ...declared.doubts].join('\n'));

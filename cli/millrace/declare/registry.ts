@@ -49,7 +49,7 @@ export class Registry {
         signal: AbortSignal.timeout(timeoutMs),
       });
       const isJson = response.headers.get('content-type')?.includes('json') === true;
-      if (!isJson) throw new Error(`its response has status ${response.status} and is no JSON`);
+      if (!isJson) throw new Error(`its response has status ${response.status} and is not JSON`);
       return { status: response.status, response: (await response.json()) as Response };
     } catch (error) {
       const { message } = ((error as Error).cause ?? error) as Error;

@@ -27,13 +27,13 @@ export function obstacleAt(address: Address, reached: Exclude<Reached, { kind: '
     case 'refused':
       return {
         what: reached.why,
-        advice: `Check that the node runs, and that \`listeners\` in its properties file names port ${address.port} and an address that other machines reach (0.0.0.0 for all; 127.0.0.1 is for its own machine alone).`,
+        advice: `Check that the node is running, and that \`listeners\` in its properties file has port ${address.port} and an address that other machines can reach (0.0.0.0 for all; 127.0.0.1 accepts only local connections).`,
       };
     case 'silent':
     case 'unreachable':
       return {
         what: reached.why,
-        advice: `Something between here and there drops the connection: look at firewalls and security groups for port ${address.port}, and at the routing between the networks.`,
+        advice: `The network is dropping the connection: check firewalls and security groups for port ${address.port}, and the routing between the networks.`,
       };
     case 'insecure':
       return {
@@ -50,14 +50,14 @@ export function obstacleAt(address: Address, reached: Exclude<Reached, { kind: '
       };
     case 'http':
       return {
-        what: `${where} is a web server, no Kafka listener`,
+        what: `${where} is a web server, not a Kafka listener`,
         advice:
           'Use the port of `listeners`. Port 9644 has metrics; 8081 and 8082 are often a schema registry and a REST proxy.',
       };
     case 'mute':
       return {
-        what: `${where} takes connections but does not speak Kafka's protocol (${reached.why})`,
-        advice: 'Check that the port belongs to a Kafka broker, and that no proxy stands before it.',
+        what: `${where} accepts connections but does not speak Kafka's protocol (${reached.why})`,
+        advice: 'Check that the port belongs to a Kafka broker, and that no proxy is in front of it.',
       };
   }
 }
@@ -79,13 +79,13 @@ export function nameAddress(
   const line = `advertised.listeners=PLAINTEXT://${addressText({ host: asked.host, port })}`;
   const why =
     isOwnMachine(member.host) && !isOwnMachine(asked.host)
-      ? `${member.host} means each machine itself, so only clients on the broker's machine arrive.`
+      ? `${member.host} always refers to the local machine, so only clients on the broker's machine can connect.`
       : 'Clients connect to the address that a broker advertises.';
-  return `${why} In ${file}, set for the listener that this client uses: ${line} (keep the other listeners that stand there), and start the node again.`;
+  return `${why} In ${file}, set for the listener that this client uses: ${line} (keep the other listeners in the list), and restart the node.`;
 }
 
 function placeText({ file, line }: PropertyLine): string {
-  return line === null ? `${file} (the key is not there yet)` : `${file}, line ${line}`;
+  return line === null ? `${file} (the key is not set yet)` : `${file}, line ${line}`;
 }
 
 function isOwnMachine(host: string): boolean {

@@ -43,7 +43,7 @@ export async function* examine(
   const { broker } = reached;
   try {
     yield good(
-      `${addressText(address)} takes connections and speaks Kafka's protocol ${protection.tls === undefined ? 'in plain text' : 'over TLS'}`,
+      `${addressText(address)} accepts connections and speaks Kafka's protocol ${protection.tls === undefined ? 'in plain text' : 'over TLS'}`,
     );
     if (!broker.serves(apiKey.Metadata)) {
       yield bad({
@@ -67,7 +67,7 @@ async function* examineMembers(
   const response = await askMetadata(broker);
   if (response === null) {
     yield bad({
-      what: `${addressText(address)} closes the connection when it is asked for the cluster's members`,
+      what: `${addressText(address)} closes the connection on a request for cluster metadata`,
       advice:
         'The listener requires authentication: set `security.protocol=SASL_PLAINTEXT` (or SASL_SSL), `sasl.mechanism` and `sasl.jaas.config` in the client.',
     });

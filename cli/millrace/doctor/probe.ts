@@ -45,7 +45,7 @@ export type Protection = Pick<ConnectSettings, 'tls' | 'authenticate'>;
 /** Connects as a client does. The broker's connection is the caller's to close. */
 export async function reach(address: Address, { tls, authenticate }: Protection): Promise<Reached> {
   if ((await resolveName(address.host)) === null) {
-    return { kind: 'unknown-name', why: `this machine finds no address for the name ${address.host}` };
+    return { kind: 'unknown-name', why: `this machine cannot resolve the name ${address.host}` };
   }
   try {
     const secured = tls && (async () => new TlsClient(await tls()));

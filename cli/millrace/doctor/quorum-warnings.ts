@@ -17,16 +17,16 @@ export function quorumWarnings(members: readonly QuorumMember[], server: string)
 
 function faultOf({ isReplaced }: LostVoter): string {
   return isReplaced
-    ? 'has no vote, because its former directory still has it'
-    : 'does not respond, but its vote still counts';
+    ? 'is not a voter, because the quorum still lists its former directory'
+    : 'does not respond, but still counts as a voter';
 }
 
 function adviceFor({ id, directoryId, isReplaced }: LostVoter, server: string): string {
   const tool = `bin/kafka-metadata-quorum.sh --bootstrap-server ${server}`;
   const remove = `${tool} remove-controller --controller-id ${id} --controller-directory-id ${directoryId}`;
   if (isReplaced) {
-    return `Type on node ${id}, with its properties file:\n  ${remove}\n  ${tool} --command-config config/server.properties add-controller`;
+    return `Run on node ${id}, with its properties file:\n  ${remove}\n  ${tool} --command-config config/server.properties add-controller`;
   }
   const start = `Start node ${id} again.`;
-  return directoryId === null ? start : `${start} If it is gone for good, take its vote away:\n  ${remove}`;
+  return directoryId === null ? start : `${start} If it is permanently gone, remove it from the quorum:\n  ${remove}`;
 }

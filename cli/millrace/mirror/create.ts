@@ -41,7 +41,7 @@ export async function alter(command: Command, context: Context): Promise<void> {
   const changes = givenOptions(flags);
   const properties = await replacedProperties(flags);
   if (Object.keys(changes).length === 0 && properties === undefined) {
-    throw new CommandError('Name an option to change, or new client properties for the source with --source-config');
+    throw new CommandError('Specify an option to change, or new client properties for the source with --source-config');
   }
   await context.withClient(command, async (client) => {
     const change = async (current: MirrorDefinition) => {

@@ -109,7 +109,9 @@ export class Cutover {
   show({ opened, readOnly, aborted, unconfirmed, durationMs }: CutoverResult): void {
     const { report, context } = this;
     if (aborted.length > 0) {
-      report.say('These open transactions were aborted. Each may be committed in other partitions, and so be torn:');
+      report.say(
+        'These open transactions were aborted. Each may be committed in other partitions, which breaks its atomicity:',
+      );
       report.list(
         aborted.map(
           (each) => `${each.topic}-${each.partition}: producer ${each.producerId}, from offset ${each.firstOffset}`,
@@ -129,6 +131,8 @@ export class Cutover {
   }
 
   private noteRerun(): void {
-    this.report.note(`Mirror ${this.name} has stopped copying these topics. Run the command again to open them all.`);
+    this.report.note(
+      `Mirror ${this.name} has stopped copying these topics. Run the command again to make them all writable.`,
+    );
   }
 }

@@ -18,7 +18,7 @@ export async function failover(command: Command, context: Context): Promise<void
       for (const line of risksOf(status)) report.note(line);
       const what =
         patterns === undefined
-          ? `mirror ${name} for good`
+          ? `mirror ${name} permanently`
           : `mirroring ${namesText(status.topics.map(({ topic }) => topic))}`;
       await report.confirm(`Stop ${what}, and make ${countText(status.topics.length, 'topic')} writable?`);
       status = await cutover.begin();
@@ -37,7 +37,7 @@ export async function failover(command: Command, context: Context): Promise<void
 function risksOf({ definition, topics, sync }: MirrorStatus): string[] {
   const lines = lagLines(topics);
   if (definition.state === 'PAUSED')
-    lines.unshift('The mirror was paused. Records and offsets that the source got since then are missing here.');
+    lines.unshift('The mirror was paused. Records and offsets that the source received since then are missing here.');
   const failed = topics.flatMap(({ topic, failures }) =>
     failures.map(
       ({ partition, endOffset, message }) => `${topic}-${partition} failed at offset ${endOffset}: ${message}`,

@@ -83,7 +83,7 @@ export async function connectSource(
     await client?.close();
     if (!isError(error) && !(error instanceof KeyStoreError)) throw error;
     const isRefused = error instanceof NoResponse && ['disconnected', 'malformed'].includes(error.reason);
-    const hint = isRefused ? '\nIf it needs TLS or SASL, name its client properties with --source-config.' : '';
+    const hint = isRefused ? '\nIf it needs TLS or SASL, pass its client properties with --source-config.' : '';
     throw new CommandError(`Cannot connect to the source at ${servers}: ${error.message}${hint}`);
   }
 }

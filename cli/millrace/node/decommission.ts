@@ -33,8 +33,8 @@ export async function decommissionNode(
   const voters = votersIn(members);
   const isVoter = voters.some((each) => each.id === id);
   if (removes && isVoter && (voters.length === 1 || !mayChangeVoters(members))) {
-    const why = voters.length === 1 ? 'it is the only controller' : 'its vote is fixed by controller.quorum.voters';
-    throw new CommandError(`Node ${id} cannot be removed: ${why}. Without --remove it is only emptied.`);
+    const why = voters.length === 1 ? 'it is the only controller' : 'it is a static voter in controller.quorum.voters';
+    throw new CommandError(`Node ${id} cannot be removed: ${why}. Without --remove it is only drained.`);
   }
   const isBroker = isKnown(id, survey, []);
   if (removes) announceRemoval(work, id, isVoter ? voters.length - 1 : null);
@@ -50,7 +50,7 @@ export async function decommissionNode(
   if (isBroker ? isUpIn(await work.survey(), id) : !isSilent) await stop(work, id, survey, isBroker);
   else if (isBroker)
     work.say(
-      `Broker ${id} is down, so a cordon that it has stays. \`millrace node add ${id}\` removes it from a later broker ${id}.`,
+      `Broker ${id} is down, so any cordon on it remains. \`millrace node add ${id}\` removes it from a later broker ${id}.`,
     );
   if (isBroker) await refuseLateReplicas(work, id);
   if (isVoter) await removeVoterOf(work, id);
@@ -60,10 +60,12 @@ export async function decommissionNode(
 
 /** @param votersLeft null if the node has no vote. */
 function announceRemoval(work: NodeWork, id: number, votersLeft: number | null): void {
-  work.say(`Node ${id} will be stopped, and will lose its registration${votersLeft === null ? '' : ' and its vote'}.`);
+  work.say(
+    `Node ${id} will be stopped, and will lose its registration${votersLeft === null ? '' : ' and its quorum membership'}.`,
+  );
   if (votersLeft === null || votersLeft > 2) return;
   const quorum = `a quorum of ${countText(votersLeft, 'voter')}`;
-  work.say(`Warning: that leaves ${quorum}, which survives no failure. \`millrace node add\` adds a controller.`);
+  work.say(`Warning: that leaves ${quorum}, which cannot tolerate a failure. \`millrace node add\` adds a controller.`);
 }
 
 /** A topic may be created between the removal of the cordon and the stop. */
@@ -78,7 +80,9 @@ async function refuseLateReplicas(work: NodeWork, id: number): Promise<void> {
 async function giveUpOneOfTwo(work: NodeWork, id: number, isUp: boolean): Promise<void> {
   const key = 'controller.quorum.auto.join.enable';
   if (isUp && (await readSetting(work, id, key)) === 'true') {
-    throw new CommandError(`Node ${id} is one of two voters, and would take its vote back. Restart it without ${key}.`);
+    throw new CommandError(
+      `Node ${id} is one of two voters, and would rejoin the quorum automatically. Restart it without ${key}.`,
+    );
   }
   await removeVoterOf(work, id);
 }
@@ -95,7 +99,7 @@ async function stop(work: NodeWork, id: number, survey: ClusterSurvey, isBroker:
   if (isBroker) return untilBrokerIs(work, id, 'down');
   await work.waitFor(`controller ${id} is down`, async () => {
     const voter = votersIn(await work.members()).find((each) => each.id === id);
-    return voter === undefined || voter.role === 'silent' ? null : 'it was heard in the last seconds';
+    return voter === undefined || voter.role === 'silent' ? null : 'it was active in the last few seconds';
   });
 }
 
@@ -109,7 +113,7 @@ async function unregister(work: NodeWork, id: number, isBroker: boolean, isVoter
       if (response.errorCode !== errorCode.BROKER_ID_NOT_REGISTERED) {
         refuseError(response.errorCode, `broker ${id}`, response.errorMessage);
       }
-      return 'the brokers have not heard of it yet';
+      return 'the change has not reached the brokers yet';
     });
   }
   if (!isVoter) return;

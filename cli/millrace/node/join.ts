@@ -58,13 +58,13 @@ async function bringUp(work: NodeWork, { file, config, empty, survey, runs }: Ne
       startWith === undefined ? format() : asOwnerOf(empty[0].path, format),
     );
   }
-  if (runs || runningNodes().some((each) => each.file === resolve(file))) work.say(`Node ${id} runs already.`);
+  if (runs || runningNodes().some((each) => each.file === resolve(file))) work.say(`Node ${id} is already running.`);
   else if (startWith === undefined) await startHere(work, id, [file]);
   else await runShell(work, startWith, id, hostOfOwn(config));
   if (!config.isController) return;
   const own = (await readDirectories(config)).find(({ path }) => path === resolve(config.metadataLogDir));
   await addVoterFor(work, id, own!.meta!.directoryId, config.originals);
-  work.say(`Node ${id} votes.`);
+  work.say(`Node ${id} is a voter.`);
 }
 
 function hostOfOwn({ advertisedBrokerListeners, advertisedControllerListeners }: BrokerConfig): string {
@@ -83,9 +83,8 @@ async function addFromFile(work: NodeWork, file: string): Promise<{ id: number; 
   const newcomer = await meet(work, file);
   const { nodeId: id, isBroker } = newcomer.config;
   if (newcomer.isKnown && newcomer.empty.length > 0) {
-    const advice =
-      'Give the new node another node.id, or use `millrace node replace` if it takes the place of that one.';
-    throw new CommandError(`The cluster has a node ${id} already. ${advice}`);
+    const advice = 'Give the new node another node.id, or use `millrace node replace` if it replaces that one.';
+    throw new CommandError(`The cluster already has a node ${id}. ${advice}`);
   }
   await bringUp(work, newcomer);
   return { id, isBroker };
@@ -97,25 +96,24 @@ export async function replaceNode(work: NodeWork, file: string): Promise<void> {
   if (!newcomer.isKnown) throw new CommandError(`The cluster has no node ${id}. \`millrace node add\` adds a new one.`);
   if (newcomer.empty.length > 0) {
     if (newcomer.runs) {
-      throw new CommandError(
-        `Node ${id} still runs, or died only seconds ago. Stop it before another takes its place.`,
-      );
+      throw new CommandError(`Node ${id} is still running, or stopped only seconds ago. Stop it before replacing it.`);
     }
     const alone = [...newcomer.survey.partitions.values()].filter(
       (each) => each.leader < 0 && each.replicas.includes(id),
     );
     if (alone.length > 0 && work.flags.force !== true) {
-      const advice = 'Start the other brokers that have them, if there are any. --force goes on without their records.';
+      const advice =
+        'Start the other brokers that have them, if there are any. --force proceeds without their records.';
       throw new CommandError(`No broker that is up has all records of ${partitionsText(alone)}. ${advice}`);
     }
-    if (alone.length > 0) work.say(`Giving up the records that only node ${id} had in ${partitionsText(alone)}.`);
+    if (alone.length > 0)
+      work.say(`Accepting the loss of the records that only node ${id} had in ${partitionsText(alone)}.`);
   }
   await bringUp(work, newcomer);
   if (isBroker) await untilWhole(work, id);
   const offline = [...(await work.survey()).partitions.values()].filter(({ leader }) => leader < 0);
   if (offline.length > 0) {
-    const advice =
-      '`kafka-leader-election.sh --election-type UNCLEAN` elects one, and gives up the records that it lacks';
+    const advice = '`kafka-leader-election.sh --election-type UNCLEAN` elects one, and loses the records that it lacks';
     work.say(`There is no leader for ${partitionsText(offline)}. ${advice}.`);
   }
   work.say(`Node ${id} is back.`);

@@ -45,7 +45,7 @@ async function switchOf(work: NodeWork, id: number, survey: ClusterSurvey): Prom
     const host = await hostOf(work, id, survey);
     return { stop: () => runShell(work, stopWith, id, host), start: () => runShell(work, startWith, id, host) };
   }
-  if (stopWith !== startWith) throw new CommandError('--stop-with and --start-with are needed together.');
+  if (stopWith !== startWith) throw new CommandError('--stop-with and --start-with must be used together.');
   const daemon = await localDaemon(work, id, survey.clusterId);
   if (daemon !== null) return daemon;
   if (isKnown(id, survey, []) && !isUpIn(survey, id)) {
@@ -55,7 +55,7 @@ async function switchOf(work: NodeWork, id: number, survey: ClusterSurvey): Prom
   const example =
     "--stop-with 'ssh $NODE_HOST sudo systemctl stop millrace' --start-with 'ssh $NODE_HOST sudo systemctl start millrace'";
   throw new CommandError(
-    `Node ${id} was not started on this machine with \`kafka-server-start.sh -daemon\`. Say how it stops and starts:\n  ${example}`,
+    `Node ${id} was not started on this machine with \`kafka-server-start.sh -daemon\`. Specify how to stop and start it:\n  ${example}`,
   );
 }
 
@@ -66,7 +66,7 @@ async function restart(work: NodeWork, id: number, nodeSwitch: NodeSwitch, isBro
   const { brokers } = await work.survey();
   // With `--force` nobody may be left to tell that the node is down.
   const isObservable = quorumRisks(id, members).length === 0 && brokers.some((each) => each.isUp && each.id !== id);
-  await work.uninterruptibly(`Node ${id} is started again before the command ends.`, async () => {
+  await work.uninterruptibly(`Node ${id} will be restarted before the command exits.`, async () => {
     try {
       await nodeSwitch.stop();
       // Until then the cluster would take the old process for the new one, and its replicas for caught up.
@@ -87,7 +87,7 @@ async function untilHeard(work: NodeWork, id: number): Promise<void> {
   let firstSeenMs: number | undefined;
   await work.waitFor(`controller ${id} is back`, async () => {
     const voter = votersIn(await work.members()).find((each) => each.id === id);
-    if (voter === undefined) return 'it has no vote';
+    if (voter === undefined) return 'it is not a voter';
     firstSeenMs ??= voter.lastFetchMs;
     const isHeard = voter.role === 'active' || voter.lastFetchMs > firstSeenMs;
     return isHeard && isCaughtUp(voter) ? null : 'it has not caught up with the metadata log';

@@ -23,7 +23,7 @@ export async function runShell(work: NodeWork, command: string, id: number, host
   work.say(`Running for node ${id}: ${command}`);
   const env = { ...process.env, NODE_ID: String(id), NODE_HOST: host };
   const [code, signal] = await once(spawn(command, { shell: true, stdio: 'inherit', env }), 'exit');
-  if (code !== 0) throw new CommandError(`The command ended with ${signal ?? `status ${code}`}: ${command}`);
+  if (code !== 0) throw new CommandError(`The command exited with ${signal ?? `status ${code}`}: ${command}`);
 }
 
 /** Throws CommandError. */
@@ -53,7 +53,7 @@ export async function localDaemon(work: NodeWork, id: number, clusterId: string)
       const [failure] = signalNodes([node], constants.signals.SIGTERM, (to, signal) => process.kill(to, signal));
       if (failure !== undefined) throw new CommandError(failure);
       await work.waitFor(`node ${id} has stopped`, async () =>
-        line() === undefined ? null : 'its process still runs',
+        line() === undefined ? null : 'its process is still running',
       );
     },
     start: () => inDirectory(directory, () => startHere(work, id, words.slice(words.indexOf(node.file!)))),

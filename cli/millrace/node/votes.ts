@@ -19,7 +19,7 @@ export function mayChangeVoters(members: readonly QuorumMember[]): boolean {
 }
 
 async function removeVote(work: NodeWork, { id, directoryId }: QuorumMember): Promise<void> {
-  work.say(`Taking the vote from directory ${directoryId} of node ${id}.`);
+  work.say(`Removing directory ${directoryId} of node ${id} from the quorum.`);
   await work.cluster.confirmLease();
   const removal = { id, directoryId: directoryId!, isDryRun: false, unregisters: false };
   await Array.fromAsync(removeController(work.client, removal)).catch(unlessDone);
@@ -32,7 +32,7 @@ export function addVoterFor(
   directoryId: string | null,
   properties: ReadonlyMap<string, string>,
 ): Promise<void> {
-  return work.waitFor(`node ${id} votes`, async () => {
+  return work.waitFor(`node ${id} is a voter`, async () => {
     const members = await work.members();
     const voter = votersIn(members).find((each) => each.id === id);
     if (!mayChangeVoters(members)) return voter === undefined || isCaughtUp(voter) ? null : 'it lags';
@@ -40,7 +40,7 @@ export function addVoterFor(
     const self = members.find((each) => each.id === id && each.directoryId === directoryId);
     if (self === undefined || !isCaughtUp(self)) return 'it has not replicated the metadata log yet';
     if (voter !== undefined) await removeVote(work, voter);
-    work.say(`Giving node ${id} a vote.`);
+    work.say(`Adding node ${id} as a voter.`);
     await work.cluster.confirmLease();
     await addController(work.client, properties, false).catch(unlessDone);
     return 'the change is not committed yet';
@@ -49,7 +49,7 @@ export function addVoterFor(
 
 /** Until the node has no vote. It waits while the voters that stay have no majority that works. */
 export function removeVoterOf(work: NodeWork, id: number): Promise<void> {
-  return work.waitFor(`node ${id} has no vote`, async () => {
+  return work.waitFor(`node ${id} is no longer a voter`, async () => {
     const members = await work.members();
     const voter = votersIn(members).find((each) => each.id === id);
     if (voter === undefined) return null;

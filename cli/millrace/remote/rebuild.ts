@@ -36,7 +36,7 @@ export function rebuild(client: Client, file: string, options: RebuildOptions, c
       context.say(`${name}: ${segments.length} segments ${options.dryRun ? 'would be' : 'were'} listed again.`);
       if (unlisted.every(isOwn)) continue;
       context.say(
-        `${name}: nothing proves that this cluster wrote the other segments; --claim ${own[0].topicId} takes them.`,
+        `${name}: nothing proves that this cluster wrote the other segments; --claim ${own[0].topicId} includes them.`,
       );
     }
     const left = options.dryRun ? gaps : await findGaps(client, partitions);

@@ -34,7 +34,7 @@ export async function withStore(file: string, options: StoreOptions, use: (store
 export async function viewOf(client: Client): Promise<TierView> {
   // Without the list, every object would look like an orphan.
   if ((await remoteMetadataPartitions(client)) === 0) {
-    throw new CommandError('The topic __remote_log_metadata is not there: no topic is tiered, or access is denied.');
+    throw new CommandError('The topic __remote_log_metadata was not found: no topic is tiered, or access is denied.');
   }
   const catalog = await readCatalog(client);
   const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });

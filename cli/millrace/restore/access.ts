@@ -37,7 +37,7 @@ export async function planAccess(client: Client, part: AccessPart, notes: string
     credentials.flatMap(({ name, credentials }) => credentials.map((each) => `${each.mechanism?.number} ${name}`)),
   );
   const kept = new Set(part.users.map(({ name }) => name)).intersection(knownUsers);
-  if (kept.size > 0) notes.push(`Users that exist keep their present passwords: ${[...kept].slice(0, 20).join(', ')}`);
+  if (kept.size > 0) notes.push(`Existing users keep their current passwords: ${[...kept].slice(0, 20).join(', ')}`);
   const knownEntities = new Set(limits.map(entityKey));
   return {
     acls: rules === null ? [] : backedRules.filter((rule) => !knownRules.has(aclKey(rule))),

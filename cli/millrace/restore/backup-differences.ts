@@ -32,7 +32,7 @@ export async function earlierStates(
   const older = all.filter((topic) => timeOf(topic) < (atMs ?? newestMs));
   const found: RestoreDifference[] = [];
   if (all.some(({ before }) => before !== null)) {
-    const text = 'A topic or a configuration that came and went between two backups is in neither of them';
+    const text = 'A topic or a configuration that was created and deleted between two backups is in neither of them';
     found.push({ kind: 'configuration', topic: null, needsFlag: false, text });
   }
   for (const [{ id, takenAtMs }, own] of Map.groupBy(older, ({ manifest }) => manifest)) {

@@ -64,7 +64,7 @@ export async function choose(backups: Backups, wanted: readonly string[] | null,
 
 function noSuchTopic(name: string, atMs: number | null): CommandError {
   const when = atMs === null ? '' : ` at ${timeText(atMs)}`;
-  return new CommandError(`No backup has the topic ${name}${when}; \`millrace backup list\` shows what there is`);
+  return new CommandError(`No backup has the topic ${name}${when}; \`millrace backup list\` shows what is available`);
 }
 
 /** A topic that was restored into a new cluster keeps its id, but not the records that the lost one wrote last. */

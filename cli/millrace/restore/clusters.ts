@@ -34,7 +34,7 @@ export async function backupIdsOf(place: BackupDestination, clusterId: string | 
   const clusters = new Map<string, string | null>();
   await inParallel(ids, requestsAtOnce, async (id) => void clusters.set(id, await clusterOf(place, id)));
   if (![...clusters.values()].includes(clusterId)) {
-    throw new CommandError(`No backup is of cluster ${clusterId}; \`millrace backup list\` shows what there is`);
+    throw new CommandError(`No backup is from cluster ${clusterId}; \`millrace backup list\` shows what is available`);
   }
   return ids.filter((id) => (clusters.get(id) ?? clusterId) === clusterId);
 }

@@ -71,7 +71,7 @@ export async function restore(command: Command, context: Context): Promise<void>
       if (plan.obstacle !== null) throw new CommandError(plan.obstacle);
       if (flags.dryRun === true) return report.end(plan, null);
       if (flags.acceptDifferences !== true && plan.differences.some(({ needsFlag }) => needsFlag)) {
-        throw new CommandError('Nothing was restored. To go on with the differences above, add --accept-differences');
+        throw new CommandError('Nothing was restored. To proceed with the differences above, add --accept-differences');
       }
       const partitionCount = plan.topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
       const maxLanes = plan.topics.every(({ isAtOnce }) => isAtOnce) ? instantLanes : copyLanes;
@@ -113,10 +113,10 @@ async function run(
     report.end(plan, { ...outcome, copiedBytes: shown.count });
   } catch (error) {
     shown.end();
-    if (hasClosedTopics) report.say('The topics are not open to clients yet. Run the same command again to go on.');
+    if (hasClosedTopics) report.say('The topics are not open to clients yet. Run the same command again to resume.');
     if (hasClosedTopics && error instanceof DamagedBackup) {
       report.say(
-        'If the damage stays, delete these topics, and add --verify --accept-differences to restore the intact segments.',
+        'If the damage persists, delete these topics, and add --verify --accept-differences to restore the intact segments.',
       );
     }
     throw error;

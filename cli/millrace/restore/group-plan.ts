@@ -59,7 +59,7 @@ async function unknownCommits(part: GroupsPart, topics: ReadonlySet<string>, atM
   const found: RestoreDifference[] = [];
   const fromMs = Math.max(part.historyFromMs, part.incompleteUntilMs ?? 0);
   if (fromMs > atMs) {
-    const text = `The backups know every commit only from ${timeText(fromMs)} on. A group that was deleted before then may get no offsets`;
+    const text = `The backups contain every commit only from ${timeText(fromMs)} on. A group that was deleted before then may get no offsets`;
     found.push({ kind: 'offsets', topic: null, needsFlag: false, text });
   }
   if (part.deleted !== undefined) return found;
@@ -68,6 +68,6 @@ async function unknownCommits(part: GroupsPart, topics: ReadonlySet<string>, atM
     .filter(({ offsets }) => offsets.some((each) => topics.has(each.topic) && [...each.history, each].some(isNear)))
     .map(({ name }) => name);
   if (groups.length === 0 || !(await facts.usesTransactions())) return found;
-  const text = `The backup is of an older release and does not say which transactions the commits of ${some(groups)} at that time belong to. These groups may skip or repeat one transaction`;
+  const text = `The backup is from an older release and does not record which transactions the commits of ${some(groups)} at that time belong to. These groups may skip or repeat one transaction`;
   return [...found, { kind: 'offsets', topic: null, groups, needsFlag: true, text } as const];
 }

@@ -76,7 +76,7 @@ export async function pin(place: BackupDestination, { topics, target: { clusterI
 
 function explainReadOnly(error: unknown): never {
   if (!isReadOnlyError(error)) throw error;
-  throw new CommandError(`A restore at once must write a pin to the backup, and --copy need not: ${error.message}`);
+  throw new CommandError(`An instant restore must write a pin to the backup, which --copy avoids: ${error.message}`);
 }
 
 /** Enters the borrowed segments that `__remote_log_metadata` lacks. `ids`: those of the new topics. */
@@ -118,7 +118,7 @@ export async function tryReading(client: Client, { topics }: RestorePlan): Promi
   const from = { topic: topic.name, partition: records.partition };
   const { startOffset } = records.history;
   const untilMs = performance.now() + trialMs;
-  let cause = 'no record came in time';
+  let cause = 'no record arrived in time';
   for (let round = 0; performance.now() < untilMs; round++) {
     try {
       const read = await fetchStored(client, from, startOffset);

@@ -156,7 +156,7 @@ async function idsToUse(
   const ids = await backupIdsOf(place, options.clusterId);
   if (options.backupId !== null) {
     if (ids.includes(options.backupId)) return [options.backupId];
-    throw new CommandError(`There is no backup ${options.backupId}; \`millrace backup list\` shows what there is`);
+    throw new CommandError(`There is no backup ${options.backupId}; \`millrace backup list\` shows what is available`);
   }
   const patterns = (options.as === null ? (options.topics ?? ['*']) : [options.as]).map(topicPattern);
   const own = [...topics].filter(([name, text]) => text !== '' && patterns.some((pattern) => pattern.test(name)));
@@ -218,7 +218,8 @@ function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], fa
   const begun = readMark(target.topics.get(name) ?? '');
   const mayBorrow = begun?.isAtOnce ?? (!options.copy && target.tierAddress !== null);
   const hindrance = mayBorrow ? whyNotInstant(configs, sources, facts, target.tierAddress) : null;
-  if (hindrance !== null && begun !== null) throw new CommandError(`The restore of ${name} cannot go on: ${hindrance}`);
+  if (hindrance !== null && begun !== null)
+    throw new CommandError(`The restore of ${name} cannot continue: ${hindrance}`);
   if (hindrance !== null) notes.push(`its records are copied, because ${hindrance}`);
   const partitions = planned.map(({ records, restorePoint }) => {
     return {
@@ -230,7 +231,7 @@ function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], fa
   const isAtOnce = partitions.some(({ borrowed }) => borrowed.length > 0);
   if (isAtOnce) {
     configs.set('remote.storage.enable', 'true');
-    notes.push('its records stay in the backup and are served as tiered storage; a pin keeps prune away from them');
+    notes.push('its records stay in the backup and are served as tiered storage; a pin protects them from pruning');
   }
   const newIdReason = whyNewId(chosen, name, configs, target);
   if (newIdReason !== null) notes.push(`it gets a new id, because ${newIdReason}`);
@@ -278,7 +279,7 @@ function targetNotes(topic: ChosenTopic, replicationFactor: number, configs: Map
   const isElsewhere = topic.manifest.clusterId !== target.clusterId || !target.topics.has('_schemas');
   if (subjects.length > 0 && (name !== topic.entry.name || (isElsewhere && !getsSchemas()))) {
     notes.push(
-      `it takes new records only with a schema of ${subjects.join(' and ')}, which this restore does not register`,
+      `it accepts new records only with a schema of ${subjects.join(' and ')}, which this restore does not register`,
     );
   }
   return notes;

@@ -51,7 +51,9 @@ export class RestoreReport {
     if (outcome === null) return;
     for (const [{ name, inherited, chosen }, id] of outcome.topicIds) {
       if (inherited.topicId !== chosen.entry.id || id === chosen.entry.id) continue;
-      this.say(`Note: Topic ${name} has a new id: the old one was in use, or a broker that may know it was away.`);
+      this.say(
+        `Note: Topic ${name} has a new id: the old one was in use, or a broker that may still have it was down.`,
+      );
     }
     for (const pin of outcome.pins) this.say(`Pin ${pin} keeps its backup until \`millrace backup prune --unpin\`.`);
     const seconds = ((performance.now() - this.beganMs) / 1000).toFixed(1);

@@ -170,7 +170,7 @@ export class BackedPartition {
         yield bytes.subarray(from, walk.at);
         from = walk.at;
       }
-      if (walk.stopped === 'corrupt') throw damaged('has bytes that are no batch');
+      if (walk.stopped === 'corrupt') throw damaged('has bytes that are not a batch');
       pieces = [bytes.subarray(walk.at)];
       heldBytes = bytes.length - walk.at;
       wantedBytes = Math.max(chunkBytes, heldBytes < batchHeaderBytes ? 0 : view.batchSizeBytes(bytes, walk.at));

@@ -41,7 +41,7 @@ export function readTime(text: string, flag = '--at'): ReadTime {
   if (!isDoubled) return { timeMs, explanation };
   return {
     timeMs,
-    explanation: `${explanation}. Clocks showed that time twice; the second is ${flag} ${timeText(againMs)}`,
+    explanation: `${explanation}. That local time occurred twice; the second is ${flag} ${timeText(againMs)}`,
   };
 }
 

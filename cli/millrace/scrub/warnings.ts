@@ -38,7 +38,7 @@ export function warningsOf(broker: number, { corruptions, unresolvedCount }: Scr
   if (repaired.length > 0) {
     warnings.push({
       what: `Broker ${broker} has replaced ${countText(repaired.length, 'corrupt range')}, most recently ${placeOf(repaired.at(-1)!)}.`,
-      advice: 'Check its disk and memory. This warning ends when `millrace scrub` finds nothing more.',
+      advice: 'Check its disk and memory. This warning clears when `millrace scrub` finds nothing more.',
     });
   }
   return warnings;
@@ -54,5 +54,5 @@ export function adviceFor(corruption: Corruption): string {
     return 'The broker retries the repair. Remove the cause, and run `millrace scrub` to retry at once.';
   if (corruption.detail === lostMarkerDetail)
     return `Restore the topic from a backup, or delete all records of ${topic}-${partition} before offset ${corruption.lastOffset + 1} with kafka-delete-records.sh.`;
-  return `Restore the topic from a backup, or give up these records with \`millrace scrub accept-loss ${topic} --partition ${partition} --offsets ${offsetsText(corruption)}\`.`;
+  return `Restore the topic from a backup, or discard these records with \`millrace scrub accept-loss ${topic} --partition ${partition} --offsets ${offsetsText(corruption)}\`.`;
 }

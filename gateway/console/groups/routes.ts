@@ -66,14 +66,14 @@ function routesOf({ path, query, of: nameOf }: Naming, client: ConsoleServices['
       method: 'GET',
       path: `${path}/offsets`,
       query: { ...query, topic: 'string', partition: 'integer', to: 'string' },
-      summary: 'What setting the offsets of a group would change. `to` is earliest, latest, an offset or a time',
+      summary: 'Previews an offset reset for a group. `to` is earliest, latest, an offset or a time',
       handle: async (call) => plannedOffsets(await client(), nameOf(call), call),
     },
     withBody(newOffsets, {
       method: 'POST',
       path: `${path}/offsets`,
       query,
-      summary: 'Sets the offsets of a group without members: to those of `offsets`, or as `to` says',
+      summary: 'Resets the offsets of an empty group to `offsets` or `to`',
       handle: async (call) => {
         await moveOffsets(await client(), nameOf(call), await call.body());
         return new Reply(204, null);

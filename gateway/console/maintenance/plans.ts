@@ -14,7 +14,7 @@ const maxListed = 1000;
 
 async function idleCluster(client: Client, signal: AbortSignal): Promise<LiveCluster> {
   if ((await listReassignments(client)).size > 0)
-    throw new HttpError(409, 'Partitions are being reassigned. A plan can be made when that has ended.');
+    throw new HttpError(409, 'Partitions are being reassigned. Try again when the reassignments have finished.');
   return new LiveCluster(client, signal, () => Promise.reject(new Error('a plan takes no lease')));
 }
 

@@ -94,7 +94,7 @@ function planRoutes(services: ConsoleServices): Route[] {
       method: 'POST',
       path: '/console/api/balance',
       summary:
-        'Starts to balance the cluster. `throttle` is in bytes per second, `sample` in seconds, `tolerance` in percent',
+        'Starts balancing the cluster. `throttle` is in bytes per second, `sample` in seconds, `tolerance` in percent',
       handle: async (call) =>
         start(services, 'balance the cluster', await call.body(), (work, settings) =>
           balanceOnce(work.cluster, settings),
@@ -119,7 +119,7 @@ function reassignmentRoutes(services: ConsoleServices): Route[] {
     withBody(requested, {
       method: 'POST',
       path,
-      summary: 'Starts to reassign partitions',
+      summary: 'Starts reassigning partitions',
       handle: async (call) => {
         const { partitions, ...flags } = await call.body();
         // The title is written to the lease, so it names no topic.
@@ -148,7 +148,7 @@ function brokerRoutes(services: ConsoleServices): Route[] {
     withBody(object(moving), {
       method: 'POST',
       path: '/console/api/brokers/:broker/drain',
-      summary: 'Starts to cordon a broker and to reassign all its replicas',
+      summary: 'Cordons a broker and starts reassigning all its replicas',
       handle: async (call) => {
         const { id } = await brokerIn(call, await services.client());
         return start(services, `drain broker ${id}`, await call.body(), async (work, settings) => {
@@ -160,7 +160,7 @@ function brokerRoutes(services: ConsoleServices): Route[] {
     withBody(object(moving), {
       method: 'POST',
       path: '/console/api/brokers/:broker/fill',
-      summary: 'Starts to remove the cordon of a drained broker and to balance the cluster',
+      summary: 'Uncordons a drained broker and starts balancing the cluster',
       handle: async (call) => {
         const { id, isUp } = await brokerIn(call, await services.client());
         if (!isUp) throw new HttpError(409, `Broker ${id} is down.`);

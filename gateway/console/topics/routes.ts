@@ -54,7 +54,7 @@ export function topicRoutes({ client, schemasTopic }: ConsoleServices): Route[] 
       method: 'GET',
       path: `${one}/deletion`,
       query: { before: 'string', partition: 'integer' },
-      summary: 'Which records a deletion would take: those before an offset, a time, or latest',
+      summary: 'Previews the deletion of records before an offset, a time, or latest',
       handle: async (call) => plannedDeletions(await client(), call),
     },
     withBody(deletions, {

@@ -24,7 +24,7 @@ export function checkDefaults(schema: AvroSchema, seen = new Set<AvroRecord>(), 
 const maxSteps = 1_000_000;
 
 function isOf(schema: AvroSchema, value: unknown, spent: { steps: number }): boolean {
-  if (++spent.steps > maxSteps) throw new InvalidSchema('too many defaults within each other');
+  if (++spent.steps > maxSteps) throw new InvalidSchema('defaults are nested too deeply');
   switch (schema.kind) {
     case 'null':
       return value === null;

@@ -57,7 +57,7 @@ class Writer {
       need(index >= 0, path, `one of ${schema.symbols.join(', ')}`);
       this.#long(BigInt(index));
     } else if (schema.kind === 'fixed') {
-      need(typeof value === 'string' && value.length === schema.size, path, `a text of ${schema.size} bytes`);
+      need(typeof value === 'string' && value.length === schema.size, path, `a string of ${schema.size} bytes`);
       this.parts.push(Buffer.from(value as string, 'latin1'));
     } else this.#primitive(schema.kind, value, path);
   }
@@ -70,7 +70,7 @@ class Writer {
       need(typeof value === 'boolean', path, 'true or false');
       this.parts.push(Buffer.of(value === true ? 1 : 0));
     } else {
-      need(typeof value === 'string', path, kind === 'string' ? 'a text' : 'a text with a character for each byte');
+      need(typeof value === 'string', path, kind === 'string' ? 'a text' : 'a string with a character for each byte');
       this.#bytes(Buffer.from(value as string, kind === 'string' ? 'utf8' : 'latin1'));
     }
   }
@@ -83,7 +83,7 @@ class Writer {
       if (Object.hasOwn(fields, field.name)) this.write(field.type, fields[field.name], at);
       else if (field.default === undefined) throw invalid(`${at} is missing`);
       else if (this.#attempts !== undefined && ++this.#attempts.steps > maxAttempts)
-        throw invalid(`${at} has too many defaults within each other`);
+        throw invalid(`${at} has defaults that are nested too deeply`);
       else this.#fallback(field.type, withPlainNumbers(field.default.value), at);
     }
   }
@@ -107,7 +107,7 @@ class Writer {
       for (const part of attempt.parts) this.parts.push(part);
       return;
     }
-    throw invalid(`the default of ${path} has none of its types`);
+    throw invalid(`the default of ${path} matches none of its types`);
   }
 
   #union(schema: AvroUnion, value: unknown, path: string): void {

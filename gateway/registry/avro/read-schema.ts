@@ -129,7 +129,7 @@ class SchemaReader {
     const type = this.read(node.type, namespaceOf(record.name), level + 1);
     const order = typeof node.order === 'string' ? node.order.toLowerCase() : 'ascending';
     if (order !== 'ascending' && order !== 'descending' && order !== 'ignore')
-      throw new InvalidSchema(`field ${name} of ${record.name} has no such order: ${quoted(node.order)}`);
+      throw new InvalidSchema(`field ${name} of ${record.name} has an invalid order: ${quoted(node.order)}`);
     return {
       name,
       type,
@@ -145,7 +145,7 @@ class SchemaReader {
     const named = this.nameOf(node, namespace);
     if (!Array.isArray(node.symbols)) throw new InvalidSchema(`enum has no symbols: ${named.name}`);
     const symbols = node.symbols.map(checkedName);
-    if (new Set(symbols).size !== symbols.length) throw new InvalidSchema(`enum has a symbol twice: ${named.name}`);
+    if (new Set(symbols).size !== symbols.length) throw new InvalidSchema(`enum has a duplicate symbol: ${named.name}`);
     const fallback = node.default;
     if (fallback !== undefined && !symbols.includes(fallback as string))
       throw new InvalidSchema(`the default of enum ${named.name} is not one of its symbols: ${quoted(fallback)}`);
@@ -193,7 +193,7 @@ function checkedName(name: unknown): string {
 function textsOf(value: unknown, what: string): string[] {
   if (value === undefined) return [];
   if (Array.isArray(value) && value.every((each) => typeof each === 'string')) return value;
-  throw new InvalidSchema(`${what} must be texts: ${quoted(value)}`);
+  throw new InvalidSchema(`${what} must be strings: ${quoted(value)}`);
 }
 
 function docOf({ doc }: Node): string | undefined {

@@ -32,11 +32,18 @@ function removal(all: Comparing, reader: ArrayPart, then: Shape, path: string): 
   if (isOpen(reader) || then.kind === 'none') return [];
   const other = otherItem(reader);
   if (other === undefined)
-    return all.wrong('ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL', path, 'was removed, and no more items are accepted');
+    return all.wrong(
+      'ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL',
+      path,
+      'was removed, and no additional items are accepted',
+    );
   const reasons = all.compare(other, then, path);
   if (reasons.length === 0) return [];
   const errorType = 'ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL';
-  return [...reasons, ...all.wrong(errorType, path, 'was removed, and the schema for more items does not accept it')];
+  return [
+    ...reasons,
+    ...all.wrong(errorType, path, 'was removed, and the schema for additional items does not accept it'),
+  ];
 }
 
 function addition(all: Comparing, writer: ArrayPart, now: Shape, path: string): Reasons {

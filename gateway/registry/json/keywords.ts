@@ -14,7 +14,7 @@ const number: Rule = [isNumber, 'a number'];
 const count: Rule = [(value) => isNumber(value) && isWhole(value), 'a whole number'];
 const schema: Rule = [isSchema, 'a schema'];
 const schemas: Rule = [listOf(isSchema), 'a list of schemas'];
-const texts: Rule = [listOf(text[0]), 'a list of texts'];
+const texts: Rule = [listOf(text[0]), 'a list of strings'];
 const object: Rule = [isObject, 'an object'];
 const named: Rule = [mapOf(isSchema), 'an object with schemas'];
 
@@ -43,8 +43,8 @@ const rules: Readonly<Record<string, Rule>> = {
   unevaluatedProperties: schema,
   propertyNames: schema,
   required: texts,
-  dependencies: [mapOf((each) => isSchema(each) || texts[0](each)), 'an object with schemas or lists of texts'],
-  dependentRequired: [mapOf(texts[0]), 'an object with lists of texts'],
+  dependencies: [mapOf((each) => isSchema(each) || texts[0](each)), 'an object with schemas or lists of strings'],
+  dependentRequired: [mapOf(texts[0]), 'an object with lists of strings'],
   dependentSchemas: named,
   maxItems: count,
   minItems: count,

@@ -79,7 +79,7 @@ export function narrowerLimits(type: keyof typeof limits, now: JsonObject, then:
     const [own, before] = [now[keyword], then[keyword]];
     const errorType = change(own, before);
     if (errorType === undefined) return [];
-    const reason = `is ${writeJson(own)}, and was ${before === undefined ? 'not there' : writeJson(before)}`;
+    const reason = `is ${writeJson(own)}, and was ${before === undefined ? 'absent' : writeJson(before)}`;
     return [{ keyword, errorType, reason }];
   });
   return type === 'number' ? [...narrower, ...newlyExclusive(now, then)] : narrower;
@@ -95,6 +95,6 @@ function newlyExclusive(now: JsonObject, then: JsonObject): NarrowerLimit[] {
     const [own, before] = [now[limited], then[limited]];
     const isNew = now[keyword] === true && then[keyword] !== true;
     if (!isNew || !isNumber(own) || !isNumber(before) || compareNumbers(own, before) !== 0) return [];
-    return [{ keyword, errorType, reason: `takes away the value of ${limited}` }];
+    return [{ keyword, errorType, reason: `removes the value of ${limited}` }];
   });
 }

@@ -46,7 +46,10 @@ function removal(all: Comparing, reader: ObjectPart, name: string, then: Shape, 
   const reasons = all.compare(other, then, path);
   if (reasons.length === 0) return [];
   const errorType = 'PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL';
-  return [...reasons, ...all.wrong(errorType, path, 'was removed, and the schema for others does not accept it')];
+  return [
+    ...reasons,
+    ...all.wrong(errorType, path, 'was removed, and the schema for additional properties does not accept it'),
+  ];
 }
 
 /** What was any other property before may have had any value that the old schema accepted for those. */
@@ -106,7 +109,11 @@ function patterns(all: Comparing, [reader, writer]: Objects, path: string): Reas
   const removed = [...writer.patterns].flatMap(([pattern, { schema: then }]) => {
     if (reader.patterns.has(pattern) || reader.rest === undefined) return [];
     if (all.compare(reader.rest, then, path).length === 0) return [];
-    return all.wrong('PATTERN_PROPERTY_REMOVED', `${path}/${pattern}`, 'was removed, and others are not accepted');
+    return all.wrong(
+      'PATTERN_PROPERTY_REMOVED',
+      `${path}/${pattern}`,
+      'was removed, and additional properties are not accepted',
+    );
   });
   return [...changed, ...removed];
 }

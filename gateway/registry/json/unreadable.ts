@@ -174,7 +174,7 @@ class Comparison implements Comparing {
       reader.kind === 'elsewhere' && writer.kind === 'elsewhere'
         ? reader.address === writer.address
         : reader.kind === writer.kind || (reader.isBytes && writer.isBytes);
-    return isSame ? [] : this.wrong('TYPE_CHANGED', path, 'has another type than in the old schema');
+    return isSame ? [] : this.wrong('TYPE_CHANGED', path, 'has a different type than in the old schema');
   }
 
   private listed(now: readonly unknown[], then: readonly unknown[], path: string): Reasons {
@@ -200,7 +200,7 @@ class Comparison implements Comparing {
       reader.by === 'any' ||
       (writer.isSingle && (reader.isSingle || reader.by === 'one')) ||
       (reader.isSingle && writer.by === 'all');
-    if (!isComparable) return this.wrong('COMBINED_TYPE_CHANGED', path, 'joins its schemas in another way');
+    if (!isComparable) return this.wrong('COMBINED_TYPE_CHANGED', path, 'combines its subschemas differently');
     if (now.length > then.length && reader.by === 'all')
       return this.wrong('PRODUCT_TYPE_EXTENDED', path, 'has more conditions than the old schema');
     if (now.length < then.length && writer.by !== 'all')

@@ -26,7 +26,7 @@ export class JsonChecks {
   /** Throws InvalidSchema. */
   of(schema: unknown): JsonCheck {
     if (!isSchema(schema) || schema === true) return accepted;
-    if (schema === false) return () => 'must not be there';
+    if (schema === false) return () => 'must not be present';
     const known = this.made.get(schema);
     if (known !== undefined) return known;
     const check = this.make(schema);
@@ -151,7 +151,7 @@ export class JsonChecks {
     if (isSchema(contains)) checks.push(this.containing(contains, schema));
     if (uniqueItems === true)
       checks.push(
-        ofLists((value) => (new Set(value.map(printOf)).size < value.length ? 'must have no equal items' : null)),
+        ofLists((value) => (new Set(value.map(printOf)).size < value.length ? 'must have no duplicate items' : null)),
       );
     return checks;
   }
@@ -168,8 +168,8 @@ export class JsonChecks {
         count++;
         seen?.keys.add(index);
       }
-      if (count < Number(minContains)) return `must contain at least ${minContains} items of a kind`;
-      return count > Number(maxContains) ? `must contain at most ${maxContains} items of a kind` : null;
+      if (count < Number(minContains)) return `must contain at least ${minContains} matching items`;
+      return count > Number(maxContains) ? `must contain at most ${maxContains} matching items` : null;
     });
   }
 
@@ -193,13 +193,13 @@ export class JsonChecks {
           // All branches count for what they have seen.
           if (++count > 1 || (!isOne && seen === null)) break;
         }
-        if (count === 0) return `must fit ${isOne ? 'one' : 'any'} of ${each.length} schemas`;
-        return isOne && count > 1 ? 'must fit only one of the schemas in oneOf' : null;
+        if (count === 0) return `must match ${isOne ? 'one' : 'any'} of ${each.length} schemas`;
+        return isOne && count > 1 ? 'must match only one of the schemas in oneOf' : null;
       });
     }
     if (isSchema(not)) {
       const check = this.of(not);
-      checks.push((value, run) => (run.accepts(check, value, null) ? 'must not fit the schema in not' : null));
+      checks.push((value, run) => (run.accepts(check, value, null) ? 'must not match the schema in "not"' : null));
     }
     if (isSchema(schema.if)) checks.push(this.condition(schema));
     return checks;

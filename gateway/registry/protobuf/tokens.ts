@@ -71,7 +71,7 @@ export class Tokens {
   quoted(): string {
     let whole = '';
     do {
-      if (!this.isText || this.current.length < 2) throw this.fault('a text in quotes is expected');
+      if (!this.isText || this.current.length < 2) throw this.fault('a quoted string is expected');
       whole += unquoted(this.next().slice(1, -1));
     } while (this.isText);
     return whole;
@@ -81,6 +81,6 @@ export class Tokens {
   fault(reason: string): InvalidSchema {
     const line = this.text.slice(0, this.at).split('\n').length;
     const found = this.current === '' ? 'the end' : `"${this.current.slice(0, 100)}"`;
-    return new InvalidSchema(`line ${line}: ${reason}, and there is ${found}`);
+    return new InvalidSchema(`line ${line}: ${reason}, but found ${found}`);
   }
 }

@@ -131,7 +131,7 @@ class Comparison {
       const oneofs = new Set(known.flatMap(({ oneof }) => oneof ?? [])).size;
       if (single + oneofs <= 1) continue;
       const errorType = single > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF';
-      this.tell(errorType, `${path}/${name}`, 'fields exclude each other that did not before');
+      this.tell(errorType, `${path}/${name}`, 'previously independent fields are now mutually exclusive');
     }
   }
 

@@ -45,7 +45,7 @@ export function consumerRoutes(
     withBody(optional(newConsumer), {
       method: 'POST',
       path: '/consumers/:group',
-      summary: 'Creates a consumer, a member of the group. It ends when it is deleted, or not used for five minutes',
+      summary: 'Creates a consumer in the group. It lasts until it is deleted or has been idle for five minutes',
       handle: async (call) => {
         const settings = consumerSettings(call.part('group'), (await call.body()) ?? {});
         await consumers.create(settings, Caller.current!, services.lastingClient);
@@ -69,7 +69,7 @@ export function consumerRoutes(
     {
       method: 'GET',
       path: `${instance}/records`,
-      summary: 'The next records',
+      summary: 'Fetches the next records',
       query: { timeout: 'integer', max_bytes: 'integer' },
       handle: async (call) => read(services, await found(call), call, limits),
     },
@@ -228,7 +228,7 @@ function offsetRoutes(services: RestServices, found: Find): Route[] {
     withBody(object({ offsets: optional(listOf(position)), timestamps: optional(listOf(moment)) }), {
       method: 'POST',
       path: `${instance}/positions`,
-      summary: 'Sets the offsets, or the times, at which the next read begins',
+      summary: 'Seeks to the given offsets or timestamps',
       handle: async (call) => {
         const consumer = await found(call);
         const { offsets = [], timestamps = [] } = await call.body();
@@ -239,8 +239,8 @@ function offsetRoutes(services: RestServices, found: Find): Route[] {
         return nothing;
       },
     }),
-    moveRoute(found, 'beginning', 'The next read begins at the first record'),
-    moveRoute(found, 'end', 'The next read begins after the last record'),
+    moveRoute(found, 'beginning', 'Seeks to the beginning'),
+    moveRoute(found, 'end', 'Seeks to the end'),
   ];
 }
 

@@ -8,7 +8,7 @@ export function compileTopicPattern(text: string): NamePattern {
     const compiled = RE2JS.compile(text);
     return { test: (name) => compiled.matches(name) };
   } catch (error) {
-    if (error instanceof RE2JSSyntaxException) throw new HttpError(422, `no pattern: ${text}`);
+    if (error instanceof RE2JSSyntaxException) throw new HttpError(422, `invalid pattern: ${text}`);
     throw error;
   }
 }

@@ -90,7 +90,7 @@ function partitionRoutes(services: RestServices): Route[] {
     {
       method: 'GET',
       path: '/topics/:topic/partitions/:partition/offsets',
-      summary: 'The first and the next offset of a partition',
+      summary: 'The start and end offsets of a partition',
       handle: async (call) => {
         const of = { topic: call.part('topic'), partition: (await partition(call)).partition };
         const [first, end] = await endsOf(await services.client(), of);

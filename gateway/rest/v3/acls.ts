@@ -37,7 +37,7 @@ export function aclRoutes(services: RestServices): Route[] {
     {
       method: 'GET',
       path,
-      summary: 'Permissions, all or those that match',
+      summary: 'All ACLs, or those that match a filter',
       query,
       handle: ofCluster(services, async (request) => {
         const { patternTypeFilter, ...filter } = filterOf(request.call);
@@ -52,7 +52,7 @@ export function aclRoutes(services: RestServices): Route[] {
     withBody(permission, {
       method: 'POST',
       path,
-      summary: 'Adds a permission',
+      summary: 'Creates an ACL',
       handle: ofCluster(services, async (request) => {
         const [created] = await create(request, [await request.call.body()]);
         return new Reply(201, null, { Location: urlOf(request, created!) });
@@ -61,7 +61,7 @@ export function aclRoutes(services: RestServices): Route[] {
     withBody(object({ data: optional(listOf(permission)) }), {
       method: 'POST',
       path: `${path}:batch`,
-      summary: 'Adds several permissions',
+      summary: 'Creates several ACLs',
       handle: ofCluster(services, async (request) => {
         const { data } = await request.call.body();
         if (data === undefined) throw new HttpError(422, 'Payload error. data is missing.');
@@ -72,11 +72,11 @@ export function aclRoutes(services: RestServices): Route[] {
     {
       method: 'DELETE',
       path,
-      summary: 'Deletes the permissions that match',
+      summary: 'Deletes the matching ACLs',
       query,
       handle: ofCluster(services, async (request) => {
         const given = fields.filter((name) => request.call.text(name) !== undefined);
-        if (given.length === 0) throw new HttpError(400, 'name the permissions to delete');
+        if (given.length === 0) throw new HttpError(400, 'specify the ACLs to delete');
         const { filterResults } = await request.client.call(
           apiKey.DeleteAcls,
           { filters: [filterOf(request.call)] },

@@ -36,7 +36,7 @@ export function partitionRoutes(services: RestServices): Route[] {
     {
       method: 'GET',
       path: `${one}/partitions/:partition/offset`,
-      summary: 'The first and the next offset of a partition',
+      summary: 'The start and end offsets of a partition',
       query: { offset_type: 'string' },
       handle: ofCluster(services, async (request) => {
         const type = request.call.text('offset_type') ?? 'earliest_and_latest';
@@ -138,23 +138,23 @@ function reassignmentRoutes(services: RestServices): Route[] {
     {
       method: 'GET',
       path: '/clusters/:cluster/topics/-/partitions/-/reassignment',
-      summary: 'All partitions that are being moved',
+      summary: 'All partitions that are being reassigned',
       handle: list(() => true),
     },
     {
       method: 'GET',
       path: `${one}/partitions/-/reassignment`,
-      summary: 'Partitions of a topic that are being moved',
+      summary: 'Partitions of a topic that are being reassigned',
       handle: list((moved, topic) => moved.topic === topic),
     },
     {
       method: 'GET',
       path: `${one}/partitions/:partition/reassignment`,
-      summary: 'The move of a partition',
+      summary: 'The reassignment of a partition',
       handle: ofCluster(services, async (request) => {
         const name = `${request.call.part('topic')}-${numberIn(request.call, 'partition')}`;
         const moved = (await listReassignments(request.client)).get(name);
-        if (moved === undefined) throw new HttpError(404, `Partition ${name} is not being moved.`);
+        if (moved === undefined) throw new HttpError(404, `Partition ${name} is not being reassigned.`);
         return described(request, moved);
       }),
     },

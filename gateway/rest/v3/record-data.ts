@@ -92,6 +92,6 @@ async function schemaFor(
 function plainBytes(type: string, data: unknown): Uint8Array {
   if (type === 'BINARY') return bytesOfBase64(data);
   if (type === 'JSON') return Buffer.from(writeJson(data));
-  if (typeof data !== 'string') throw new HttpError(400, 'data of type STRING is not a text');
+  if (typeof data !== 'string') throw new HttpError(400, 'data of type STRING is not a string');
   return Buffer.from(data);
 }

@@ -77,7 +77,7 @@ function checkedIds(ids: readonly unknown[]): string[] {
   if (ids.length === 0 || ids.length > maxEntries) throw refused(`it must have 1 to ${maxEntries} entries`);
   const names = ids.map((id) => {
     if (typeof id !== 'string' || !/^[\w-]{1,80}$/.test(id))
-      throw refused('the id of an entry is a text of 1 to 80 letters, digits, - and _');
+      throw refused('the id of an entry must be a string of 1 to 80 letters, digits, - and _');
     return id;
   });
   if (new Set(names).size < names.length) throw refused('two entries have the same id');

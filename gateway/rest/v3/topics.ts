@@ -75,7 +75,7 @@ export function topicRoutes(services: RestServices): Route[] {
     withBody(newTopic, {
       method: 'POST',
       path: '/clusters/:cluster/topics',
-      summary: 'Makes a topic',
+      summary: 'Creates a topic',
       handle: ofCluster(services, createTopic),
     }),
     {

@@ -94,7 +94,7 @@ test('two backups and a prune at the same place do no harm', async () => {
   const outer = await backups.createWhile(async () => {
     const waits = Promise.withResolvers<string>();
     pruning = prune(backups.place, { ...noRules, note: waits.resolve });
-    assert.match(await waits.promise, /A backup, restore or verify is at work/);
+    assert.match(await waits.promise, /A backup, restore or verify is in progress/);
     inner = backups.create();
     await until(() => [...backups.bucket.contents.keys()].filter((key) => key.startsWith('locks/use')).length > 1);
   });
@@ -142,7 +142,7 @@ test('create, list, verify and prune, with a pin', async (t) => {
   const plan = await millrace(`backup prune --from ${place} --keep-last 1 --dry-run`);
   assert.match(
     plan,
-    new RegExp(`^Would remove backup ${ids[1]}\nBackup ${ids[0]} stays.*\n.* 4 unused objects, 2.\\d\\d? MB; 3 kept`),
+    new RegExp(`^Would remove backup ${ids[1]}\nBackup ${ids[0]} is kept.*\n.* 4 unused objects, 2.\\d\\d? MB; 3 kept`),
   );
   assert.deepEqual(filesIn(place), before);
   assert.equal(

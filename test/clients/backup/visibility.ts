@@ -60,7 +60,7 @@ test('a backup says what its user may not see', async () => {
   assert.equal(await warningsWith([all[0]!, all[2]!, all[3]!, ...some], ['seen.public', 'seen.private']), hiddenTopic);
   await assert.rejects(
     warningsWith([all[0]!, all[2]!, ...some], ['seen.private']),
-    /may not describe topic seen.private/,
+    /is not authorized to describe topic seen.private/,
   );
   // DescribeConfigs alone does not let the user list ACLs or log directories.
   const configsOnly = { ...all[0]!, operation: aclOperation.DescribeConfigs };

@@ -54,7 +54,7 @@ test('a share consumer accepts, releases, rejects and renews, and gives the rest
     records[1]!.release();
     records[2]!.reject();
     records[3]!.renew();
-    assert.throws(() => records[0]!.release(), /offset 0 of words-0 is acknowledged already/);
+    assert.throws(() => records[0]!.release(), /offset 0 of words-0 is already acknowledged/);
     await first.commit();
     const again = await read(first);
     assert.deepEqual(seen(again).slice(0, 1), ['1x2']);

@@ -216,7 +216,7 @@ test('mistakes are errors that name their cause', async (t) => {
   const brokers = broker.address;
   await assert.rejects(openQueue({ brokers, topic: 'mials' }), /there is no topic mials.*mails/);
   assert.equal(await client.admin.findTopic('mials'), null);
-  await assert.rejects(queue.add(undefined), /JSON has no form for undefined/);
+  await assert.rejects(queue.add(undefined), /undefined cannot be serialized as JSON/);
   await assert.rejects(queue.add(1, { delayMs: 5 }), /needs millrace.delayed.delivery=true/);
   await assert.rejects(queue.add(1, { delay: 5 } as object), /add: there is no option delay/);
   assert.throws(() => queue.work(() => {}, { concurrency: 0 }), /^RangeError: concurrency: /);

@@ -268,7 +268,7 @@ test('a recreated topic keeps its configs and offsets and is fatal, while a dele
 });
 
 test('a promotion waits for quiet ends, transactions, pending offsets and members', async () => {
-  await blockedBy(/have not stood still for (600000|1800000) ms/, { quietMs: 600_000 });
+  await blockedBy(/have not been stable for (600000|1800000) ms/, { quietMs: 600_000 });
   const transaction = { transactionalId: 'app', ...(await openTransaction(east.client, 'app', 'orders')) };
   await blockedBy(/orders-0 has an open transaction at the source, since offset 15/);
   const toCoordinator = { coordinatorOf: { transaction: 'app' }, newestVersion: 3 };

@@ -49,7 +49,7 @@ test('what Kafka 2.1 cannot report is unknown, not absent', async () => {
     /^ok +source +.* Kafka 2\.1 or later, and it uses ZooKeeper/m,
     /^warning +topics +The source has no topic IDs/m,
     /^warning +topics +The replication factor is lower here: orders/m,
-    /^warning +topics +message\.format\.version is not copied, because Millrace does not have it/m,
+    /^warning +topics +message\.format\.version is not copied, because Millrace does not support it/m,
     /^blocker +permissions +The source's user lacks Read on: orders/m,
     /^unknown +size +.* size of 1 partition/m,
     /^blocker +acls +A permission on the cluster is missing/m,

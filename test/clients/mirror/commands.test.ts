@@ -63,7 +63,7 @@ test('mistakes get errors that name the cause, and store nothing', async () => {
     'mirror status nobody': /There is no mirror nobody/,
     'mirror promote nobody': /There is no mirror nobody/,
     'mirror pause a/b': /A name has at most 64/,
-    'mirror alter x': /Name an option to change/,
+    'mirror alter x': /Specify an option to change/,
     'mirror alter x --schemas http://user:secret@127.0.0.1:1': /add --source-config/,
     [`${create} --topics '*'`]: /not a regular expression.*Write \.\*/,
     [`${create} --topics ''`]: /--topics needs a pattern/,
@@ -80,7 +80,7 @@ test('mistakes get errors that name the cause, and store nothing', async () => {
 
 test('a mirror is altered, paused and resumed, also by several commands at once', async () => {
   await mirrored('life');
-  assert.match(await millrace.run(`mirror create life --from ${source.address} --topics x`, 1), /exists already/);
+  assert.match(await millrace.run(`mirror create life --from ${source.address} --topics x`, 1), /already exists/);
   await Promise.all(
     ['--throttle 1MB', '--groups a,b{1,2}', '--replication-factor 2'].map((flag) =>
       millrace.run(`mirror alter life ${flag}`),
@@ -198,7 +198,7 @@ test('status shows a cutover that ended after the mirror had stopped, and the ne
   await until(async () => (await valuesOf('busy')).length === 4);
   await setMirrorState(own, 'busy', 'STOPPED');
   assert.match(await millrace.run('mirror status busy', 1), /still read-only: busy.\n.*mirror promote busy/);
-  assert.match(await millrace.run('mirror resume busy', 1), /has stopped, and that is final/);
+  assert.match(await millrace.run('mirror resume busy', 1), /has stopped permanently/);
   const { opened, aborted } = await jsonOf('mirror promote busy');
   assert.deepEqual([opened, aborted.length, aborted[0].firstOffset], [['busy'], 1, 3]);
   await target.produce('busy', ['written here']);

@@ -88,7 +88,7 @@ test('a promotion waits for a consumer that commits without joining, and reports
   await deleteGroup(east.client, 'dropped');
   await west.untilPrints(
     'mirror promote final --quiet-period 10m --timeout 0s',
-    /offsets of group loner have not stood still/,
+    /offsets of group loner have not been stable/,
     1,
   );
   await west.run('mirror alter final --groups dropped');

@@ -85,7 +85,7 @@ test('a debug bundle describes the cluster, and has no record data and no secret
   assert.equal(json['config-1/properties.json']['node.id'], '1');
   assert.ok(files.get('config-1/files-1.txt')!.includes(`${segment} ${statSync(segment).size} `));
   assert.match(files.get('log-1.txt')!, /metrics on http:.*a plug-in printed \[hidden\] and \[hidden\]/s);
-  assert.match(files.get('missing.txt')!, /^log-2\.txt: .* is no text, and may hold records\n$/);
+  assert.match(files.get('missing.txt')!, /^log-2\.txt: .* is not a text file, and may contain records\n$/);
   for (const text of [...Object.values(data), ...Object.values(secrets), salted, inUrl]) {
     const forms = [text, Buffer.from(text).toString('base64').slice(0, 12), Buffer.from(text).toString('hex')];
     for (const [name, content] of files)

@@ -357,7 +357,7 @@ test('--cluster passes over the newer backups of another cluster, and without it
   const plan = (more: string, status = 0) => restore(`--topics state --as other --dry-run ${more}`, status);
   assert.match(await plan(''), new RegExp(`^Warning: .* clusters ${oldest.cluster}, .*${id}`, 's'));
   assert.doesNotMatch(await plan(`--cluster=${oldest.cluster}`), new RegExp(`Warning|${id}`));
-  assert.match(await plan('--cluster absent', 1), /No backup is of cluster absent/);
+  assert.match(await plan('--cluster absent', 1), /No backup is from cluster absent/);
 });
 
 const stage = () => ({ client, tier, millrace });

@@ -67,7 +67,7 @@ test('a clone that `npm ci` has not completed says so in one sentence', (t) => {
   for (const words of [['millrace.js'], ['millrace.js', 'topic', 'list'], ['command.js', 'kafka-topics']]) {
     const [file, ...parameters] = words;
     const { status, stderr } = spawnSync(process.execPath, [join(clone, 'bin', file!), ...parameters]);
-    assert.match(String(stderr), /^millrace: this checkout has no codecs yet .*: type `npm ci` first\n$/);
+    assert.match(String(stderr), /^millrace: this checkout has no codecs yet .*: run `npm ci` first\n$/);
     assert.equal(status, 1);
   }
 });

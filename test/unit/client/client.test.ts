@@ -120,7 +120,7 @@ describe('the client', () => {
     await using client = await connect({ bootstrap: broker.bootstrap });
     await assert.rejects(client.call(apiKey.ListTransactions, {}), (error: KafkaError) => {
       assert.equal(error.code, errorCode.UNSUPPORTED_VERSION);
-      assert.match(error.message, /ListTransactions.*does not serve it/);
+      assert.match(error.message, /ListTransactions.*does not support it/);
       return true;
     });
   });

@@ -73,7 +73,7 @@ describe('Connection', () => {
     await using broker = await ScriptedBroker.listen(script);
     const connection = await open(broker);
     const call = connection.call(apiKey.ListGroups, 4, {});
-    await assert.rejects(call, failsWith('malformed', /response to request 7, but 0 is next/));
+    await assert.rejects(call, failsWith('malformed', /response to request 7, but 0 was expected/));
   });
 
   it('ends a connection whose response is larger than the limit, before it has come', async () => {

@@ -38,7 +38,7 @@ test('three voters that fetch cause no warning', async () => {
 test('a controller with a new disk is told from the dead voter that it was', async () => {
   const [warning, ...others] = quorumWarnings(await membersOf(longAgo, [{ replicaDirectoryId: 'second' }]), 'b:1');
   assert.deepEqual(others, []);
-  assert.match(warning!.what, /^controller 3 has no vote.*: 2 of 3 voters are left\. The cluster stops/);
+  assert.match(warning!.what, /^controller 3 is not a voter.*: 2 of 3 voters are left\. The cluster stops/);
   assert.match(
     warning!.advice,
     /--bootstrap-server b:1 remove-controller --controller-id 3 --controller-directory-id first$/m,
@@ -53,7 +53,7 @@ test('a voter that was voted out is no present member', async () => {
 
 test('a dead voter is named, and can be removed only where the voters are dynamic', async () => {
   const [dynamic] = quorumWarnings(await membersOf(longAgo), 'b:1');
-  assert.match(dynamic!.what, /^controller 3 does not respond, but its vote still counts: 2 of 3/);
+  assert.match(dynamic!.what, /^controller 3 does not respond, but still counts as a voter: 2 of 3/);
   assert.match(dynamic!.advice, /^Start node 3 again\.[\s\S]*remove-controller/);
   const [configured] = quorumWarnings(await membersOf({ ...longAgo, replicaDirectoryId: zeroUuid }), 'b:1');
   assert.equal(configured!.advice, 'Start node 3 again.');

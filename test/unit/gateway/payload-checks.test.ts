@@ -65,7 +65,7 @@ test('the reason has the place in an Avro value', () => {
     [['null', 'int'], [4], 'a: the schema has no branch 2'],
     [{ type: 'enum', name: 'E', symbols: ['A'] }, [1], 'a: the schema has no symbol -1'],
     ['string', [1], 'a: a length is negative'],
-    ['string', [2, 0xff], 'a text is not UTF-8'],
+    ['string', [2, 0xff], 'a string is not valid UTF-8'],
     ['boolean', [2], 'a: a boolean is neither 0 nor 1'],
     [{ type: 'array', items: 'null' }, [0x80, 0x89, 0x7a, 0], 'a: it has 1000000 empty values'],
     ['long', Array(11).fill(0x80), 'a: a number is longer than 64 bits'],
@@ -78,7 +78,7 @@ test('the reason has the place in an Avro value', () => {
 test('whatever the bytes, the comparison agrees with the decoder, and is only stricter', () => {
   const random = new SeededRandom(7);
   const schemas = new AvroSchemas(random);
-  const stricter = /neither 0 nor 1|more than 32 bits|not UTF-8/;
+  const stricter = /neither 0 nor 1|more than 32 bits|not valid UTF-8/;
   let fitting = 0;
   for (let round = 0; round < 50; round++) {
     const { writer } = schemas.pair();
@@ -140,7 +140,7 @@ test('the place of a Protobuf message is before the value, or in the header', ()
   assert.equal(find(yes, Buffer.from([4, 0, 0])), null);
   assert.equal(find(yes, Buffer.alloc(0)), 'field name is encoded as another type');
   assert.equal(find(Buffer.from([2, 6, ...yes])), 'the schema has no message 3');
-  assert.equal(find(Buffer.from([1])), 'the place of its message is negative');
+  assert.equal(find(Buffer.from([1])), 'its message index is negative');
 });
 
 test('a Protobuf value may have fields that its schema does not know, and needs those that are required', () => {
@@ -177,7 +177,7 @@ test('JSON values are compared with their schema, its drafts and its references'
     items: false,
   };
   assert.equal(misfitsOf('JSON', tuple)('["a"]'), null);
-  assert.equal(misfitsOf('JSON', tuple)('["a", 1]'), '/1 must not be there');
+  assert.equal(misfitsOf('JSON', tuple)('["a", 1]'), '/1 must not be present');
 });
 
 test('JSON schemas may name others by their address, and themselves', () => {
@@ -195,15 +195,15 @@ test('each keyword of JSON Schema has its own reason', () => {
     [{ multipleOf: 0.01 }, '19.99', null],
     [{ multipleOf: 0.01 }, '19.995', 'it must be a multiple of 0.01'],
     [{ maxLength: 1 }, '"😀"', null],
-    [{ uniqueItems: true }, '[{"a": 1, "b": 2}, {"b": 2, "a": 1}]', 'it must have no equal items'],
-    [{ contains: { type: 'string' }, maxContains: 1 }, '["a", 1, "b"]', 'it must contain at most 1 items of a kind'],
+    [{ uniqueItems: true }, '[{"a": 1, "b": 2}, {"b": 2, "a": 1}]', 'it must have no duplicate items'],
+    [{ contains: { type: 'string' }, maxContains: 1 }, '["a", 1, "b"]', 'it must contain at most 1 matching items'],
     [{ dependentRequired: { a: ['b'] } }, '{"a": 1}', 'it must have the property b'],
     [{ propertyNames: { maxLength: 2 } }, '{"abc": 1}', '/abc must have at most 2 characters'],
-    [{ anyOf: [{ items: { type: 'null' } }, false] }, '[[1]]', 'it must fit any of 2 schemas'],
-    [{ oneOf: [{ minimum: 1 }, { maximum: 1 }] }, '1', 'it must fit only one of the schemas in oneOf'],
-    [{ if: { minimum: 5 }, else: { not: { type: 'integer' } } }, '3', 'it must not fit the schema in not'],
+    [{ anyOf: [{ items: { type: 'null' } }, false] }, '[[1]]', 'it must match any of 2 schemas'],
+    [{ oneOf: [{ minimum: 1 }, { maximum: 1 }] }, '1', 'it must match only one of the schemas in oneOf'],
+    [{ if: { minimum: 5 }, else: { not: { type: 'integer' } } }, '3', 'it must not match the schema in "not"'],
     [{ allOf: [{ properties: { a: true } }], unevaluatedProperties: false }, '{"a": 1}', null],
-    [{ anyOf: [{ properties: { a: true } }], unevaluatedProperties: false }, '{"b": 1}', '/b must not be there'],
+    [{ anyOf: [{ properties: { a: true } }], unevaluatedProperties: false }, '{"b": 1}', '/b must not be present'],
   ];
   for (const [schema, value, reason] of cases)
     assert.equal(misfitsOf('JSON', { $schema: 'draft/2020-12', ...schema })(value), reason, JSON.stringify(schema));
@@ -223,7 +223,7 @@ test('a schema around another one replaces its dynamic anchor', () => {
   };
   const find = misfitsOf('JSON', strict, { tree });
   assert.equal(find('{"next": {"next": {}}}'), null);
-  assert.equal(find('{"next": {"other": {}}}'), '/next/other must not be there');
+  assert.equal(find('{"next": {"other": {}}}'), '/next/other must not be present');
 });
 
 test('a schema with very many properties is no harder than others', () => {

@@ -66,7 +66,7 @@ test('processes can be closed while a task runs', async () => {
 
 test('a process that cannot start is no fault of the schema', async () => {
   using processes = new SchemaProcesses({ heapMb: Number.NaN });
-  await assert.rejects(processes.run(reading('JSON', '{}')), /^Error: a process for long schemas could not start/);
+  await assert.rejects(processes.run(reading('JSON', '{}')), /^Error: a process for large schemas could not start/);
 });
 
 test('a process that has ended before its task is sent gives the same error', async () => {
@@ -78,7 +78,7 @@ test('a process that has ended before its task is sent gives the same error', as
       return true;
     },
   };
-  await assert.rejects(processes.run(slowToSend), /^Error: a process for long schemas could not start/);
+  await assert.rejects(processes.run(slowToSend), /^Error: a process for large schemas could not start/);
 });
 
 test('a lack of descriptors is named as the cause, and a later task is carried out', () => {

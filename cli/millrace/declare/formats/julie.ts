@@ -13,7 +13,8 @@ export function isJulie(root: Field): boolean {
 /** Names the parts that are meant for other servers than brokers and the registry. */
 function leaveOut(fields: Readonly<Record<string, Field>>, declared: Declared): void {
   for (const field of Object.values(fields)) {
-    if (!field.isAbsent) declared.notes.push(`${field.place}: ${field.name} is left out, and no ACLs are made for it`);
+    if (!field.isAbsent)
+      declared.notes.push(`${field.place}: ${field.name} is left out, and no ACLs are created for it`);
     keepPrincipalsIn(field, declared);
   }
 }

@@ -81,7 +81,7 @@ const schemaTypes = { AVRO: 'AVRO', JSON: 'JSON', PROTOBUF: 'PROTOBUF' };
 /** Without a type, the end of the file's name tells it. */
 export function schemaOf(type: Field, file: Field, text?: Field): SchemaVersion {
   if (text !== undefined && !text.isAbsent) {
-    if (!file.isAbsent) file.refuse('cannot stand beside schema');
+    if (!file.isAbsent) file.refuse('cannot be combined with schema');
     return { schemaType: type.oneOf(schemaTypes, 'AVRO'), schema: text.text(), references: [] };
   }
   const usual = extname(file.text()) === '.proto' ? 'PROTOBUF' : 'AVRO';

@@ -16,7 +16,7 @@ export function readStrimzi(resource: Field, declared: Declared, secrets?: strin
   if (kind === 'KafkaTopic') readTopic(resource, declared);
   else if (kind === 'KafkaUser') readUser(resource, declared, secrets);
   else if (!kind.endsWith('List'))
-    declared.notes.push(`${resource.get('kind').place}: ${kind} is no topic or user, and is left out`);
+    declared.notes.push(`${resource.get('kind').place}: ${kind} is not a topic or user, and is skipped`);
   else for (const item of resource.get('items').list()) readStrimzi(item, declared, secrets);
 }
 

@@ -19,7 +19,9 @@ export async function planAcls(planning: Planning): Promise<Step[]> {
   for (const rule of declared.rules.values()) noteLikelyMistakes(rule, planning);
   const present = await describeAcls(client);
   if (present === null && declared.rules.size > 0) {
-    throw new CommandError('ACLs are declared, and the cluster checks none: its nodes need authorizer.class.name');
+    throw new CommandError(
+      'ACLs are declared, but the cluster has no authorizer: its nodes need authorizer.class.name',
+    );
   }
   const contents = new Set(present?.map(contentOf));
   const missing = [...declared.rules].filter(([content]) => !contents.has(content)).map(([, rule]) => rule);

@@ -21,7 +21,7 @@ export function isSecretKey(name: string): boolean {
 /** Brokers store any key, because it may be a plugin's. */
 export function unknownKeyNote(name: string): string | undefined {
   if (brokerKey(name) !== undefined) return undefined;
-  return `${name} is no config that Millrace knows${didYouMean(name, nodeKeys.keys())}; brokers store it, and may ignore it`;
+  return `${name} is not a config that Millrace recognizes${didYouMean(name, nodeKeys.keys())}; brokers store it, and may ignore it`;
 }
 
 /**

@@ -100,7 +100,7 @@ function settingEdit(
     const present = own.find((each) => each.name === key);
     const isHidden = present !== undefined && present.value === null;
     if (isHidden && !planning.setsSecrets) {
-      planning.note(`${key} of ${owner} ${name} cannot be read and stays; --set-secrets writes it`);
+      planning.note(`${key} of ${owner} ${name} cannot be read and is left unchanged; --set-secrets writes it`);
       continue;
     }
     const value = typeof given === 'string' ? given : given.read();
@@ -210,7 +210,7 @@ export async function planBrokers(planning: Planning): Promise<Step[]> {
   const { client, declared } = planning;
   const names = await brokerNames(client);
   const away = [...declared.brokers.keys()].find((name) => !names.includes(name));
-  if (away !== undefined) throw new CommandError(`broker ${away} is declared, and does not run`);
+  if (away !== undefined) throw new CommandError(`broker ${away} is declared, but is not running`);
   return configSteps('broker', declared.brokers, await allSettings(client, 'broker', names), planning);
 }
 

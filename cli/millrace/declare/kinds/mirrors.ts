@@ -107,7 +107,8 @@ function changeSteps(name: string, mirror: DeclaredMirror, current: MirrorDefini
   });
   const setsProperties = sourceConfig !== undefined && (setsSecrets || isMoved(current, options));
   if (setsProperties) details.push('source-config: (secret)');
-  else if (sourceConfig) note(`source-config of mirror ${name} cannot be read and stays; --set-secrets writes it`);
+  else if (sourceConfig)
+    note(`source-config of mirror ${name} cannot be read and is left unchanged; --set-secrets writes it`);
   if (details.length === 0) return [];
   const check = async (): Promise<void> => {
     if (setsProperties) await checkSameSource(client, { ...current, ...options }, await propertiesOf(name, mirror));
@@ -131,7 +132,7 @@ async function awaitStart(name: string, { client, note }: Planning, failureOf = 
 function removalStep(client: Client, name: string): Step {
   const refuseReadOnly = async (): Promise<void> => {
     if ((await readMirrorStatus(client, name)).topics.length === 0) return;
-    throw new CommandError(`mirror ${name} has got read-only topics meanwhile; see \`millrace mirror status ${name}\``);
+    throw new CommandError(`mirror ${name} now has read-only topics; see \`millrace mirror status ${name}\``);
   };
   const execute = async (): Promise<void> => {
     await refuseReadOnly();

@@ -112,7 +112,7 @@ async function readBrokers(client: Client): Promise<Brokers> {
 /** Throws CommandError for what the controller would refuse, because it cannot validate a reassignment beforehand. */
 function movesOf({ name, partitions }: KnownTopic, count: number, { racks, cordoned }: Brokers) {
   if (count > racks.size && partitions.some(({ replicas }) => replicas.length < count)) {
-    const open = `${racks.size} brokers run${cordoned.length > 0 ? ' that are not cordoned' : ''}`;
+    const open = `${racks.size} brokers are running${cordoned.length > 0 ? ' that are not cordoned' : ''}`;
     throw new CommandError(`topic ${name} cannot get ${count} replicas, because ${open}`);
   }
   const loads = new Map<number, number>();

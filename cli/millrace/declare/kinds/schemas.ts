@@ -10,7 +10,8 @@ async function levelOf(registry: Registry, name: string): Promise<string | undef
 }
 
 export async function planSchemas({ registry, declared }: Planning): Promise<Step[]> {
-  if (registry === undefined) throw new CommandError('schemas are declared: name their registry with --registry URL');
+  if (registry === undefined)
+    throw new CommandError('schemas are declared: specify their registry with --registry URL');
   const present = new Set(await registry.call<string[]>('GET', '/subjects'));
   const steps: Step[] = [];
   /** Subjects that get versions: schemas that refer to them cannot be checked beforehand. */
@@ -25,7 +26,7 @@ export async function planSchemas({ registry, declared }: Planning): Promise<Ste
   for (const name of others) histories.set(name, { versions: await versionsOf(registry, name) });
   for (const [name] of referredFirst(histories).reverse()) {
     steps.push({
-      changes: [{ action: 'remove', kind: 'subject', name, details: ['softly: records keep their schemas'] }],
+      changes: [{ action: 'remove', kind: 'subject', name, details: ['soft delete: records keep their schemas'] }],
       execute: () => registry.call('DELETE', `/subjects/${encodeURIComponent(name)}`),
     });
   }

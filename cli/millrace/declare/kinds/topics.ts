@@ -134,7 +134,7 @@ function growthSteps({ client, declared }: Planning, present: readonly KnownTopi
         action: 'change',
         kind: 'topic',
         name,
-        details: [`partitions: ${before} -> ${count}`, 'keys get other partitions, so their order is lost'],
+        details: [`partitions: ${before} -> ${count}`, 'keys will map to different partitions, so their order is lost'],
         isIrreversible: true,
       };
     },

@@ -89,7 +89,7 @@ async function withOtherPassword(name: string, known: readonly ScramMechanism[],
   // An old password must not stay valid with a mechanism that could not be tried.
   if (results.includes(false)) return known.filter((_, at) => results[at] !== true);
   if (!results.includes(true))
-    planning.note('passwords cannot be tried at this listener and stay; --set-secrets writes them');
+    planning.note('passwords cannot be verified on this listener and are left unchanged; --set-secrets writes them');
   return [];
 }
 

@@ -17,7 +17,7 @@ export async function* checkGroups({ own, source, options }: DryRun): AsyncItera
   const text = `The mirrored topics' offsets are copied for ${countText(groups.length, 'group')}`;
   yield groups.length > 0
     ? finding('ok', text, groups.sort())
-    : finding('warning', "No group matches, or the source's user may describe none.");
+    : finding('warning', "No group matches, or the source's user is not authorized to describe any.");
   const active = (await own.admin.groups()).filter(({ groupState }) => !['Empty', 'Dead'].includes(groupState));
   const activeIds = new Set(active.map(({ groupId }) => groupId));
   const skipped = groups.filter((id) => activeIds.has(id));

@@ -27,7 +27,8 @@ export async function* checkSelection(dryRun: DryRun): AsyncIterable<CheckFindin
   const { options, topics } = dryRun;
   const namesWhere = (test: (topic: (typeof topics)[number]) => boolean) => topics.filter(test).map(({ name }) => name);
   const names = namesWhere(() => true);
-  if (names.length === 0) return yield finding('blocker', "No topic matches, or the source's user may describe none.");
+  if (names.length === 0)
+    return yield finding('blocker', "No topic matches, or the source's user is not authorized to describe any.");
   const partitionCount = topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
   yield finding('ok', `${countText(names.length, 'topic')} with ${countText(partitionCount, 'partition')}`, names);
   const isUnused = (pattern: string) => !names.some(topicSelection({ topicsInclude: [pattern], topicsExclude: [] }));

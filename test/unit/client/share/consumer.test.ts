@@ -164,7 +164,7 @@ test('a damaged batch is released and told of, and reading goes on', async (t) =
   const damaged = locked([0], [0, 0]);
   damaged.records[damaged.records.length - 2]! ^= 1;
   stage.fetches.push(damaged, locked([1], [1, 1]));
-  await assert.rejects(consumer.read(withRetries), /CORRUPT_MESSAGE: the checksum differs/);
+  await assert.rejects(consumer.read(withRetries), /CORRUPT_MESSAGE: the checksum does not match/);
   assert.equal((await consumer.read(withRetries))[0]!.offset, 1);
   assert.match(stage.words(0)[1]!, / 0-0=2$/);
 });

@@ -63,12 +63,12 @@ test('a login counts once, for ten minutes, and in the browser where it began', 
   const { state } = await sessions.begin('/', returnTo);
   const response = new URLSearchParams({ state, code: 'c' });
   await assert.rejects(sessions.finish(response, undefined), /began in another browser/);
-  await assert.rejects(sessions.finish(new URLSearchParams(), undefined), /this login has ended/);
+  await assert.rejects(sessions.finish(new URLSearchParams(), undefined), /this login has expired/);
   await sessions.finish(response, state);
-  await assert.rejects(sessions.finish(response, state), /this login has ended/);
+  await assert.rejects(sessions.finish(response, state), /this login has expired/);
   const late = await sessions.begin('/', returnTo);
   nowMs += 11 * minute;
-  await assert.rejects(sessions.finish(new URLSearchParams({ state: late.state }), late.state), /has ended/);
+  await assert.rejects(sessions.finish(new URLSearchParams({ state: late.state }), late.state), /has expired/);
 });
 
 test('a token is renewed shortly before it ends, once for all requests', async () => {

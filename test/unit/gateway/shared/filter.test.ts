@@ -52,6 +52,6 @@ test('a very long number takes no time', () => {
 
 test('an invalid filter is refused with the reason', () => {
   for (const text of ['', 'value.', 'a ==', '(a', 'a b', 'value[0', 'process.exit()', '`x`', '('.repeat(100)])
-    assert.throws(() => parseFilter(text), /The filter is not understood/, text);
+    assert.throws(() => parseFilter(text), /The filter is invalid/, text);
   assert.throws(() => parseFilter('a'.repeat(5000)), /at most/);
 });

@@ -123,7 +123,7 @@ test('partitions with a replica out of sync stay, and all stay while a broker is
   );
   const withDead = plan({ brokers: [broker(1), broker(2, { isUp: false }), broker(3)], partitions });
   assert.deepEqual(withDead.moves, []);
-  assert.deepEqual(shortcomings(withDead), ['Broker 2 is down. Nothing is evened out until it is back, or drained.']);
+  assert.deepEqual(shortcomings(withDead), ['Broker 2 is down. Nothing is balanced until it is back, or drained.']);
 });
 
 test('a preferred leader gets the lead back', () => {

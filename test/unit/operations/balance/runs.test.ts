@@ -76,7 +76,7 @@ test('slow responses lower the throttle, which comes back when they are over', a
     lines.filter((line) => line.startsWith('The throttle')),
     [
       'The throttle is now 5 MB/s: broker 1 takes 1500 ms to respond.',
-      'The throttle is now 10 MB/s: all is well again.',
+      'The throttle is now 10 MB/s: the cluster is healthy again.',
     ],
   );
   assert.equal(cluster.finished.length, 3);
@@ -86,7 +86,7 @@ const troubles: readonly (readonly [RegExp, (cluster: SimulatedCluster) => void]
   [/broker 1 takes 1500 ms to respond/, (cluster) => (cluster.responseTimeMs = () => 1500)],
   [/broker 2 is down/, (cluster) => cluster.kill(2)],
   [/1 partition \(t-5\) lost the leader/, (cluster) => cluster.put(cluster.partitions.get('t-5')!, { inSync: [] })],
-  [/have not come closer to their end/, (cluster) => (cluster.networkBytesPerSecond = 0)],
+  [/have made no progress/, (cluster) => (cluster.networkBytesPerSecond = 0)],
   [
     /another command has changed t-1/,
     (cluster) => void cluster.reassign([{ topic: 't', partition: 1, replicas: null }]),

@@ -116,7 +116,7 @@ test('damage is told, and the rest is shown', async (t) => {
   writeFileSync(path, bytes);
   const { code, stdout, stderr } = await runOurs(run, ['-s', path, 'ls', '/topics']);
   assert.deepEqual([code, stdout], [0, 'foo\n']);
-  assert.match(stderr, /^the record at offset 1 is left out: /);
+  assert.match(stderr, /^the record at offset 1 is skipped: /);
 });
 
 test('files without metadata are refused', async (t) => {
@@ -127,7 +127,7 @@ test('files without metadata are refused', async (t) => {
   const table = {
     [join(home, 'none')]: /No such file/,
     [empty]: /holds no metadata/,
-    [join(home, 'bare')]: /no log of metadata/,
+    [join(home, 'bare')]: /no metadata log/,
   };
   for (const [path, message] of Object.entries(table)) {
     const { code, stderr } = await runOurs(run, ['-s', path, 'ls']);

@@ -65,5 +65,5 @@ test('all are signalled, though one is not ours and another has ended', () => {
     reached.push(pid);
   });
   assert.deepEqual(reached, [11, 13, 14, 15, 16, 17, 18, 19, 24]);
-  assert.deepEqual(failures, ["process 10 is another user's and was not signalled"]);
+  assert.deepEqual(failures, ['process 10 belongs to another user and was not signalled']);
 });

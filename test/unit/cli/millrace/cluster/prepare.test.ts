@@ -34,7 +34,7 @@ test('a cluster is formatted once, and gone on with', async (t) => {
   const facts = JSON.parse(readFileSync(join(directory, 'cluster.json'), 'utf8'));
   const third = readFileSync(join(made.nodes[2].directory, 'meta.properties'), 'utf8');
   assert.ok(third.includes(`directory.id=${facts.directoryIds['3']}`), 'the voter that the others know');
-  await assert.rejects(prepareCluster({ ...options, asked: { brokers: 3 } }), refused(/made with --nodes 2, not 3/));
+  await assert.rejects(prepareCluster({ ...options, asked: { brokers: 3 } }), refused(/created with --nodes 2, not 3/));
 });
 
 test('clean removes a cluster, and nothing else', async (t) => {
@@ -42,7 +42,7 @@ test('clean removes a cluster, and nothing else', async (t) => {
   const options = { directory, clean: true, overrides: [], asked: { brokers: 1 } };
   const precious = join(directory, 'precious');
   writeFileSync(precious, '');
-  await assert.rejects(prepareCluster(options), refused(/holds no cluster\.json: it is not removed/));
+  await assert.rejects(prepareCluster(options), refused(/contains no cluster\.json, so it was not removed/));
   assert.ok(existsSync(precious));
   const own = join(directory, 'own');
   mkdirSync(own);

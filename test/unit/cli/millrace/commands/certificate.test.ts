@@ -36,6 +36,6 @@ test('the settings that are printed use certificates of one authority, for the h
   assert.equal(client!.subject, 'CN=alice');
   const again = await certificate('client', 'alice');
   assert.notEqual(again.code, 0);
-  assert.match(again.stderr, /alice\.pem exists already/);
-  assert.match((await certificate('client', '../alice')).stderr, /cannot be the name of a file/);
+  assert.match(again.stderr, /alice\.pem already exists/);
+  assert.match((await certificate('client', '../alice')).stderr, /is not a valid file name/);
 });

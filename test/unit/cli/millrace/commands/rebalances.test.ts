@@ -19,7 +19,7 @@ test('the likely cause is named, and the client that causes most of the rebalanc
   const [cause, advice] = explain('g', rebalances);
   assert.equal(cause, 'g: 6 rebalances within 5 min, 3 of them because members timed out, most often slow (3 times)');
   assert.match(advice!, /max\.poll\.interval\.ms/);
-  assert.match(explain('g', [rebalanceOf(1, {})])[0]!, /^g: 1 rebalance, 1 of them although no member came or went$/);
+  assert.match(explain('g', [rebalanceOf(1, {})])[0]!, /^g: 1 rebalance, 1 of them although no member joined or left$/);
   const consumers = ['jsU72NKOQbWzW7wOS3T3Sw', 'x_Y72NKOQbWzW7wO-3T3Sw'].map((uuid, minute) =>
     rebalanceOf(minute, { protocol: 'consumer', left: { count: 1, names: [`some-client-${uuid}`] } }),
   );

@@ -52,7 +52,7 @@ test('the end of a long log begins with a whole line, and a directory is no log'
   const home = tempDirFor(t);
   writeFileSync(join(home, 'log'), `${'x'.repeat(9 * 1024 * 1024)}\r\nlast\r\n`);
   assert.equal(logTail(join(home, 'log')), 'last\r\n');
-  assert.throws(() => logTail(home), /is no file/);
+  assert.throws(() => logTail(home), /is not a file/);
 });
 
 test("a broker's metrics are looked for at its own host, and never at this machine's loopback in its place", () => {
@@ -60,7 +60,7 @@ test("a broker's metrics are looked for at its own host, and never at this machi
   assert.equal(metricsAddress('http://[::]:9644', 'fd00::1'), 'http://[fd00::1]:9644');
   assert.equal(metricsAddress('http://127.0.0.1:9644', 'localhost'), 'http://127.0.0.1:9644');
   assert.throws(() => metricsAddress('http://127.0.0.1:9644', 'b1.example.com'), /run the command there/);
-  assert.throws(() => metricsAddress('', 'localhost'), /names no address/);
+  assert.throws(() => metricsAddress('', 'localhost'), /reports no metrics address/);
 });
 
 test('a broker that does not list its metrics listener has the default one', () => {

@@ -67,7 +67,7 @@ test('a rejection names the line and the cause, and shows no password', () => {
   const errors: [string | Uint8Array, RegExp][] = [
     ['topics:\n  a:\n    partition: 3', /a\.yaml:3: partition is not known in a \(did you mean partitions\?\)/],
     ['topics:\n  a: {partitions: 0}', /:2: partitions must be a whole number from 1/],
-    ['topics:\n  a:\n  a:', /:3: a stands twice in topics/],
+    ['topics:\n  a:\n  a:', /:3: a appears twice in topics/],
     ['topics: {a: }\n---\ntopics: {a: }', /:3: a is declared twice; see also .*:1/],
     ['topics:\n  a:\n    configs: {retention.ms: }', /retention\.ms has no value/],
     ['users:\n  a: {password: hunter2}', /^(?!.*hunter2).*:2: password must be \{env: NAME\}/],
@@ -195,7 +195,7 @@ test("Strimzi's topics and users are read, and its other resources are named", (
   assert.deepEqual(rulesOf(declared), ['User:CN=ann Write TransactionalId t…']);
   assert.deepEqual(declared.quotas.get('user "CN=ann"')?.limits, new Map([['producer_byte_rate', 1024]]));
   assert.equal(declared.users.get('bob')?.password?.read(), ' two words');
-  assert.match(declared.notes.join(), /a\.yaml:10: Kafka is no topic or user/);
+  assert.match(declared.notes.join(), /a\.yaml:10: Kafka is not a topic or user/);
 });
 
 test('a damaged file is read or refused, and never ends the command otherwise', () => {

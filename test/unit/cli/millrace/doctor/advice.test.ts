@@ -9,13 +9,13 @@ test('the advice names the line to write, and where', () => {
     { nodeId: 1, host: 'localhost', port: 9092 },
     { file: '/etc/kafka/a.properties', line: 7 },
   );
-  assert.match(local, /^localhost means each machine itself/);
+  assert.match(local, /^localhost always refers to the local machine/);
   assert.match(local, /In \/etc\/kafka\/a\.properties, line 7,/);
   assert.match(local, /: advertised\.listeners=PLAINTEXT:\/\/broker1\.example\.com:9092 /);
   const port = nameAddress(asked, { nodeId: 2, host: 'broker1.example.com', port: 19092 }, null);
   assert.match(port, /In the properties file of node 2, .*PLAINTEXT:\/\/broker1\.example\.com:9092 /);
   assert.match(
     nameAddress(asked, { nodeId: 2, host: 'b', port: 1 }, { file: 'f', line: null }),
-    /the key is not there yet/,
+    /the key is not set yet/,
   );
 });

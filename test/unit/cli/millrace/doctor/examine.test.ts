@@ -66,5 +66,5 @@ test('a port on which nothing listens is told from one that speaks another proto
 
 test('a name without an address is told as such', async () => {
   const [finding] = await findingsAt(9092, 'no-such-host.invalid');
-  assert.match(finding!.what, /finds no address for the name no-such-host\.invalid/);
+  assert.match(finding!.what, /cannot resolve the name no-such-host\.invalid/);
 });

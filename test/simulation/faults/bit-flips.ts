@@ -47,9 +47,7 @@ export class BitFlips {
     if (last?.node !== node || !String(error).includes(last.path.split('/').at(-1)!)) return false;
     this.last = undefined;
     this.cluster.world.coverage.count(`a node refuses ${kindOf(last.path)}`);
-    node.kill();
-    node.disk.damage({ kind: 'write', path: last.path, positionBytes: 0, bytes: last.intact });
-    node.start();
+    restartWith(node, last.path, 0, last.intact);
     return true;
   }
 
@@ -70,8 +68,14 @@ export class BitFlips {
     coverage.count(flipIn(kind));
     trace.note(`${node.id}: bit ${bit} at ${positionBytes} of ${path} is flipped`);
     this.last = { node, path, intact };
-    node.kill();
-    node.disk.damage({ kind: 'write', path, positionBytes, bytes: Uint8Array.of(intact[positionBytes]! ^ (1 << bit)) });
-    node.start();
+    restartWith(node, path, positionBytes, Uint8Array.of(intact[positionBytes]! ^ (1 << bit)));
   }
+}
+
+/** The change is durable, so that no power failure undoes it. */
+function restartWith(node: SimulatedNode, path: string, positionBytes: number, bytes: Uint8Array): void {
+  node.kill();
+  node.disk.damage({ kind: 'write', path, positionBytes, bytes });
+  node.disk.damage({ kind: 'sync', path });
+  node.start();
 }

@@ -87,7 +87,7 @@ export class Context {
 
 /** Undefined: as long as a call may take. */
 export function waitMsFor(seconds: number | undefined, stderr: object): number | undefined {
-  if (seconds !== undefined) return 1000 * seconds;
+  if (seconds !== undefined) return Math.round(1000 * seconds);
   return 'isTTY' in stderr && stderr.isTTY === true ? waitAtTerminalMs : undefined;
 }
 

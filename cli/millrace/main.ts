@@ -26,7 +26,8 @@ import { addScrub } from './commands/scrub.ts';
 import { addStatus } from './commands/status.ts';
 import { addTop } from './commands/top.ts';
 import { addTopic } from './commands/topic.ts';
-import { Context, wholeNumber } from './context.ts';
+import { Context } from './context.ts';
+import { durationIn } from './units.ts';
 
 export const run: Command = async (parameters, streams) => {
   const context = new Context(streams);
@@ -52,7 +53,7 @@ export function makeProgram(context: Context): Commander {
       new Option(
         '--wait <seconds>',
         'how long to wait for a broker to start listening (default: 10 on a terminal, 60 in scripts)',
-      ).argParser(wholeNumber(0, 86_400)),
+      ).argParser(durationIn('s', 0, 86_400)),
     )
     .option('--command-config <file>', 'a file of client properties')
     .addOption(new Option('--format <format>', 'the output format').choices(['table', 'json']).default('table'))

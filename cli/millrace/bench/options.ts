@@ -2,6 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { clusterLimits } from '../cluster/layout.ts';
 import { type CommonOptions, collect, wholeNumber } from '../context.ts';
+import { durationIn, size } from '../units.ts';
 import { limits } from './limits.ts';
 import { defaultWorkload, type Workload } from './load/workload.ts';
 import type { Slo } from './scenarios/latency.ts';
@@ -94,13 +95,13 @@ export function withTimingOptions(command: Command, defaults = defaultTiming): C
   const warmUp = `the minimum warm-up, which continues until its rounds agree (default: ${warmUpSeconds})`;
   return command
     .optionsGroup('Timing options:')
-    .option('--seconds <seconds>', `the length of a round (default: ${seconds})`, decimal(0.05, limits.seconds))
+    .option('--seconds <seconds>', `the length of a round (default: ${seconds})`, durationIn('s', 0.05, limits.seconds))
     .option('--rounds <count>', `the number of measured rounds (default: ${rounds})`, wholeNumber(1, limits.rounds))
-    .option('--warm-up <seconds>', warmUp, decimal(0, limits.seconds))
+    .option('--warm-up <seconds>', warmUp, durationIn('s', 0, limits.seconds))
     .option(
       '--against-warm-up <seconds>',
       'the minimum warm-up of the second cluster, if it differs',
-      decimal(0, limits.seconds),
+      durationIn('s', 0, limits.seconds),
     )
     .option('--threads <count>', 'generator threads (default: half of the cores)', wholeNumber(1, limits.threads))
     .option('--start-at <time>', 'start the measured rounds at this ISO 8601 time, to merge several hosts', time);
@@ -115,7 +116,7 @@ export function withWorkloadOptions(command: Command): Command {
     .optionsGroup('Workload options:')
     .option('--record-size <bytes>', `the size of a value (default: ${recordBytes})`, size(1, limits.recordBytes))
     .option('--batch-size <bytes>', batchSize, size(0, limits.batchBytes))
-    .option('--linger <time>', 'how long a record waits for its batch to fill (default: 0ms)', durationMs)
+    .option('--linger <time>', 'how long a record waits for its batch to fill (default: 0ms)', durationIn('ms'))
     .addOption(new Option('--compression <codec>', 'the compression codec (default: none)').choices(codecs))
     .option('--payload <kind>', 'text (compresses by half), json, random, or a file with the value (default: text)')
     .addOption(
@@ -171,24 +172,7 @@ export function slo(text: string): Slo {
   if (!(Number(percent) > 0 && Number(percent) <= 100)) {
     throw new InvalidArgumentError(`"${text}" is not a percentile and a time, such as p99=20ms or p99.9=1s.`);
   }
-  return { percent: Number(percent), maxMs: durationMs(limit) };
-}
-
-/** A number without a unit is in milliseconds. */
-export function durationMs(text: string): number {
-  const [, digits, unit = 'ms'] = /^(\d{1,9}(?:\.\d+)?) ?(us|µs|ms|s)?$/.exec(text.trim()) ?? [];
-  if (digits === undefined) throw new InvalidArgumentError(`"${text}" is not a time, such as 500us, 20ms or 1s.`);
-  return Number(digits) * ({ ms: 1, s: 1000 }[unit] ?? 0.001);
-}
-
-export function size(min: number, max: number): (text: string) => number {
-  return (text) => {
-    const [, digits, prefix = '', binary] = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i)?)?b?$/i.exec(text.trim()) ?? [];
-    const power = ['', 'k', 'm', 'g', 't'].indexOf(prefix.toLowerCase());
-    const bytes = Math.round(Number(digits) * (binary === undefined ? 1000 : 1024) ** power);
-    if (bytes >= min && bytes <= max) return bytes;
-    throw new InvalidArgumentError(`"${text}" is not a size from ${min} to ${max} bytes, such as 100, 64KiB or 2GB.`);
-  };
+  return { percent: Number(percent), maxMs: durationIn('ms')(limit) };
 }
 
 export function decimal(min: number, max: number): (text: string) => number {

@@ -1,25 +1,12 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { DestinationFlags } from '../backup/destination-commands.ts';
 import { type Context, wholeNumber } from '../context.ts';
-import { parseRate } from './balance.ts';
+import { durationMs, parseRate, size, unitMs } from '../units.ts';
 
-const unitsMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 /** Timers end at 24 days. */
-const longestIntervalMs = 24 * 86_400_000;
-
-function parseSpan(text: string, maxMs = Number.MAX_SAFE_INTEGER): number {
-  const [, digits, unit = ''] = /^(\d{1,6})([smhd])$/.exec(text.trim()) ?? [];
-  const ms = Number(digits) * (unitsMs[unit] ?? 0);
-  if (ms > maxMs) throw new InvalidArgumentError(`"${text}" is more than ${maxMs / unitsMs.d!}d.`);
-  if (ms > 0) return ms;
-  throw new InvalidArgumentError(`"${text}" is not a span of time such as 30s, 15m, 12h or 7d.`);
-}
-
-function parseSegmentSize(text: string): number {
-  const bytes = parseRate(text);
-  if (bytes <= 2 ** 30) return bytes;
-  throw new InvalidArgumentError(`"${text}" is more than 1GiB.`);
-}
+const longestIntervalMs = 24 * unitMs.d;
+/** If `--keep-within 7` meant seconds, it would delete the backups of the last week. */
+const parseRetention = durationMs(null, 1000);
 
 export function parseTopics(text: string, earlier: readonly string[] = []): string[] {
   const names = text.split(',').map((name) => name.trim());
@@ -57,19 +44,21 @@ export function addCreate(backup: Command, context: Context): void {
   withDestination(backup.command('create'), '--to')
     .description('take an incremental backup of the running cluster')
     .option('--topics <a,b>', 'only these topics and their committed offsets; * is a wildcard', parseTopics)
-    .option('--every <span>', 'keep running, and take a backup at this interval, such as 15m or 1h', (text) =>
-      parseSpan(text, longestIntervalMs),
+    .option(
+      '--every <duration>',
+      'keep running, and take a backup at this interval, such as 15m or 1h',
+      durationMs('s', 1000, longestIntervalMs),
     )
     .option('--full', 'take a full backup instead of an incremental one')
     .option('--throttle <bytes>', 'the maximum read rate per second, such as 50MB', parseRate)
     .option('--parallel <count>', 'the number of partitions to back up concurrently', wholeNumber(1, 256), 4)
-    .addOption(segmentSize.argParser(parseSegmentSize).default(32 * 2 ** 20, '32MiB'))
+    .addOption(segmentSize.argParser(size(1e3, 2 ** 30)).default(32 * 2 ** 20, '32MiB'))
     .option('--metrics <host:port>', 'serve /metrics for Prometheus', parseListener)
     .option('--metrics-file <file>', "write the metrics to a file, for node_exporter's textfile collector")
     .option(
-      '--late-after <span>',
+      '--late-after <duration>',
       'the backup age at which the alert fires (default: three times --every, or 26h)',
-      (text) => parseSpan(text),
+      durationMs('s', 1000),
     )
     .action(async (_options: object, command: Command) => {
       await (await import('../backup/create-command.ts')).create(command, context);
@@ -96,7 +85,7 @@ export function addMaintenance(backup: Command, context: Context): void {
   withDestination(backup.command('prune'), '--from')
     .description('delete backups that no --keep option retains, and leftovers of interrupted backups')
     .option('--keep-last <count>', 'keep this many of the latest backups', wholeNumber(1))
-    .option('--keep-within <span>', 'keep backups newer than this, such as 48h or 7d', (text) => parseSpan(text))
+    .option('--keep-within <duration>', 'keep backups newer than this, such as 48h or 7d', parseRetention)
     .option('--keep-daily <count>', 'keep the last backup of each day, for this many days', wholeNumber(1))
     .option('--remove <ids>', 'delete these backups regardless of the --keep options', words)
     .option('--unpin <pins>', 'remove these pins, once no restored cluster reads from their backups', words)

@@ -1,4 +1,4 @@
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { balanceContinuously } from '../../../operations/balance/continuous.ts';
 import { amountText, moveSentence, planJson, shortcomings } from '../../../operations/balance/explain.ts';
 import { type BalancePlan, measures } from '../../../operations/balance/model.ts';
@@ -13,19 +13,10 @@ import {
 import { CommandError } from '../../kit/command-error.ts';
 import { type CommonOptions, type Context, type Row, wholeNumber } from '../context.ts';
 import { addDeprecatedFlag } from '../deprecated-flags.ts';
+import { durationIn, durationMs, parseRate } from '../units.ts';
 import { withCluster } from './with-cluster.ts';
 
 const daySeconds = 86_400;
-const rateLimits = { min: 1e3, max: 1e12 };
-
-/** Bytes a second: `50MB`, `1.5 GiB/s`, `20000000`. */
-export function parseRate(text: string): number {
-  const [, digits, prefix = '', binary] = /^(\d+(?:\.\d+)?) ?(?:([kmg])(i)?)?b?(?:\/s)?$/i.exec(text.trim()) ?? [];
-  const rate =
-    Number(digits) * (binary === undefined ? 1000 : 1024) ** ['', 'k', 'm', 'g'].indexOf(prefix.toLowerCase());
-  if (rate >= rateLimits.min && rate <= rateLimits.max) return Math.round(rate);
-  throw new InvalidArgumentError(`"${text}" is not a number of bytes from 1kB to 1000GB, such as 50MB.`);
-}
 
 function parseIds(text: string, earlier: readonly number[] = []): number[] {
   return [...earlier, ...text.split(',').map((id) => wholeNumber(0)(id.trim()))];
@@ -35,7 +26,12 @@ function withMeasuring(command: Command, sampleSeconds: number): Command {
   const throttle = new Option('--throttle <bytes>', 'the replication throttle of each broker, in bytes per second');
   return command
     .addOption(throttle.argParser(parseRate).default(50e6, '50MB'))
-    .option('--sample <seconds>', 'how long to sample traffic; 0 ignores traffic', wholeNumber(0, 600), sampleSeconds);
+    .option(
+      '--sample <seconds>',
+      'how long to sample traffic; 0 ignores traffic',
+      durationIn('s', 0, 600),
+      sampleSeconds,
+    );
 }
 
 /** The options of every command that moves partitions. */
@@ -44,7 +40,7 @@ export function withMoving(command: Command, sampleSeconds = 10): Command {
   withMeasuring(command, sampleSeconds).option(
     '--max-response-time <ms>',
     help,
-    wholeNumber(1),
+    durationMs('ms', 1, 0x7fff_ffff),
     defaultSlowestResponseMs,
   );
   return addDeprecatedFlag(command, '--slowest-answer', '--max-response-time');
@@ -97,7 +93,7 @@ export function addBalance(program: Command, context: Context): void {
 
   withTolerance(withMoving(balance.command('auto'), 60))
     .description('balance the cluster continuously until stopped')
-    .option('--every <seconds>', 'the interval between checks', wholeNumber(1, daySeconds), 300)
+    .option('--every <seconds>', 'the interval between checks', durationIn('s', 1, daySeconds), 300)
     .action((flags: MoveFlags & { readonly every: number }, command: Command) =>
       withCluster(context, command, { waitMs: null, say: log }, async (cluster, signal) => {
         await warnOfOwnThrottles(cluster, log);

@@ -2,11 +2,9 @@ import { type Command, Option } from 'commander';
 import { limits } from '../bench/limits.ts';
 import {
   decimal,
-  durationMs,
   fleetTiming,
   neighbourTiming,
   replicasOption,
-  size,
   sloOption,
   tenantNames,
   withClusterOptions,
@@ -16,6 +14,7 @@ import {
   withWorkloadOptions,
 } from '../bench/options.ts';
 import { type Context, wholeNumber } from '../context.ts';
+import { durationIn, size } from '../units.ts';
 
 const actions = () => import('../bench/actions.ts');
 const withLoadOptions = (command: Command) =>
@@ -85,7 +84,7 @@ function addPartitions(bench: Command, context: Context): void {
     .addOption(replicasOption())
     .option('--in-use <count>', 'how many of the partitions are written to (default: 1%)', count)
     .option('--reassign <count>', 'without --server: also reassign this many replicas to a new broker', count)
-    .option('--max-latency <time>', maxLatency, durationMs);
+    .option('--max-latency <time>', maxLatency, durationIn('ms'));
   withClusterOptions(partitions, 1).action(async (given: number[] | undefined, _, command: Command) => {
     await (await actions()).partitions(context, command, given ?? []);
   });

@@ -2,15 +2,15 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { mirrorNamePattern } from '../../../engine/base/mirror.ts';
 import { type Context, wholeNumber } from '../context.ts';
 import {
+  parseLocalRetention,
   parseNames,
   parsePatterns,
   parseRefreshInterval,
   parseServers,
   parseSomePatterns,
   parseStartTime,
-  spanParser,
 } from '../mirror/options.ts';
-import { parseRate } from './balance.ts';
+import { durationMs, parseRate } from '../units.ts';
 
 function parseName(text: string): string {
   if (mirrorNamePattern.test(text)) return text;
@@ -41,10 +41,10 @@ function withOptions(command: Command, isNew: boolean): Command {
     .option(
       '--local-retention <bytes>',
       'tier new topics here, and keep this much of each partition on disk',
-      parseRate,
+      parseLocalRetention,
     )
     .option(
-      '--refresh-interval <span>',
+      '--refresh-interval <duration>',
       `how often topics, configs, offsets, ACLs and schemas are copied${defaultText('10s')}`,
       parseRefreshInterval,
     );
@@ -64,7 +64,7 @@ export function addMirror(program: Command, context: Context): void {
   const addNamed = (name: keyof Commands, description: string): Command =>
     add(name, description).argument('<name>', 'the name of the mirror', parseName);
   const reverse = ['--reverse', 'a failback: continue the existing topics that the source was promoted from'] as const;
-  const timeout = ['--timeout <span>', 'how long to wait (default: 5m)', spanParser(0, 86_400_000)] as const;
+  const timeout = ['--timeout <duration>', 'how long to wait (default: 5m)', durationMs('s', 0, 86_400_000)] as const;
   const topics = ['--topics <patterns>', 'only these topics', parseSomePatterns] as const;
   const yes = ['-y, --yes', 'do not ask for confirmation'] as const;
 
@@ -93,9 +93,9 @@ export function addMirror(program: Command, context: Context): void {
     .option('--groups <patterns>', 'only these groups', parseSomePatterns)
     .option('--no-records', 'compare only the offsets of groups')
     .option(
-      '--timeout <span>',
+      '--timeout <duration>',
       'how long to wait for the mirror to catch up (default: 30s)',
-      spanParser(0, 86_400_000),
+      durationMs('s', 0, 86_400_000),
     );
   addNamed('promote', 'planned cutover: wait until everything is copied, then make the topics writable')
     .option(...topics)
@@ -104,9 +104,9 @@ export function addMirror(program: Command, context: Context): void {
     .option('--waive-log-start <names>', 'topics that may lack their oldest records', parseNames)
     .option('--fence', "first deny writes to the source's topics with ACLs")
     .option(
-      '--quiet-period <span>',
+      '--quiet-period <duration>',
       "how long the source's end offsets and committed offsets must not have changed (default: 2s)",
-      spanParser(0, 600_000),
+      durationMs('s', 0, 600_000),
     )
     .option(...timeout);
   addNamed('failover', 'the source is lost: abort open transactions, and make the topics writable')

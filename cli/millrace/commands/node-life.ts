@@ -4,6 +4,7 @@ import { type NodeFlags, NodeWork } from '../../../operations/node/node-work.ts'
 import { CommandError } from '../../kit/command-error.ts';
 import { type Context, wholeNumber } from '../context.ts';
 import { addDeprecatedFlag } from '../deprecated-flags.ts';
+import { durationIn } from '../units.ts';
 import { withMoving, withTolerance } from './balance.ts';
 import { withCluster } from './with-cluster.ts';
 
@@ -11,7 +12,7 @@ const nodeId = wholeNumber(0);
 const timeout = [
   '--timeout <seconds>',
   'fail if any single wait takes longer (default: no timeout)',
-  wholeNumber(0),
+  durationIn('s'),
 ] as const;
 const startWith = [
   '--start-with <command>',

@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
-import { type Context, collect, wholeNumber } from '../context.ts';
+import { type Context, collect } from '../context.ts';
 import type { CheckOptions } from '../remote/check.ts';
 import type { RebuildOptions } from '../remote/rebuild.ts';
+import { durationIn } from '../units.ts';
 
 export function addRemote(program: Command, context: Context): void {
   const remote = program.command('remote').description('check and repair tiered storage');
@@ -9,7 +10,7 @@ export function addRemote(program: Command, context: Context): void {
     .command('check <server.properties>')
     .description("compare the cluster's remote log metadata with the bucket in a broker's configuration")
     .option('--repair', 'remove orphans and abandoned uploads')
-    .option('--older-than <minutes>', 'the minimum age of an object that counts as an orphan', wholeNumber(0), 60)
+    .option('--older-than <minutes>', 'the minimum age of an object that counts as an orphan', durationIn('m'), 60)
     .option(
       '--claim <topic-id>',
       "treat this topic's objects as belonging to this cluster, whichever cluster wrote them",

@@ -7,6 +7,7 @@ import { type Context, cellText, wholeNumber } from '../context.ts';
 import { LiveScreen } from '../top/live-screen.ts';
 import { ClusterMonitor } from '../top/overview.ts';
 import { screenOf } from '../top/screen.ts';
+import { durationIn } from '../units.ts';
 
 interface TopOptions {
   readonly interval: number;
@@ -22,7 +23,7 @@ export function addTop(program: Command, context: Context): void {
   program
     .command('top')
     .description('show a live view of brokers, the busiest partitions and clients, and consumer lag')
-    .option('--interval <seconds>', 'the refresh interval', wholeNumber(1, 600), 2)
+    .option('--interval <seconds>', 'the refresh interval', durationIn('s', 1, 600), 2)
     .option('--rows <count>', `the maximum rows per table (default: as many as fit, or ${usualRows})`, wholeNumber(1))
     .option('--shards', 'add the load of each shard, and the number of handoffs between shards')
     .option('--once', 'print one view and exit, which is the default if the output is not a terminal')

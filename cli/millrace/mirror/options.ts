@@ -6,6 +6,7 @@ import { PatternError } from '../../../engine/base/java-pattern/nodes.ts';
 import type { MirrorOptions } from '../../../operations/mirror/definitions.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { readTime } from '../restore/time.ts';
+import { durationMs, size, unitMs } from '../units.ts';
 
 export const defaultOptions: Omit<MirrorOptions, 'bootstrapServers' | 'topicsInclude'> = {
   topicsExclude: [],
@@ -72,22 +73,5 @@ export function parseServers(text: string): string {
   }
 }
 
-const unitsMs = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 } as const;
-
-export function spanParser(minMs: number, maxMs: number): (text: string) => number {
-  return (text) => {
-    const [, digits, unit] = /^(\d{1,9})(ms|s|m|h)$/.exec(text.trim()) ?? [];
-    const ms = Number(digits) * unitsMs[unit as keyof typeof unitsMs];
-    if (ms >= minMs && ms <= maxMs) return ms;
-    const range = `from ${spanText(minMs)} to ${spanText(maxMs)}`;
-    throw new InvalidArgumentError(`"${text}" is not a span of time ${range}, such as 30s.`);
-  };
-}
-
-export const parseRefreshInterval = spanParser(100, 3_600_000);
-
-/** In the largest unit that is exact. */
-export function spanText(ms: number): string {
-  const [unit, size] = Object.entries(unitsMs).find(([, size]) => ms >= size && ms % size === 0) ?? ['s', 1000];
-  return `${ms / size}${unit}`;
-}
+export const parseRefreshInterval = durationMs('s', 100, unitMs.h);
+export const parseLocalRetention = size(1e3, 1e15);

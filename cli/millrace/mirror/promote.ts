@@ -11,8 +11,8 @@ import { type VerifiedPromotion, verifyPromotion } from '../../../operations/mir
 import { CommandError } from '../../kit/command-error.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type Context, printable } from '../context.ts';
+import { exactDurationText } from '../units.ts';
 import { Cutover } from './cutover.ts';
-import { spanText } from './options.ts';
 import { shortened, timeText } from './report.ts';
 
 interface PromoteFlags {
@@ -51,7 +51,7 @@ export async function promote(command: Command, context: Context): Promise<void>
       verified = await verifyPromotion(client, request, cutover.waiting(signals));
       if (signals.signal.aborted) throw notPromoted(name, 'the command was interrupted', []);
       if (verified !== null && verified.blockers.length > 0) {
-        const reason = verified.isFatal ? 'waiting cannot help' : `${spanText(report.timeoutMs)} have passed`;
+        const reason = verified.isFatal ? 'waiting cannot help' : `${exactDurationText(report.timeoutMs)} have passed`;
         throw notPromoted(name, reason, verified.blockers);
       }
       exceptions = exceptionsOf(definition, verified?.topics ?? [], waived);

@@ -67,7 +67,7 @@ test('mistakes get errors that name the cause, and store nothing', async () => {
     'mirror alter x --schemas http://user:secret@127.0.0.1:1': /add --source-config/,
     [`${create} --topics '*'`]: /not a regular expression.*Write \.\*/,
     [`${create} --topics ''`]: /--topics needs a pattern/,
-    [`${create} --topics x --refresh-interval 5`]: /not a span of time from 100ms to 1h/,
+    [`${create} --topics x --refresh-interval 5ms`]: /less than 100ms/,
     [`${create} --topics x --schemas registry`]: /must be a URL/,
     [`${create} --topics x --source-config ${home}/missing`]: /Cannot read .*missing/,
     [`${create} --topics x --source-config ${home}/bad.properties`]: /bad\.properties: security\.protocol=SASL/,

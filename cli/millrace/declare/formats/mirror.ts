@@ -2,17 +2,17 @@
 import { InvalidArgumentError } from 'commander';
 import { mirrorNamePattern } from '../../../../engine/base/mirror.ts';
 import type { MirrorOptions } from '../../../../operations/mirror/definitions.ts';
-import { parseRate } from '../../commands/balance.ts';
 import {
   checkedPattern,
   defaultOptions,
+  parseLocalRetention,
   parsePatterns,
   parseRefreshInterval,
   parseServers,
   parseStartTime,
-  spanText,
 } from '../../mirror/options.ts';
 import { splitRegistryUrl } from '../../mirror/source.ts';
+import { exactDurationText, parseRate } from '../../units.ts';
 import type { Declared } from '../declared.ts';
 import type { Field } from '../field.ts';
 import { secretOf } from '../secrets.ts';
@@ -57,7 +57,7 @@ export function readMirror(mirror: Field, declared: Declared): void {
     refreshIntervalMs: optional(fields['refresh-interval'], parseRefreshInterval) ?? defaultOptions.refreshIntervalMs,
     isReverse: fields.reverse.isTrue(),
     startTimeMs: optional(fields['start-time'], parseStartTime),
-    localRetentionBytes: optional(fields['local-retention'], parseRate),
+    localRetentionBytes: optional(fields['local-retention'], parseLocalRetention),
   };
   const sourceConfig = fields['source-config'].isAbsent ? undefined : secretOf(fields['source-config']);
   declared.mirrors.declare(mirror.name, { options, sourceConfig }, mirror);
@@ -92,5 +92,5 @@ export function mirrorFields(options: MirrorOptions): Map<string, unknown> {
 
 function fieldValue(options: MirrorOptions, key: keyof MirrorOptions): unknown {
   if (key === 'startTimeMs') return new Date(options[key]!).toISOString();
-  return key === 'refreshIntervalMs' ? spanText(options[key]) : options[key];
+  return key === 'refreshIntervalMs' ? exactDurationText(options[key]) : options[key];
 }

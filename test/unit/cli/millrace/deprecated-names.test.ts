@@ -25,7 +25,7 @@ test('--slowest-answer is a hidden alias of --max-response-time', () => {
     assert.equal(parse(command).opts().maxResponseTime, 1000);
     for (const flag of ['--max-response-time', '--slowest-answer']) {
       assert.equal(parse(`${command} ${flag} 250`).opts().maxResponseTime, 250);
-      assert.throws(() => parse(`${command} ${flag} soon`), /"soon" is not a whole number/);
+      assert.throws(() => parse(`${command} ${flag} soon`), /"soon" is not a duration/);
     }
     assert.doesNotMatch(parse(command).helpInformation(), /slowest-answer/);
   }

@@ -4,9 +4,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { InvalidArgumentError } from 'commander';
-import { durationMs, size, slo } from '../../../../../cli/millrace/bench/options.ts';
+import { slo } from '../../../../../cli/millrace/bench/options.ts';
 import { parseWorkload, readWorkloadFile } from '../../../../../cli/millrace/bench/scenarios/openmessaging.ts';
 import { workloadOf } from '../../../../../cli/millrace/bench/settings.ts';
+import { durationIn, size } from '../../../../../cli/millrace/units.ts';
 import { CommandError } from '../../../../../operations/command-error.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import fc from '../../../../support/samples/fast-check.ts';
@@ -28,15 +29,15 @@ testDurationMinutes: 15
 
 test('sizes, times and SLOs are read with their units, and anything else is refused', () => {
   assert.deepEqual(['100', '64KiB', '1.5 MB', '2g'].map(size(0, 1e12)), [100, 65_536, 1_500_000, 2e9]);
-  assert.deepEqual(['500us', '20ms', '1.5s', '7'].map(durationMs), [0.5, 20, 1500, 7]);
+  assert.deepEqual(['500us', '20ms', '1.5s', '7'].map(durationIn('ms')), [0.5, 20, 1500, 7]);
   assert.deepEqual(slo('p99.9=1s'), { percent: 99.9, maxMs: 1000 });
-  for (const text of ['p0=1ms', 'p101=1ms', '99=1ms', 'p99=', 'p99=-1ms', 'p99=1h']) {
+  for (const text of ['p0=1ms', 'p101=1ms', '99=1ms', 'p99=', 'p99=-1ms', 'p99=1y']) {
     assert.throws(() => slo(text), InvalidArgumentError, text);
   }
   const unit = fc.constantFrom(...'0159.-e ', 'p', '=', 'ms', 's', 'KiB');
   fc.assert(
     fc.property(fc.string({ unit, maxLength: 6 }), (text) => {
-      for (const parse of [size(0, 1e12), durationMs, (each: string) => slo(`p${each}`).maxMs]) {
+      for (const parse of [size(0, 1e12), durationIn('ms'), (each: string) => slo(`p${each}`).maxMs]) {
         try {
           assert.ok(Number.isFinite(parse(text)) && parse(text) >= 0);
         } catch (error) {

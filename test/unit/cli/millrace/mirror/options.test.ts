@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InvalidArgumentError } from 'commander';
 import { timeFinding } from '../../../../../cli/millrace/mirror/check/records.ts';
-import { parsePatterns, spanParser, spanText } from '../../../../../cli/millrace/mirror/options.ts';
+import { parsePatterns } from '../../../../../cli/millrace/mirror/options.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 
 test('commas separate patterns, except inside a pattern', () => {
@@ -27,16 +27,6 @@ test('any text is a list of patterns, or an invalid argument', () => {
     }),
     { numRuns: 1000 },
   );
-});
-
-test('a span of time reads as it was written', () => {
-  const parse = spanParser(0, 3_600_000);
-  const spans = fc.oneof(
-    fc.nat(3_600_000),
-    fc.nat(3600).map((seconds) => 1000 * seconds),
-  );
-  fc.assert(fc.property(spans, (ms) => parse(spanText(ms)) === ms));
-  for (const text of ['', '5', '2h', '-1s', '1.5s']) assert.throws(() => parse(text), InvalidArgumentError);
 });
 
 test('the expected time follows the lower of the sampled rate and the throttle', () => {

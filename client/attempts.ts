@@ -47,7 +47,9 @@ export class Attempts {
     const plainMs = Math.min(retryBackoffMaxMs, retryBackoffMs * 2 ** Math.min(this.failures++, 20));
     const waitMs = plainMs * (1 - jitter + 2 * jitter * Math.random());
     if (waitMs >= this.leftMs) return false;
-    await pause(waitMs, this.signal);
+    await sleep(waitMs, undefined, { signal: this.signal }).catch((cause) => {
+      throw new NoResponse('closed', 'the client was closed', { cause });
+    });
     return true;
   }
 
@@ -65,15 +67,6 @@ export class Attempts {
     if (!(error instanceof KafkaError && perhapsNotYetKnown.has(error.code)))
       return isWorthAnother(error, isRepeatable);
     return this.elapsedMs < unknownForMs;
-  }
-}
-
-/** Throws NoResponse (`closed`) once the client is closed. */
-async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  try {
-    await sleep(ms, undefined, { signal });
-  } catch (cause) {
-    throw new NoResponse('closed', 'the client was closed', { cause });
   }
 }
 

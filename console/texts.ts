@@ -1,13 +1,8 @@
 /** Numbers and times as the pages show them. */
 
-const units = ['B', 'KB', 'MB', 'GB', 'TB', 'PB'];
+import { sizeText as bytes } from '../operations/size-text.ts';
 
-export function bytes(count: number): string {
-  let unit = 0;
-  let left = count;
-  for (; left >= 1000 && unit < units.length - 1; unit++) left /= 1000;
-  return `${left.toFixed(unit === 0 || left >= 100 ? 0 : 1)} ${units[unit]}`;
-}
+export { bytes };
 
 export const count = (value: number): string => value.toLocaleString('en');
 

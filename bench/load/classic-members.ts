@@ -3,9 +3,10 @@
 import type { HeartbeatResponse } from '../../engine/protocol/generated/heartbeat-response.js';
 import type { JoinGroupResponse } from '../../engine/protocol/generated/join-group-response.js';
 import type { SyncGroupResponse } from '../../engine/protocol/generated/sync-group-response.js';
+import { pause } from '../../operations/pause.ts';
 import { TestConnection } from '../../test/support/clients/test-connection.ts';
 import { connectAll } from './group-client.ts';
-import { pause, waitTimeoutMs } from './waiting.ts';
+import { waitTimeoutMs } from './waiting.ts';
 
 const joinGroup = { key: 11, version: 7 };
 const heartbeat = { key: 12, version: 4 };

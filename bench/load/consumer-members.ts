@@ -1,10 +1,11 @@
 /** Members of groups of the consumer protocol (KIP-848), with heartbeats as Java's consumer sends them. */
 
 import type { ConsumerGroupHeartbeatResponse } from '../../engine/protocol/generated/consumer-group-heartbeat-response.js';
+import { pause } from '../../operations/pause.ts';
 import type { TestConnection } from '../../test/support/clients/test-connection.ts';
 import { connectAll } from './group-client.ts';
 import type { Topic } from './topic.ts';
-import { pause, waitTimeoutMs } from './waiting.ts';
+import { waitTimeoutMs } from './waiting.ts';
 
 const consumerGroupHeartbeat = { key: 68, version: 1 };
 

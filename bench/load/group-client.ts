@@ -2,11 +2,12 @@
 
 import type { FindCoordinatorResponse } from '../../engine/protocol/generated/find-coordinator-response.js';
 import type { OffsetCommitResponse } from '../../engine/protocol/generated/offset-commit-response.js';
+import { pause } from '../../operations/pause.ts';
 import { TestConnection } from '../../test/support/clients/test-connection.ts';
 import { encodeFrame, encodeResponse } from './encoding.ts';
 import { type FrameSet, whereTheyDiffer } from './frames.ts';
 import type { Topic } from './topic.ts';
-import { pause, waitTimeoutMs } from './waiting.ts';
+import { waitTimeoutMs } from './waiting.ts';
 
 const offsetCommit = { key: 8, version: 8 };
 const findCoordinator = { key: 10, version: 4 };

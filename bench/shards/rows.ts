@@ -1,6 +1,7 @@
 /** The rows of the table: one round of each load, and its figures. */
 
 import { residentMb } from '../../cli/millrace/bench/cluster/process-stats.ts';
+import { pause } from '../../operations/pause.ts';
 import { kcatPath } from '../../test/support/clients/kcat.ts';
 import { latencyRound } from '../latency.ts';
 import { type BatchShape, batchOf } from '../load/batches.ts';
@@ -8,7 +9,6 @@ import { multiPartitionFrames } from '../load/frames.ts';
 import { runClient } from '../load/run-client.ts';
 import { outputOf } from '../load/run-program.ts';
 import { checkRecordCount, fillTopic } from '../load/topics.ts';
-import { pause } from '../load/waiting.ts';
 import type { Figures } from '../report.ts';
 import { type Side, withTopic } from './side.ts';
 import { type CpuUsage, monitorCpu, monitorWakeUps } from './thread-cpu.ts';

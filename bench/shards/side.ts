@@ -1,8 +1,9 @@
 /** The running broker of a column. */
+
+import { pause } from '../../operations/pause.ts';
 import { startBroker } from '../brokers.ts';
 import type { Topic } from '../load/topic.ts';
 import { createTopic, deleteTopic } from '../load/topics.ts';
-import { pause } from '../load/waiting.ts';
 import { untilGone } from '../load-rounds.ts';
 import type { Options } from '../options.ts';
 import type { Column } from './columns.ts';

@@ -1,5 +1,6 @@
 import { configOperation, configResourceType } from '../metadata/config/codes.ts';
 import { hasCordonedDirectories } from '../metadata/record-versions.ts';
+import { topicNameProblem } from '../metadata/topic-names.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { metadataVersionFeature } from '../protocol/features.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
@@ -10,7 +11,6 @@ import { controllerLimits } from './limits.ts';
 import { adoptionRecords, mirrorChangeProblem } from './mirrors.ts';
 import { clearElrRecord, configRecord } from './records.ts';
 import { configChangeProblem } from './remote-metadata-guard.ts';
-import { topicNameProblem } from './topic-names.ts';
 
 export interface ConfigChange {
   readonly name: string;

@@ -56,7 +56,7 @@ test('full disks reject producers, while reads, commits, markers and deletions g
     await becomes(cluster, 2, 2);
     await producer.send();
     const [warning] = await unwritableDirectories(client);
-    assert.match(warning.what, /1\/data of broker 1 is full and rejects producers: .* 2.0 MiB are reserved/);
+    assert.match(warning.what, /1\/data of broker 1 is full and rejects producers: .* 2.1 MB are reserved/);
 
     const leader = await NodeClient.connect(cluster.portOf(2), t);
     const rejection = await eventually(async () => {

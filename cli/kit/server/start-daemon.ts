@@ -46,12 +46,11 @@ export async function startDaemon([file, ...rest]: readonly string[]): Promise<v
 /** Resolves when the node is taken for well. It keeps no process running. */
 async function isWell(log: string, sizeBefore: number): Promise<null> {
   const endMs = performance.now() + silentMs;
-  while (statSync(log).size === sizeBefore && performance.now() < endMs) await pause(lookAgainMs);
-  await pause(watchMs);
+  while (statSync(log).size === sizeBefore && performance.now() < endMs)
+    await sleep(lookAgainMs, undefined, { ref: false });
+  await sleep(watchMs, undefined, { ref: false });
   return null;
 }
-
-const pause = (ms: number): Promise<void> => sleep(ms, undefined, { ref: false });
 
 /** The log only grows, and may be larger than memory. */
 function lastLineOf(path: string): string {

@@ -2,6 +2,7 @@ import type { Client } from '../../../client/client.ts';
 import { NoResponse, refuseError } from '../../../client/errors.ts';
 import { directoryCondition } from '../../../engine/base/directory-health.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { sizeText } from '../../../operations/size-text.ts';
 import type { Obstacle } from '../doctor/advice.ts';
 
 const timeoutMs = 10_000;
@@ -29,12 +30,8 @@ async function directoriesOf(client: Client, node: number): Promise<Obstacle[]> 
       return { what: `${subject} does not respond.`, advice };
     }
     return {
-      what: `${subject} is full and rejects producers: ${inMib(Number(usableBytes))} are free, and ${inMib(health.reserveBytes)} are reserved.`,
+      what: `${subject} is full and rejects producers: ${sizeText(Number(usableBytes))} are free, and ${sizeText(health.reserveBytes)} are reserved.`,
       advice: 'Delete topics or records, lower the retention, or enlarge the volume. Writes resume by themselves.',
     };
   });
-}
-
-function inMib(bytes: number): string {
-  return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 }

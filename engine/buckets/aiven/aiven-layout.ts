@@ -1,5 +1,6 @@
 // The layout of Aiven's tiered storage plugin 1.1.1: the log in chunks, all indexes in one object, then a manifest.
 import { type ByteStream, type ObjectStore, type StopSignal, StoreError } from '../../base/object-store.ts';
+import { RateLimiter } from '../../base/rate-limiter.ts';
 import type { IndexKind, SegmentContent, SegmentDescription } from '../../base/segment-store.ts';
 import { BucketSegments } from '../bucket-segments.ts';
 import { type CustomFields, encodeCustomMetadata } from '../custom-metadata.ts';
@@ -31,12 +32,13 @@ const magicAt = 16;
 
 export class AivenLayout extends BucketSegments {
   private readonly options: AivenOptions;
-  /** When the bytes that were uploaded so far are paid for. */
-  private paidAtMs = 0;
+  private readonly uploads: RateLimiter;
 
   constructor(objects: ObjectStore, options: AivenOptions = {}) {
     super('aiven', objects, options.prefix ?? '', options.keys ?? null);
     this.options = options;
+    const rate = options.uploadBytesPerSecond ?? Number.POSITIVE_INFINITY;
+    this.uploads = new RateLimiter({ monotonicMs: () => performance.now() }, () => rate);
   }
 
   async copy(segment: SegmentDescription, content: SegmentContent, signal?: StopSignal): Promise<Uint8Array | null> {
@@ -64,11 +66,9 @@ export class AivenLayout extends BucketSegments {
   }
 
   private async *throttled(pieces: ByteStream, signal: StopSignal | undefined): ByteStream {
-    const rate = this.options.uploadBytesPerSecond ?? Number.POSITIVE_INFINITY;
     for await (const piece of pieces) {
-      const nowMs = performance.now();
-      const waitMs = this.paidAtMs - nowMs;
-      this.paidAtMs = Math.max(this.paidAtMs, nowMs) + (piece.length / rate) * 1000;
+      const waitMs = this.uploads.waitMs();
+      this.uploads.record(piece.length);
       if (waitMs >= 1) await pause(waitMs, signal, 'The upload of a segment');
       yield piece;
     }

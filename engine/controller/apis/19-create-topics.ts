@@ -2,6 +2,7 @@ import { type DirectoryId, type NodeId, type TopicId, zeroUuid } from '../../bas
 import { configOperation, configResourceType } from '../../metadata/config/codes.ts';
 import { collisionKey } from '../../metadata/image/image-state.ts';
 import { partitionRecordVersion } from '../../metadata/record-versions.ts';
+import { topicNameProblem } from '../../metadata/topic-names.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import { metadataVersionFeature } from '../../protocol/features.ts';
 import type { CreatableTopic, CreateTopicsRequest } from '../../protocol/generated/create-topics-request.js';
@@ -17,7 +18,6 @@ import { controllerLimits } from '../limits.ts';
 import { defaultDirectory, isActive, manualAssignmentProblem } from '../placement.ts';
 import { partitionRecord, topicRecord } from '../records.ts';
 import { keptTopicId, producerIdRecords, restoredTopic } from '../restored-topics.ts';
-import { topicNameProblem } from '../topic-names.ts';
 
 type Response = Init<CreateTopicsResponse>;
 type Result = Init<CreatableTopicResult>;

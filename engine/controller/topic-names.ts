@@ -1,1 +1,0 @@
-export { topicNameProblem } from '../metadata/topic-names.ts';

@@ -4,6 +4,8 @@
  */
 import { deadLetterHeader } from '../engine/protocol/dead-letter-headers.ts';
 import { delayHeader } from '../engine/protocol/delay-headers.ts';
+import { errorCode } from '../engine/protocol/errors.ts';
+import { describeAcls } from './acls.ts';
 import type { Client } from './client.ts';
 import { type FailedRecord, isTopicName, type StoredLetter } from './dead-letter-format.ts';
 import { forgeryRisk } from './dead-letter-writers.ts';
@@ -93,10 +95,23 @@ export class ReplayTargets {
     if (!(await this.namesThisTopic({ type: resourceType.group, name: group }))) {
       return `the dead letters of group ${group} do not go to ${this.deadLetterTopic}`;
     }
+    if (await this.isDeletedWithoutAcls(group)) return null;
     // Describe is enough to subscribe to a topic, but only Read gives the group a start offset in it.
     const offsets = await shareGroupOffsets(this.client, group);
     const hasRead = offsets.some((each) => each.topic === topic && each.startOffset !== null);
     return hasRead ? null : `the share group ${group} has not read ${topic}`;
+  }
+
+  /** A deleted group has no offsets that could confirm a target, but without an authorizer a forger gains nothing. */
+  private async isDeletedWithoutAcls(group: string): Promise<boolean> {
+    const { visible } = await this.client.admin.listGroups();
+    if (visible.some(({ groupId }) => groupId === group)) return false;
+    try {
+      return (await describeAcls(this.client)) === null;
+    } catch (error) {
+      if (error instanceof KafkaError && error.code === errorCode.CLUSTER_AUTHORIZATION_FAILED) return false;
+      throw error;
+    }
   }
 
   private async namesThisTopic(resource: ConfigResource): Promise<boolean> {

@@ -3,7 +3,7 @@ import { KafkaError, NoResponse } from '../client/errors.ts';
 import type { Logger } from '../engine/base/logger.ts';
 import { SchemaIds } from '../engine/base/schema-ids.ts';
 import type { KafkaSchemaLog } from './registry/schema-log.ts';
-import type { RegistryWarning } from './registry/topic-check.ts';
+import { problemWarning, type TopicProblem } from './registry/topic-check.ts';
 
 const defaultIntervalMs = 30_000;
 
@@ -23,13 +23,10 @@ export class SchemaTopicMonitor implements AsyncDisposable {
     this.#ids = memory && new SchemaIds(memory);
   }
 
-  checked(problem: RegistryWarning | null): void {
+  checked(problem: TopicProblem | null): void {
     if (this.#ids !== undefined) this.#ids.isTopicRefused = problem !== null;
     if (problem !== null && problem.what !== this.#reported)
-      this.#logger.warn(
-        { topic: this.#topic },
-        `${problem.what} The schema registry refuses to use it. ${problem.advice}`,
-      );
+      this.#logger.warn({ topic: this.#topic }, `${problemWarning(problem).what} ${problem.advice}`);
     this.#reported = problem?.what;
   }
 

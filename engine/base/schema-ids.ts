@@ -41,7 +41,7 @@ export class SchemaIds {
     return Atomics.load(this.words, word.isRead) === 1;
   }
 
-  /** Whether the registry refused its topic at the last check, because the topic can expire or has lost records. */
+  /** Whether the last check found that the schema topic can expire or has lost records. */
   get isTopicRefused(): boolean {
     return Atomics.load(this.words, word.isTopicRefused) === 1;
   }

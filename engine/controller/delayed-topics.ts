@@ -60,12 +60,6 @@ export function delayChangeProblem(
   after: Configs,
 ): ApiError | null {
   const refuse = (message: string) => apiError(errorCode.INVALID_CONFIG, message);
-  if (!isRetryTopic(before) && isSet(after, deadLetterKey) && !isSet(after, pausesKey)) {
-    return refuse(
-      `${deadLetterKey} alone would make a dead letter of every new record of ${name}. ` +
-        `For a queue, set it on the share group. For a retry topic, also set ${pausesKey}.`,
-    );
-  }
   const { image, sessions } = context;
   const topic = image.topicByName(name);
   if (topic === undefined || delaysRecords(before) || !delaysRecords(after)) return null;

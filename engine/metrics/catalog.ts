@@ -217,7 +217,7 @@ millrace_controller_without_vote | gauge | | 1 on a controller that is not a vot
 millrace_broker_without_controller | gauge | | 1 on a broker that has had no heartbeat response from an active controller for broker.session.timeout.ms.
 millrace_unresponsive_voters | gauge | | Voters that have not fetched from the active controller in the last ten seconds.
 millrace_partitions_omitted | gauge | | Partitions without their own log metrics, because millrace.metrics.partitions.max is exceeded.
-millrace_schema_topic_refused | gauge | | 1 while this node's schema registry rejects _schemas, because it can expire or has lost records. Checked twice a minute.
+millrace_schema_topic_refused | gauge | | 1 while this node's schema registry rejects _schemas because it has lost records, or will do so because its records can expire. Checked twice a minute.
 millrace_client_pushes_total | counter | result | Client metrics pushes, by result: accepted, partial (a series limit was reached) or unreadable.
 millrace_otlp_exports_total | counter | result | Exports over OTLP: sent or failed.
 millrace_log_directory_total_bytes | gauge | logDirectory | Size of the file system that holds the log directory.

@@ -14,7 +14,7 @@ import { FailbackWatch } from './failback-watch.ts';
 import { LegacyKeys } from './legacy-keys.ts';
 import type { RegistryState } from './state.ts';
 import { decodeRecord, type StoredRecord, textIn } from './stored-records.ts';
-import { type RegistryWarning, schemaTopicProblem, truncatedTopic } from './topic-check.ts';
+import { schemaTopicProblem, type TopicProblem, truncatedTopic } from './topic-check.ts';
 
 export interface SchemaTopic {
   readonly name: string;
@@ -32,8 +32,8 @@ export interface SchemaLogOptions {
   readonly topic: SchemaTopic;
   /** Called for records that are not of a registry, which are skipped. */
   readonly passedOver: (offset: number, reason: string) => void;
-  /** Gets the result of each check of the topic: why it is refused, or null. */
-  readonly checked?: (problem: RegistryWarning | null) => void;
+  /** Gets the result of each check of the topic: its problem, or null. */
+  readonly checked?: (problem: TopicProblem | null) => void;
 }
 
 /** The only producer that can write to the topic at present. */
@@ -94,7 +94,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
 
   /**
    * Resolves when the state has everything that was written before. If there is no topic yet, the state is empty. Throws
-   * HttpError for a topic that can expire or has lost records.
+   * HttpError for a topic that has lost records.
    */
   ready(): Promise<void> {
     if (this.#whole !== null) return this.#whole;
@@ -126,7 +126,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     await this.#problemOf(client, await client.admin.findTopic(this.#options.topic.name));
   }
 
-  async #problemOf(client: Client, topic: KnownTopic | null): Promise<RegistryWarning | null> {
+  async #problemOf(client: Client, topic: KnownTopic | null): Promise<TopicProblem | null> {
     let problem = topic && (await schemaTopicProblem(client, topic));
     if (this.#isTruncated && topic?.id === this.#topicId && !(await this.#failback.isReplaced(client)))
       problem ??= truncatedTopic(topic.name);
@@ -327,8 +327,8 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   }
 }
 
-function refuseProblem(problem: RegistryWarning | null): void {
-  if (problem !== null) throw new HttpError(50001, `${problem.what} ${problem.advice}`);
+function refuseProblem(problem: TopicProblem | null): void {
+  if (problem !== null && !problem.isIntact) throw new HttpError(50001, `${problem.what} ${problem.advice}`);
 }
 
 function refuseLate(endMs: number): void {

@@ -9,14 +9,26 @@ export interface RegistryWarning {
   readonly advice: string;
 }
 
+export interface TopicProblem extends RegistryWarning {
+  /** The topic can lose records but has lost none, so the registry still uses it. */
+  readonly isIntact?: true;
+}
+
+export function problemWarning({ what, advice, isIntact }: TopicProblem): RegistryWarning {
+  return {
+    what: `${what} The schema registry refuses to use it${isIntact ? ' once a record has expired' : ''}.`,
+    advice,
+  };
+}
+
 const rebuild =
   'Restore the topic from a backup. To continue with the schemas that are left, copy them to a new compacted topic of this name with one partition; the ids of lost schemas may then be assigned again.';
 
 /**
- * Why a registry must not use this topic; null if it may. A registry that misses a schema would assign its id to another
- * one. Throws KafkaError and NoResponse.
+ * Reports whether the topic has lost records or can lose some. A registry that misses a schema would assign its ID to
+ * another one. Throws KafkaError and NoResponse.
  */
-export async function schemaTopicProblem(client: Client, topic: KnownTopic): Promise<RegistryWarning | null> {
+export async function schemaTopicProblem(client: Client, topic: KnownTopic): Promise<TopicProblem | null> {
   const { name } = topic;
   const others = topic.partitions.filter(({ partition }) => partition > 0);
   const [start, ...ends] = await client.admin.offsets([
@@ -38,6 +50,7 @@ export async function schemaTopicProblem(client: Client, topic: KnownTopic): Pro
   return {
     what: `Records of the schema topic ${name} can expire (${expiry}).`,
     advice: `Run: kafka-configs.sh --bootstrap-server HOST:PORT --alter --topic ${name} --add-config cleanup.policy=compact`,
+    isIntact: true,
   };
 }
 

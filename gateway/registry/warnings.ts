@@ -5,7 +5,7 @@ import { HttpError } from '../http/http-error.ts';
 import { RegistryState } from './state.ts';
 import { decodeRecord, type StoredRecord, textIn } from './stored-records.ts';
 import { globalScope, splitSubject, subjectIn } from './subjects.ts';
-import { type RegistryWarning, schemaTopicProblem } from './topic-check.ts';
+import { problemWarning, type RegistryWarning, schemaTopicProblem } from './topic-check.ts';
 
 const maxNamedContexts = 10;
 
@@ -14,7 +14,7 @@ export async function registryWarnings(client: Client, name: string): Promise<Re
   const topic = await client.admin.findTopic(name);
   if (topic === null) return [];
   const problem = await schemaTopicProblem(client, topic);
-  if (problem !== null) return [{ ...problem, what: `${problem.what} The schema registry refuses to use it.` }];
+  if (problem !== null) return [problemWarning(problem)];
   return settingsWarnings(client, name);
 }
 

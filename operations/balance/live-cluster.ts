@@ -7,7 +7,7 @@ import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { refuseError } from '../../client/errors.ts';
 import { alterReassignments, listReassignments, type RefusedReassignment } from '../../client/reassignments.ts';
-import type { WithLease } from '../lease/cluster-lease.ts';
+import { LeaseDenied, type WithLease } from '../lease/cluster-lease.ts';
 import type { Lease } from '../lease/lease.ts';
 import { pause } from '../pause.ts';
 import { MarkedThrottle } from './marked-throttle.ts';
@@ -40,7 +40,7 @@ export class LiveCluster implements ReassignableCluster {
   private readonly surveyor: Surveyor;
   private readonly marked: MarkedThrottle;
   private readonly holdLease: WithLease;
-  private lease: Lease | null = null;
+  private lease: Pick<Lease, 'confirm'> | null = null;
 
   constructor(client: Client, signal: AbortSignal, holdLease: WithLease) {
     this.holdLease = holdLease;
@@ -59,14 +59,27 @@ export class LiveCluster implements ReassignableCluster {
   }
 
   withLease(work: () => Promise<void>): Promise<void> {
-    return this.holdLease(async (lease) => {
-      this.lease = lease;
-      try {
-        await work();
-      } finally {
-        this.lease = null;
-      }
-    });
+    return this.holdLease((lease) => this.runUnder(lease, work));
+  }
+
+  /** Runs the work without the lease if the user may not take it. Stopping a node needs no AlterConfigs otherwise. */
+  async withLeaseIfAuthorized(work: () => Promise<void>, warn: (line: string) => void): Promise<void> {
+    try {
+      await this.withLease(work);
+    } catch (error) {
+      if (!(error instanceof LeaseDenied)) throw error;
+      warn(`Note: continuing without the cluster's lease, so run only one such command at a time: ${error.text}`);
+      await this.runUnder({ confirm: () => Promise.resolve() }, work);
+    }
+  }
+
+  private async runUnder(lease: Pick<Lease, 'confirm'>, work: () => Promise<void>): Promise<void> {
+    this.lease = lease;
+    try {
+      await work();
+    } finally {
+      this.lease = null;
+    }
   }
 
   /** Call this before each change to the cluster. Throws LeaseLost. */

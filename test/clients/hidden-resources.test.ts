@@ -1,6 +1,6 @@
 /** Pages and commands for users with few permissions, and then with a broker down. The tests run in this order. */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { run as kafkaTransactions } from '../../cli/kafka/kafka-transactions.ts';
 import { createAcls, deleteAcls } from '../../client/acls.ts';
@@ -97,6 +97,15 @@ test('commands say that they cannot see everything, and stop no broker that hidd
     /only live replicas of partitions in 3 topics that you are not authorized to describe/,
   );
   assert.match(await runAs('operator', `debug bundle --out ${backups}.tar.gz`), /ACLs may hide topics/);
+});
+
+test('node restart proceeds without the lease if the user may not take it', async () => {
+  const denial = { ...acl('operator', 'AlterConfigs', 'Cluster', clusterName), permissionType: aclPermission.deny };
+  await createAcls(client, [denial]).then(settled);
+  const stop = `--stop-with 'touch ${backups}.stopping; false' --start-with false`;
+  assert.match(await runAs('operator', `node restart 3 --force ${stop}`, 1), /continuing without the cluster's lease/);
+  await deleteAcls(client, [denial]).then(settled);
+  assert.ok(existsSync(`${backups}.stopping`));
 });
 
 inBrowser('an encrypted backup is listed with its age', 'admin', async (page) => {

@@ -152,17 +152,17 @@ const setConfig = (name: string, key: string, value: string) =>
   });
 const warningsOf = async (name: string) => (await registryWarnings(client, name)).map(({ what }) => what).join('\n');
 
-test('a topic that can expire is refused until it cannot, also by a registry that already runs', async () => {
+test('an intact topic that can expire is served, with a warning', async () => {
   await client.admin.createTopic({ name: 'expiring', partitions: 1 });
   await using one = open('expiring');
-  const error = { code: 50001, message: /can expire \(cleanup.policy=delete, retention.ms=\d+\)/ };
-  await assert.rejects(one.log.ready(), error);
-  assert.match(await warningsOf('expiring'), error.message);
-  await setConfig('expiring', 'retention.ms', '-1');
   assert.equal((await one.register('first')).id, 1);
+  assert.match(await warningsOf('expiring'), /can expire \(cleanup.policy=delete, retention.ms=\d+\)/);
+  await setConfig('expiring', 'retention.ms', '-1');
   assert.equal(await warningsOf('expiring'), '');
   await setConfig('expiring', 'retention.bytes', '1000000');
-  await assert.rejects(one.register('second'), { code: 50001, message: /retention.bytes=1000000/ });
+  assert.match(await warningsOf('expiring'), /retention.bytes=1000000/);
+  await using restarted = open('expiring');
+  assert.equal((await restarted.register('second')).id, 2);
 });
 
 test('a gateway without requests notices that its topic can expire, logs it once, and notices the fix', async () => {

@@ -284,7 +284,7 @@ test('a schema topic that can expire shows in the metrics and in status until it
     }, `millrace_schema_topic_refused is ${value}`);
   await untilRefused(0, 200);
   await millrace.run('topic create _schemas --partitions 1');
-  await untilRefused(1, 500);
+  await untilRefused(1, 200);
   const status = millrace.begin('status');
   await status.ended;
   assert.match(status.printed.text, /_schemas can expire.*refuses to use it.*cleanup.policy=compact/s);

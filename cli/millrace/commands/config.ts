@@ -44,7 +44,8 @@ export function addConfig(program: Command, context: Context): void {
         const settings = await describe(client, resource);
         context.print(rowsOf(settings, options.all === true), format);
         const given = (options.set ?? []).map((each) => keyAndValue(each)[0]);
-        for (const warning of unknownAmong(given, settings)) context.streams.stderr.write(`${warning}\n`);
+        const warnings = [...unknownAmong(given, settings), ...deadLetterWarnings(resource, settings)];
+        for (const warning of warnings) context.streams.stderr.write(`${warning}\n`);
       });
     });
 }
@@ -90,4 +91,14 @@ function unknownAmong(given: readonly string[], settings: readonly DescribeConfi
   return settings
     .filter(({ name, configType }) => configType === unknownType && given.includes(name))
     .map(({ name }) => `warning: the broker keeps ${name}, but knows no such setting${didYouMean(name, known)}`);
+}
+
+/** Groups have a config of the same name, so it is easily set on a queue's topic by mistake. */
+function deadLetterWarnings({ kind, name }: Resource, settings: readonly DescribeConfigsResourceResult[]): string[] {
+  const [deadLetterKey, pausesKey] = ['errors.deadletterqueue.topic.name', 'millrace.retry.pauses.ms'];
+  const isSet = (key: string): boolean => settings.some((each) => each.name === key && each.value?.trim());
+  if (kind !== 'topic' || !isSet(deadLetterKey) || isSet(pausesKey)) return [];
+  return [
+    `warning: without ${pausesKey}, every new record of ${name} becomes a dead letter. For a queue, set ${deadLetterKey} on the share group instead.`,
+  ];
 }

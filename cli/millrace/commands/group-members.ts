@@ -56,7 +56,8 @@ export async function printQueues(
             deliveries.findLastIndex((count) => count > 0),
           ),
   }));
-  context.print(rows, format);
+  // Both names are released.
+  context.print(format === 'json' ? rows.map((row) => ({ ...row, mostDeliveries: row.maxDeliveries })) : rows, format);
   for (const problem of new Set(queues.flatMap((each) => each.problem ?? []))) {
     context.streams.stderr.write(`dead letters cannot be written: ${problem}\n`);
   }

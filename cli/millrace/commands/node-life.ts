@@ -28,7 +28,10 @@ function underLease(context: Context, command: Command, steps: (work: NodeWork) 
   const flags = command.opts<NodeFlags>();
   const say = (line: string): void => context.say(line);
   return withCluster(context, command, { waitMs: 1000 * (flags.timeout ?? Infinity), say }, (cluster, signal, client) =>
-    cluster.withLease(() => steps(new NodeWork(client, cluster, flags, say, signal))),
+    cluster.withLeaseIfAuthorized(
+      () => steps(new NodeWork(client, cluster, flags, say, signal)),
+      (line) => context.streams.stderr.write(`${line}\n`),
+    ),
   );
 }
 

@@ -212,7 +212,7 @@ export const alerts: readonly Alert[] = [
     severity: 'critical',
     expression: 'millrace_schema_topic_refused > 0',
     forMinutes: 1,
-    summary: 'The schema registry on {{ $labels.instance }} rejects _schemas, which can expire or has lost records.',
+    summary: 'The schema registry on {{ $labels.instance }} reports that _schemas can expire or has lost records.',
     action:
       'Run `millrace status` or check the log of this node for the cause and the fix. Do not restart the node first.',
   },

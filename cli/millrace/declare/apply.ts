@@ -50,7 +50,7 @@ export async function apply(
   withLease: WithLease,
 ): Promise<void> {
   const planning = planningOf(declared, sourcesOf(client, options.registry, context), options);
-  for (const note of [...declared.notes, ...declared.doubts]) planning.note(note);
+  for (const note of [...declared.notes, ...declared.doubts, ...declared.topicDoubts]) planning.note(note);
   const { steps: additions, removals } = await makePlan(planning);
   const steps = options.prune ? [...additions, ...removals] : additions;
   const changes = changesOf(steps).sort(
@@ -71,8 +71,10 @@ export async function apply(
   if (options.dryRun) return tell(`${counted(changes.length, 'change')} to make; nothing was changed.`);
   const questions = steps.flatMap(({ question }) => question ?? []);
   if (options.prune && removalCount > 0) {
-    if (options.yes && declared.doubts.length > 0) {
-      throw new CommandError(`Nothing was changed, because the files may be incomplete: ${declared.doubts[0]}`);
+    const deletesTopics = changesOf(removals).some(({ kind }) => kind === 'topic');
+    const doubts = [...declared.doubts, ...(deletesTopics ? declared.topicDoubts : [])];
+    if (options.yes && doubts.length > 0) {
+      throw new CommandError(`Nothing was changed, because the files may be incomplete: ${doubts[0]}`);
     }
     questions.push(`Remove ${counted(removalCount, 'thing')} marked with "-"?`);
   }

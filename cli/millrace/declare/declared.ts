@@ -92,6 +92,8 @@ export class Declared {
   readonly complete = new Set<Kind>();
   /** Reasons to suspect that the files are incomplete by mistake. `--prune --yes` refuses then. */
   readonly doubts: string[] = [];
+  /** Doubts that matter only if a topic would be deleted. */
+  readonly topicDoubts: string[] = [];
   /** What the files have and `apply` leaves out. */
   readonly notes: string[] = [];
   readonly topics = new Named<DeclaredTopic>();

@@ -14,6 +14,8 @@ import { type Evidence, Outcomes } from './transactions.ts';
 
 /** A restore at once reads so much to check it, which takes about a second. Beyond that it only lists the objects. */
 const maxVerifiedBytes = 64 * 1024 * 1024;
+/** A producer may hold a record this long before it is written. */
+const usualDelayMs = 1000;
 
 export interface PartitionRecords {
   /** Without the damaged segments. */
@@ -88,7 +90,9 @@ export async function planRecords(
       pending !== null && !outcomes.isCertain(producerId) ? producerId : [],
     );
     const restorePoint = finder?.finish(outcomes) ?? wholeOf(source.records);
-    topics.get(source.topic)!.push({ ...source, restorePoint, firstGapOffset, oldestMs, doubtful });
+    const planned = { ...source, restorePoint, firstGapOffset, oldestMs, doubtful };
+    const exact = needsLaterBackup(planned) ? await fromLaterBackup(place, planned, checks) : null;
+    topics.get(source.topic)!.push(exact ?? planned);
   }
   for (const [topic, partitions] of topics) topics.set(topic, withoutLaterPartitions(topic, partitions));
   return { topics, outcomes, isVerified: checks.reads } satisfies PlannedRecords;
@@ -111,6 +115,34 @@ async function sourcesOf(
     }
   });
   return sources;
+}
+
+/** Whether records that were written after the earlier backup have timestamps from before it. */
+export function hasOldTimestamps({ before }: ChosenTopic, { oldestMs }: PartitionRecords): boolean {
+  return before !== null && oldestMs < before.manifest.takenAtMs - usualDelayMs;
+}
+
+/**
+ * Joining two backups of a compacted log can bring back a key whose tombstone is in neither. If nothing was written
+ * after the restore point, the later backup alone has the exact value of every key.
+ */
+function needsLaterBackup(planned: Source & PartitionRecords): boolean {
+  const { topic, entry, before, restorePoint, firstGapOffset } = planned;
+  const isAtEnd = restorePoint.endOffset === entry.endOffset && restorePoint.closings.length === 0;
+  const isUnchanged = isAtEnd && before?.startOffset === entry.startOffset && !hasOldTimestamps(topic, planned);
+  return isUnchanged && firstGapOffset <= entry.endOffset;
+}
+
+/** Returns null if the later backup is damaged. */
+async function fromLaterBackup(
+  place: BackupDestination,
+  planned: Source & PartitionRecords,
+  checks: Parameters<typeof findDamage>[2],
+): Promise<PartitionRecords | null> {
+  const { topic, entry } = planned;
+  const records = new BackedPartition(place.segments, topic.entry, entry.partition, historyOf(entry, true));
+  const damage = await findDamage(place, [records], checks);
+  return damage.size > 0 ? null : { ...planned, records, firstGapOffset: Number.POSITIVE_INFINITY };
 }
 
 function withoutDamaged(source: Source, damage: Damage): Source & Pick<PartitionRecords, 'damaged'> {

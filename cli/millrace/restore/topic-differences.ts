@@ -3,11 +3,8 @@ import type { ChosenTopic } from './choose.ts';
 import { type DifferenceKind, type RestoreDifference, rangeText } from './differences.ts';
 import { hasDiverged } from './history.ts';
 import { some } from './notes.ts';
-import type { PartitionRecords, PlannedRecords } from './records.ts';
+import { hasOldTimestamps, type PartitionRecords, type PlannedRecords } from './records.ts';
 import { timeText } from './time.ts';
-
-/** A producer may hold a record this long before it is written. */
-const usualDelayMs = 1000;
 
 /** `atMs` is null for the newest state. */
 export function topicDifferences(topics: PlannedRecords['topics'], atMs: number | null): RestoreDifference[] {
@@ -62,7 +59,8 @@ const damageRule: Rule = {
     `the backup is damaged at offsets ${details}. These records are left out, and transactions that reach into them are incomplete`,
 };
 
-function recordRules({ before: earlier, manifest }: ChosenTopic): Rule[] {
+function recordRules(topic: ChosenTopic): Rule[] {
+  const { before: earlier, manifest } = topic;
   const exact = `--backup ${(earlier?.manifest ?? manifest).id}${earlier === null ? ' without --at' : ''}`;
   const advice = `\`${exact}\` restores the exact state of ${timeText((earlier?.manifest ?? manifest).takenAtMs)}`;
   return [
@@ -93,7 +91,7 @@ function recordRules({ before: earlier, manifest }: ChosenTopic): Rule[] {
     {
       kind: 'timestamps',
       needsFlag: false,
-      detail: ({ oldestMs }) => earlier !== null && oldestMs < earlier.manifest.takenAtMs - usualDelayMs && '-',
+      detail: (partition) => hasOldTimestamps(topic, partition) && '-',
       text: () => 'its producers set old timestamps, so it may also get records that were written after that time',
     },
     {

@@ -21,7 +21,7 @@ export function readOwn(file: Field, declared: Declared): void {
   const sections = root.only(...kinds, ...otherSections);
   for (const kind of kinds) if (root.entries().has(kind)) declared.addComplete(kind);
   if (root.entries().has('topics') && sections.topics.isAbsent) {
-    declared.doubts.push(
+    declared.topicDoubts.push(
       `${sections.topics.place}: topics has nothing below it; write \`topics: {}\` if there are none`,
     );
   }

@@ -62,10 +62,10 @@ test('a broker of Apache Kafka may follow a delayed topic, and is elected last',
   assert.match(configure('plain', delayed), /Reassign plain-1 first/);
 });
 
-test('the dead-letter key alone does not turn an ordinary topic into a retry topic', () => {
+test('an existing topic accepts the dead-letter key with or without backoffs', () => {
   const { create, configure } = mixedCluster();
   create(assignedTopic('t', [[1]], {}));
-  assert.match(configure('t', deadLetters), /For a queue, set it on the share group/);
+  assert.equal(configure('t', deadLetters), '');
   assert.equal(configure('t', { ...deadLetters, 'millrace.retry.pauses.ms': '1000' }), '');
   assert.equal(configure('t', { 'millrace.retry.pauses.ms': '' }), '');
   assert.equal(create(assignedTopic('without-pauses', [[1]], deadLetters)), '');

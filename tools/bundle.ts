@@ -7,6 +7,7 @@ import { globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:
 import { join, relative, resolve } from 'node:path';
 import type { BuildOptions, Plugin } from 'esbuild';
 import { type BundleName, bundles, sourceStamp } from '../bin/source-stamp.js';
+import { sourceCommit } from '../engine/io/build-commit.ts';
 import { licenceTexts } from './licences.ts';
 import { packageEntries, writePackageTypes } from './package-types.ts';
 import { packagesBesideBundle } from './packed-manifest.ts';
@@ -143,6 +144,7 @@ if (bundler !== null) {
     writeFileSync(join(partial, `embed/${name}.cjs`), lines.join(''));
     writeFileSync(join(partial, `embed/${name}.js`), `export * from './${name}.cjs';\n`);
   }
+  writeFileSync(join(partial, 'commit'), `${sourceCommit(repositoryRoot) ?? 'unknown'}\n`);
   writePackageTypes(join(partial, 'embed'));
   for (const [path, stamp] of stamps) writeFileSync(join(partial, relative('dist', path)), stamp);
   rmSync(dist, { recursive: true, force: true });

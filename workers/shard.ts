@@ -9,6 +9,7 @@ import { loggerOf } from '../engine/base/logger.ts';
 import { OperationWatch } from '../engine/base/operation-watch.ts';
 import type { Listener } from '../engine/base/transport.ts';
 import type { LeavingConnection } from '../engine/connections/moved-connection.ts';
+import { buildCommit } from '../engine/io/build-commit.ts';
 import { sharedMs, systemClock } from '../engine/io/clock.ts';
 import { collectWhenIdle } from '../engine/io/collect-when-idle.ts';
 import { digests } from '../engine/io/digests.ts';
@@ -167,6 +168,7 @@ class ShardThread {
       clock,
       sharedMs,
       softwareVersion: manifest.version,
+      softwareCommit: buildCommit(),
       patterns: new ClientPatterns((task) => this.jobs.tryPatterns(task)),
       checkStores: async (wanted, keys) => {
         const { storesProblem } = await import('../engine/io/tls/listener-material.ts');

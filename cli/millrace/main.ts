@@ -1,6 +1,7 @@
 /** `millrace COMMAND`: what people type. Apache Kafka's own commands are beside it, for scripts. */
 import { Command as Commander, CommanderError, Option } from 'commander';
 import manifest from '#package.json' with { type: 'json' };
+import { buildCommit } from '../../engine/io/build-commit.ts';
 import type { Command } from '../kit/command.ts';
 import { addBackup } from './commands/backup.ts';
 import { addBalance } from './commands/balance.ts';
@@ -37,6 +38,8 @@ export const run: Command = async (parameters, streams) => {
     return context.status;
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
+    // Scripts compare standard output with a version number, so the commit goes to standard error.
+    if (error.code === 'commander.version') streams.stderr.write(`commit ${buildCommit() ?? 'unknown'}\n`);
     // Commander has printed the help text or the message by now.
     return error.exitCode;
   }

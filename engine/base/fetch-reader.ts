@@ -15,7 +15,7 @@ export interface FetchReader {
   readonly rack: number;
 }
 
-/** Special replica IDs. Apache Kafka treats `mirror` as a consumer, and release 0.4.0 treats it as `comparer`. */
+/** Special replica IDs. Apache Kafka treats `mirror` as a consumer, and release f2bcebd7 treats it as `comparer`. */
 export const readerId = { consumer: -1, comparer: -2, mirror: -4 } as const;
 
 /** Consumers read only committed records. All other readers may read up to the log end offset. */

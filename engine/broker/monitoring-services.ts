@@ -6,6 +6,8 @@ import type { TrafficCounts } from './traffic-counts.ts';
 
 /** The monitoring services of a shard: load, consumer lag, tiered storage status and client telemetry. */
 export interface MonitoringServices {
+  /** The commit is empty if it is unknown. */
+  readonly build: { readonly version: string; readonly commit: string };
   /** Absent unless the load was requested recently, so that traffic is not counted needlessly. */
   readonly traffic: TrafficCounts | undefined;
   /** Absent unless client telemetry is enabled. */

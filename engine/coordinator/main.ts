@@ -1,6 +1,7 @@
 import type { Checksum, Compression } from '../base/codec.ts';
 import { isLoopback } from '../base/host-address.ts';
 import type { Logger } from '../base/logger.ts';
+import { buildCommit } from '../io/build-commit.ts';
 import { collectWhenIdle } from '../io/collect-when-idle.ts';
 import { createLogger, type LogLevel, levelsFrom, logFormats, logLevels, namedLogFormat } from '../io/logger.ts';
 import { type BrokerConfig, brokerConfigWarnings } from '../metadata/config/broker-config.ts';
@@ -149,6 +150,7 @@ function logStart(node: Node, config: BrokerConfig, natives: string, logger: Log
   logger.info(
     {
       version,
+      commit: buildCommit(),
       nodeId: config.nodeId,
       clusterId,
       shards,

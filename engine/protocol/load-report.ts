@@ -54,14 +54,14 @@ export interface ShardLoad {
   readonly clients: readonly ClientTraffic[];
   /** Empty unless they were asked for. */
   readonly groups: readonly GroupTotals[];
-  /** Only partitions with pending records. Absent in release 0.4.0. */
+  /** Only partitions with pending records. Absent in release f2bcebd7. */
   readonly delayed?: readonly DelayedRecords[];
 }
 
 export interface BrokerLoad {
   /** Null for a shard that died meanwhile. */
   readonly shards: readonly (ShardLoad | null)[];
-  /** Since the start of the node. Absent in release 0.4.0. */
+  /** Since the start of the node. Absent in release f2bcebd7. */
   readonly handoffs?: number;
 }
 

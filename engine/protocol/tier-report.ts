@@ -67,7 +67,7 @@ export interface TierStatus {
   readonly isLoaded: boolean;
   readonly total: TierFigures;
   readonly problems: readonly TierProblem[];
-  /** Tiered bytes of the partitions that the broker leads, for topics that have some. Absent in release 0.4.0. */
+  /** Tiered bytes of the partitions that the broker leads, for topics that have some. Absent in release f2bcebd7. */
   readonly topics?: readonly TieredSize[];
 }
 
@@ -84,7 +84,7 @@ const figuresShape = shape.fields<TierFigures>({
     keyof TierFigures,
     shape.Shape<number>
   >),
-  // Release 0.4.0 does not send it.
+  // Release f2bcebd7 does not send it.
   unlistedOffsets: (value) => shape.number(value ?? 0),
 });
 

@@ -93,6 +93,7 @@ export interface ShardEnvironment {
   readonly volumeSpace?: AskVolumeSpace;
   /** The version reported to other brokers. */
   readonly softwareVersion?: string;
+  readonly softwareCommit?: string | null;
   /** Without it, every regular expression of a client is refused. */
   readonly patterns?: Patterns;
   /** Without it, key stores and trust stores that are set dynamically are accepted without being read. */

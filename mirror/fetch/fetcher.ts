@@ -22,7 +22,7 @@ const lastFetchWithIds = 14;
 const partitionMaxBytes = 3 * 1024 * 1024;
 /** Upper bounds of what an append needs besides its batches. */
 const overheadBytes = { request: 512, partition: 64 };
-/** Release 0.4.0 does not wait for the commit of records before it sends them to a mirror, so the fetch is repeated. */
+/** Release f2bcebd7 does not wait for the commit of records before it sends them to a mirror, so the fetch is repeated. */
 const uncommittedPauseMs = 20;
 
 const sessionErrors: ReadonlySet<number> = new Set([

@@ -1,10 +1,10 @@
 // Aiven's plugin is not on Maven Central. MILLRACE_AIVEN_CLASSPATH names its jars and those of Kafka that it needs.
-// Without it, and in the short form, the same cases run with Millrace on both sides.
+// Without it, the comparisons are skipped; test/golden/aiven.test.ts always checks objects that the plugin wrote.
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
 import { compareBothWays, type Keys } from '../support/apache/storage-manager.ts';
-import { byLength, isLongRun } from '../support/nodes/run-length.ts';
+import { byLength } from '../support/nodes/run-length.ts';
 import { startS3Server } from '../support/nodes/s3-server.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { aivenDirectoryKeys, aivenVariants } from '../support/samples/aiven-keys.ts';
@@ -12,13 +12,16 @@ import { assertStored, bareSegment, type Sample, sampleSegment } from '../suppor
 import { keysIn } from '../support/worlds/store-contract.ts';
 
 const classpath = process.env.MILLRACE_AIVEN_CLASSPATH ?? '';
-const hasPlugin = isLongRun && classpath !== '';
-const what = hasPlugin
-  ? "Aiven's plugin and Millrace read and delete each other's segments"
-  : "Millrace reads and deletes its segments in Aiven's layout";
+const skip = classpath === '' && 'MILLRACE_AIVEN_CLASSPATH is not set';
 
-async function check(cases: readonly [Keys, Sample][]): Promise<void> {
-  if (hasPlugin) return compareBothWays(classpath, cases);
+async function check(t: TestContext, cases: readonly [Keys, Sample][]): Promise<void> {
+  await t.test('Millrace reads and deletes its own segments', () => roundTrip(cases));
+  await t.test("Aiven's plugin and Millrace read and delete each other's segments", { skip }, () =>
+    compareBothWays(classpath, cases),
+  );
+}
+
+async function roundTrip(cases: readonly [Keys, Sample][]): Promise<void> {
   for (const [keys, { segment, content }] of cases) {
     const [writer, reader] = await Promise.all([1, 2].map(() => openSegmentStore(new Map(Object.entries(keys)), {})));
     const stored = { ...segment, customMetadata: await writer.copy(segment, content) };
@@ -28,15 +31,15 @@ async function check(cases: readonly [Keys, Sample][]): Promise<void> {
   }
 }
 
-test(`${what} in a directory`, async (t) => {
+test("Aiven's layout in a directory", async (t) => {
   const samples = [bareSegment('a', 70), bareSegment('b', 1000), sampleSegment('c', 3000), sampleSegment('d', 54_321)];
   const cases = Object.values(aivenVariants).flatMap((keys) =>
     samples.map((sample): [Keys, Sample] => [{ ...aivenDirectoryKeys(tempDirFor(t)), ...keys }, sample]),
   );
-  await check(cases);
+  await check(t, cases);
 });
 
-test(`${what} in S3`, async (t) => {
+test("Aiven's layout in S3", async (t) => {
   const server = await startS3Server(t);
   if (server === null) return;
   t.after(() => server.stop());
@@ -51,5 +54,5 @@ test(`${what} in S3`, async (t) => {
   for (const keys of Object.values(aivenVariants)) {
     cases.push([{ ...server.brokerProperties(await server.newBucket()), ...keys, ...own }, sample]);
   }
-  await check(cases);
+  await check(t, cases);
 });

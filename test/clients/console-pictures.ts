@@ -32,7 +32,7 @@ async function main(): Promise<void> {
     callers: { bootstrap, mechanisms: [] },
     listeners: [{ host: '127.0.0.1', port: 0 }],
     schemas: { name: '_schemas', replicationFactor: 3 },
-    version: process.env.npm_package_version ?? '0.4.0',
+    version: process.env.npm_package_version ?? '0.5.0',
     logger: silent,
     historyEveryMs: 1000,
   });

@@ -8,6 +8,8 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, test } from 'node:test';
 import { buildSync } from 'esbuild';
+import kafkajs from 'kafkajs';
+import manifest from '#package.json' with { type: 'json' };
 import { connect } from '../../client/client.ts';
 import { startBroker } from '../../embed/index.ts';
 import { startApacheKafka } from '../support/apache/apache-broker.ts';
@@ -43,8 +45,33 @@ async function serve({ directory, env }: Installation): Promise<void> {
     const [record] = await reader.read({ maxWaitMs: 60_000 });
     assert.equal(Buffer.from(record!.value!).toString(), 'a record');
   }
+  await readWithKafkaJs(bootstrap);
+  const millrace = (...words: string[]) => spawnSync(node.spawnfile, words, { cwd: directory, env, encoding: 'utf8' });
+  const commit = run('git', ['rev-parse', 'HEAD'], root, process.env).slice(0, 12);
+  assert.partialDeepStrictEqual(millrace('--version'), {
+    stdout: `${manifest.version}\n`,
+    stderr: `commit ${commit}\n`,
+  });
+  assert.match(
+    millrace('status', '-s', bootstrap).stdout,
+    new RegExp(`Millrace ${manifest.version}, commit ${commit}`),
+  );
   node.kill('SIGTERM');
   assert.deepEqual(await once(node, 'exit'), [0, null]);
+}
+
+async function readWithKafkaJs(bootstrap: string): Promise<void> {
+  const kafka = new kafkajs.Kafka({ brokers: [bootstrap], logLevel: kafkajs.logLevel.NOTHING, retry: { retries: 10 } });
+  const consumer = kafka.consumer({ groupId: 'readers', maxWaitTimeInMs: 50 });
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || reject(payload.error));
+  try {
+    await consumer.subscribe({ topic: 'packed', fromBeginning: true });
+    await consumer.run({ eachMessage: async ({ message }) => resolve(String(message.value)) });
+    assert.equal(await promise, 'a record');
+  } finally {
+    await consumer.disconnect();
+  }
 }
 
 /** A broker for a test, by `import` and by `require`. */

@@ -175,6 +175,8 @@ export const extensionSamples: readonly (readonly [title: string, name: string, 
     5,
     { results: [{ logDir: '/d', health: { condition: 3, reserveBytes: 4096 } }] },
   ],
+  ['include-build', 'DescribeLogDirsRequest', 5, { topics: [], includeBuild: true }],
+  ['build', 'DescribeLogDirsResponse', 5, { build: { version: '0.5.0', commit: 'ab' } }],
   ['describe-scrub', 'DescribeLogDirsRequest', 5, { topics: [], describeScrub: true }],
   [
     'alter-scrub',

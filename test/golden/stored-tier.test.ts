@@ -25,17 +25,22 @@ async function assertWhole(bootstrap: string, localStartOffset: number): Promise
   assert.match(await new MillraceHere(bootstrap).run('group describe billing'), /orders +0 +59 /);
 }
 
-test('the tier and the backup of release f2bcebd7 have every record and offset', async (t) => {
-  const home = tempDirFor(t);
-  execFileSync('tar', ['-xzf', join(storedTierFolder, 'f2bcebd7.tar.gz'), '-C', home]);
-  const [old, fresh] = await Promise.all([
-    startMillrace({ directory: join(home, 'data'), properties: storedTierProperties(home) }, t),
-    startMillrace({ properties: { 'offsets.topic.num.partitions': '1', 'offsets.topic.replication.factor': '1' } }, t),
-  ]);
-  await assertWhole(old.bootstrap, tieredCount);
-  await new MillraceHere(fresh.bootstrap).run(`backup restore --from ${join(home, 'backup')}`);
-  await assertWhole(fresh.bootstrap, 0);
-});
+for (const release of ['f2bcebd7', '05d2930f']) {
+  test(`the tier and the backup of release ${release} have every record and offset`, async (t) => {
+    const home = tempDirFor(t);
+    execFileSync('tar', ['-xzf', join(storedTierFolder, `${release}.tar.gz`), '-C', home]);
+    const [old, fresh] = await Promise.all([
+      startMillrace({ directory: join(home, 'data'), properties: storedTierProperties(home) }, t),
+      startMillrace(
+        { properties: { 'offsets.topic.num.partitions': '1', 'offsets.topic.replication.factor': '1' } },
+        t,
+      ),
+    ]);
+    await assertWhole(old.bootstrap, tieredCount);
+    await new MillraceHere(fresh.bootstrap).run(`backup restore --from ${join(home, 'backup')}`);
+    await assertWhole(fresh.bootstrap, 0);
+  });
+}
 
 test('a backup in version 1 of the encryption format has every record and offset', async (t) => {
   const home = tempDirFor(t);

@@ -10,6 +10,7 @@ import { describeMaintenance, maintenanceLines, twoVotersWarning } from './maint
 import { runChecks } from './run-checks.ts';
 import { statusChecks } from './status-checks.ts';
 import { describeTier } from './tier-status.ts';
+import { describeVersion, versionLines } from './version-status.ts';
 
 export function addStatus(program: Command, context: Context): void {
   program
@@ -21,9 +22,10 @@ export function addStatus(program: Command, context: Context): void {
         const nodes = await describeNodes(client, members);
         const brokers = nodes.filter(({ broker }) => broker !== null).map(({ node }) => Number(node));
         const tier = await describeTier(client, brokers);
-        const [maintenance, found] = await Promise.all([
+        const [maintenance, found, versions] = await Promise.all([
           describeMaintenance(client, brokers),
           runChecks(client, statusChecks),
+          Promise.all(brokers.map((node) => describeVersion(client, node))),
         ]);
         const warnings = [
           ...quorumWarnings(members, server),
@@ -38,6 +40,7 @@ export function addStatus(program: Command, context: Context): void {
             partitions: await countPartitions(client),
             ...(tier.rows.length > 0 && { tier: tier.rows }),
             ...maintenance.facts,
+            versions,
             warnings,
           };
           context.say(JSON.stringify(status, null, 2));
@@ -50,6 +53,7 @@ export function addStatus(program: Command, context: Context): void {
           context.say('');
           context.print(tier.rows, format);
         }
+        for (const line of ['', ...versionLines(versions)]) context.say(line);
         for (const line of maintenanceLines(maintenance.facts)) context.say(`\n${line}`);
         for (const { what, advice } of warnings) {
           context.say(`\n${context.style('yellow', 'warning')}  ${what}\n${advice}`);

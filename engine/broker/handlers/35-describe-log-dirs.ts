@@ -37,6 +37,7 @@ export function handleDescribeLogDirs(
   respond: Respond<DescribeLogDirsResponse>,
 ): void {
   const asked = partitionsByTopic(request);
+  const build = request.includeBuild ? services.monitoring?.build : undefined;
   services.longResponses.prepare(
     context,
     () => unmeasured(asked, services),
@@ -44,7 +45,7 @@ export function handleDescribeLogDirs(
       askOwners<PartitionItem, LogSizeResponse>(services, context, {
         items,
         ask: (some) => ({ kind: 'logSizes', items: some }),
-        done: () => respond((lists) => ({ results: describe(asked, services, directories, lists) })),
+        done: () => respond((lists) => ({ results: describe(asked, services, directories, lists), build })),
       }),
     (error) => services.fail(context, error),
   );

@@ -58,6 +58,7 @@ interface Counting {
 export class ShardMonitor implements MonitoringServices {
   traffic: TrafficCounts | undefined;
   readonly telemetry: ClientTelemetry | undefined;
+  readonly build: MonitoringServices['build'];
   readonly lag: ConsumerLagFinder;
   private readonly shard: MonitoredShard;
   private readonly start: ShardStart;
@@ -76,6 +77,7 @@ export class ShardMonitor implements MonitoringServices {
     const { authentication } = shard.replication;
     const peers = { nodeId: start.nodeId, purpose: 'lag', softwareVersion, clock, authentication, listener, cluster };
     this.calls = connect && new BrokerCalls({ ...peers, connect });
+    this.build = { version: softwareVersion, commit: environment.softwareCommit ?? '' };
     this.lag = this.createLagFinder();
     this.telemetry = this.createTelemetry();
   }

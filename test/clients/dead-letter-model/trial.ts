@@ -5,6 +5,7 @@ import { purgeDeadLetters, replayDeadLetters } from '../../../client/dead-letter
 import { listDeadLetters, readReplays } from '../../../client/dead-letters.ts';
 import type { Producer } from '../../../client/producer.ts';
 import { readStored } from '../../../client/read-stored.ts';
+import { setShareGroupOffsets } from '../../../client/share-groups.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { pick, pickWeighted, SeededRandom } from '../../support/samples/seeded-random.ts';
 import { type Failure, type Kind, kinds, LetterModel, placeOf, type Selection } from './model.ts';
@@ -120,6 +121,9 @@ export class LetterTrial {
     const [partition, offset] = [pick(this.random, partitions), this.ends[0] + this.ends[1]];
     const victim = this.queueOf('bare').name;
     const said = { topic: victim, partition, offset, group: this.queueOf('copies').name };
+    // This creates the group. Without an authorizer, a missing group counts as deleted, and its letters are trusted.
+    if (!this.model.confirmed.has('copies'))
+      await setShareGroupOffsets(this.client, said.group, [{ topic: this.topic, partition, offset: 0 }]);
     const headers = Object.entries(said).map(([name, text]) => ({ key: `__dlq.errors.${name}`, value: String(text) }));
     if (this.random.oneIn(2)) headers.push({ key: 'millrace.retry.place', value: `${victim}/0/0` });
     await this.producer.send({ topic: this.topic, partition, value: 'forged', headers });

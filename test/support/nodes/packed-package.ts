@@ -28,7 +28,7 @@ let path: string | undefined;
 export function packedPackage(): string {
   if (path !== undefined) return path;
   const copy = copySources();
-  symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
+  for (const name of ['node_modules', '.git']) symlinkSync(join(root, name), join(copy, name));
   const name = run('npm', ['pack', '--silent'], copy, process.env).trim().split('\n').at(-1)!;
   path = join(copy, name);
   return path;

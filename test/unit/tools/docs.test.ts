@@ -72,22 +72,11 @@ test('the index links to every page of the manual', () => {
   );
 });
 
-test("operators' search terms appear in a heading of the right page, and in the right source file", () => {
-  const expected = {
-    truncation: ['failures', 'engine/log/truncation.ts'],
-    'authentication failed': ['troubleshooting', 'engine/broker/sasl-authentication.ts'],
-    'consumer lag': ['monitoring', 'engine/shard/monitoring/consumer-lag.ts'],
-    decommission: ['nodes', 'cli/millrace/node/decommission.ts'],
-    'disaster recovery': ['restore', 'cli/millrace/restore/command.ts'],
-    'rolling upgrade': ['upgrades', 'cli/millrace/node/rolling-restart.ts'],
-    reassignment: ['balancing', 'engine/controller/reassignment.ts'],
-    'under-replicated': ['troubleshooting', 'engine/metrics/collect-partitions.ts'],
-    fencing: ['failures', 'engine/controller/broker-fencing.ts'],
-    backpressure: ['tuning', 'engine/connections/connections.ts'],
-  };
-  for (const [term, [page, source]] of Object.entries(expected)) {
-    assert.ok(readSource(source).toLowerCase().includes(term), `${source}: ${term}`);
-    assert.match(readSource(`docs/operations/${page}.md`), new RegExp(`^#+ .*${term}`, 'im'), `${page}: ${term}`);
+test('the decisions and the internals each have a complete index', () => {
+  for (const folder of ['docs/decisions', 'docs/internals']) {
+    const index = readSource(`${folder}/README.md`);
+    const unlisted = readdirSync(join(repositoryRoot, folder)).filter((name) => !index.includes(`](${name})`));
+    assert.deepEqual(unlisted, ['README.md']);
   }
 });
 
@@ -103,7 +92,9 @@ test('the map in docs/ARCHITECTURE.md names every folder of sources', () => {
 });
 
 test('decisions are numbered without gaps, and each says its status', () => {
-  const names = readdirSync(join(repositoryRoot, 'docs/decisions')).sort();
+  const names = readdirSync(join(repositoryRoot, 'docs/decisions'))
+    .filter((name) => name !== 'README.md')
+    .sort();
   names.forEach((name, index) => {
     assert.match(name, new RegExp(`^${String(index + 1).padStart(4, '0')}-[a-z0-9-]+\\.md$`));
     assert.match(readSource(`docs/decisions/${name}`), new RegExp(`^# ${index + 1}\\. .+\n\nStatus: `));

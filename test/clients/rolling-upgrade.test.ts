@@ -1,8 +1,10 @@
+/** Upgrades from release 05d2930f. The tests share one copy of it, so Node compiles its sources only once. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
 import manifest from '#package.json' with { type: 'json' };
 import type { BrokerVersion } from '../../cli/millrace/commands/version-status.ts';
 import { connect } from '../../client/client.ts';
@@ -13,6 +15,7 @@ import { TestCluster } from '../support/nodes/cluster.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 import { earlierRelease } from './mirror/apache/mixed.ts';
+import { OperatedSite } from './mirror/site.ts';
 
 test('a rolling upgrade from 05d2930f under load loses, duplicates and reorders nothing', async (t) => {
   const released = earlierRelease(t, '05d2930f');
@@ -39,7 +42,9 @@ test('a rolling upgrade from 05d2930f under load loses, duplicates and reorders 
     rmSync(program);
     symlinkSync(join(repositoryRoot, 'bin/millrace.js'), program);
     await cluster.node(id).start();
-    await until(async () => (await client.admin.topic('orders')).partitions.every(({ isr }) => isr.length === 3));
+    await until(async () =>
+      (await client.admin.topic('orders')).partitions.every(({ inSyncReplicas }) => inSyncReplicas.length === 3),
+    );
     await assertProgress();
     const status = JSON.parse(await new MillraceHere(cluster.bootstrap(id)).run('status --format json'));
     assert.deepEqual(
@@ -49,4 +54,46 @@ test('a rolling upgrade from 05d2930f under load loses, duplicates and reorders 
   }
   await load.end();
   assert.deepEqual(load.findings(await load.readAll(waitTimeoutMs), []), []);
+});
+
+test('a mirror of 05d2930f continues in a mixed cluster and after the upgrade, with the commands of both', async (t) => {
+  const released = earlierRelease(t, '05d2930f');
+  if (released === null) return;
+  const runReleased = async (line: string) =>
+    (await promisify(execFile)(process.execPath, [released, ...line.split(' ')])).stdout;
+  // This builds the release, which two nodes must not do at once.
+  await runReleased('mirror --help');
+  const [broker, controller] = [1, 2].map(() => join(tempDirFor(t), 'millrace.js'));
+  for (const link of [broker, controller]) symlinkSync(released, link);
+  await using east = await OperatedSite.start();
+  const cluster = await TestCluster.start(
+    [
+      { id: 1, roles: 'broker', program: broker, properties: { 'offsets.topic.replication.factor': '1' } },
+      { id: 2, roles: 'controller', program: controller },
+    ],
+    t,
+  );
+  const [millrace, server] = [new MillraceHere(cluster.bootstrap()), `--server ${cluster.bootstrap()}`];
+  await east.fill('orders');
+  await east.fill('__table', { 'cleanup.policy': 'compact' });
+  await east.commit('billing', 'orders', 1);
+  await runReleased(`mirror create old ${east.asSource} --topics .* ${server}`);
+
+  for (const [at, link] of [broker, controller].entries()) {
+    assert.match(await millrace.run('mirror promote old --topics orders', 1), /needs a newer release/);
+    await cluster.nodes[at].running.stop();
+    rmSync(link);
+    symlinkSync(join(repositoryRoot, 'bin/millrace.js'), link);
+    await cluster.nodes[at].start();
+    for (const topic of ['orders', '__table']) await east.write(topic, 'de'[at]);
+    await east.commit('billing', 'orders', 2 + at);
+    assert.match(
+      await millrace.run('mirror verify old --timeout 100s'),
+      new RegExp(`same ${8 + 2 * at} committed records.*1 group`, 's'),
+    );
+  }
+  await runReleased(`mirror alter old --no-throttle ${server}`);
+  await millrace.run('mirror promote old --topics orders --quiet-period 0s');
+  assert.match(await runReleased(`mirror promote old --quiet-period 0s ${server}`), /Made 1 topic writable/);
+  assert.equal(await millrace.run('consume __table'), 'a\nb\nc\nd\ne\n');
 });

@@ -20,7 +20,8 @@ export const bans: readonly Ban[] = [
   { pattern: /\b(?:test|it|describe)\.(?:only|todo)\(/, instead: 'a test that runs', scope: 'all' },
   { pattern: /\.skip\(['"]/, instead: 'skipForWant, which does not skip where nothing may be missing', scope: 'all' },
   {
-    pattern: /\b(?:most|least(?!Busy))[A-Z]|[a-z](?<!'No)(?:Answer|Question|Refusal|Upkeep|LogIn)s?(?![a-z.'])/,
+    pattern:
+      /\b(?:most(?!Deliveries)|least(?!Busy))[A-Z]|[a-z](?<!'No)(?:Answer|Question|Refusal|Upkeep|LogIn)s?(?![a-z.'])/,
     instead: "Kafka's term: max, min, response, request, error, maintenance, authentication",
     scope: 'all',
   },

@@ -93,25 +93,7 @@ export function testPointsInTime(stage: () => Stage): void {
     assert.deepEqual(await valuesOf(client, 'people-then'), ['stale']);
   });
 
-  test('--at restores a compacted topic exactly if nothing was written after that time', async () => {
-    const configs = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' };
-    const { client, write, backUp, restore } = await begin(stage(), 'idle', { ...configs, 'delete.retention.ms': '0' });
-    const keysOf = (topic: string) =>
-      Array.fromAsync(readStored(client, first(topic)), ({ key }) => String(Buffer.from(key!)));
-    await write('deleted', { key: 'ada' });
-    await write('kept', { key: 'bob' });
-    await backUp();
-    await using producer = client.producer();
-    await producer.send({ topic: 'idle', key: 'ada', value: null });
-    await until(async () => {
-      await write('roll', { key: 'other' });
-      return !(await keysOf('idle')).includes('ada');
-    });
-    const time = await moment();
-    await backUp();
-    await restore(`--as idle-then --at ${time}`);
-    assert.deepEqual(new Set(await keysOf('idle-then')), new Set(['bob', 'other']));
-  });
+  testIdleCompactedTopic(stage);
 
   test('--at before a deletion gives the old topic, although the new one has older timestamps', async () => {
     const { client, write, backUp, restore } = await begin(stage(), 'remade');
@@ -227,5 +209,27 @@ export function testNeedOfFlag(stage: () => Stage): void {
       return own.map(({ name }) => name).join() === 'share.auto.offset.reset';
     });
     assert.equal((await groupOffsets(client, 'task-workers')).length, 1);
+  });
+}
+
+function testIdleCompactedTopic(stage: () => Stage): void {
+  test('--at restores a compacted topic exactly if nothing was written after that time', async () => {
+    const configs = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' };
+    const { client, write, backUp, restore } = await begin(stage(), 'idle', { ...configs, 'delete.retention.ms': '0' });
+    const keysOf = (topic: string) =>
+      Array.fromAsync(readStored(client, first(topic)), ({ key }) => String(Buffer.from(key!)));
+    await write('deleted', { key: 'ada' });
+    await write('kept', { key: 'bob' });
+    await backUp();
+    await using producer = client.producer();
+    await producer.send({ topic: 'idle', key: 'ada', value: null });
+    await until(async () => {
+      await write('roll', { key: 'other' });
+      return !(await keysOf('idle')).includes('ada');
+    });
+    const time = await moment();
+    await backUp();
+    await restore(`--as idle-then --at ${time}`);
+    assert.deepEqual(new Set(await keysOf('idle-then')), new Set(['bob', 'other']));
   });
 }

@@ -9,12 +9,15 @@ import { startBroker } from '../../../../embed/index.ts';
 import { repositoryRoot } from '../../../../tools/source-files.ts';
 import { MillraceHere } from '../../../support/clients/millrace-here.ts';
 import { type Member, TestCluster } from '../../../support/nodes/cluster.ts';
-import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
+import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
 import { until } from '../../../support/nodes/until.ts';
+
+const launchers = new Map<string, string>();
 
 /** The launcher of an earlier commit; null if the test is skipped. */
 export function earlierRelease(t: TestContext, commit: string): string | null {
-  const home = tempDirFor(t);
+  if (launchers.has(commit)) return launchers.get(commit)!;
+  const home = makeTempDir();
   const archive = join(home, 'source.tar');
   if (spawnSync('git', ['archive', '-o', archive, commit], { cwd: repositoryRoot }).status !== 0) {
     t.skip(`this checkout lacks commit ${commit}`);
@@ -22,7 +25,8 @@ export function earlierRelease(t: TestContext, commit: string): string | null {
   }
   execFileSync('tar', ['xf', archive], { cwd: home });
   symlinkSync(join(repositoryRoot, 'node_modules'), join(home, 'node_modules'));
-  return join(home, 'bin/millrace.js');
+  launchers.set(commit, join(home, 'bin/millrace.js'));
+  return launchers.get(commit)!;
 }
 
 export async function refusesMirror(t: TestContext, members: readonly Member[], reason: RegExp): Promise<void> {

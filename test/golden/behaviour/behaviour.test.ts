@@ -1,0 +1,81 @@
+/** Programs keep working: exit codes, HTTP statuses, error codes and JSON fields are those of the recorded releases. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { readSource, repositoryRoot } from '../../../tools/source-files.ts';
+import { waitTimeoutMs } from '../../support/nodes/until.ts';
+import { corrections } from './corrections.ts';
+import { differences, type Outcome, outcomeOf } from './outcome.ts';
+import { readRecording, readScript, releases, type Step } from './script.ts';
+import { Session } from './session.ts';
+
+const steps = readScript();
+const recordings = new Map(releases.map((release) => [release, readRecording(release)]));
+/** A mirror's lag may be unknown right after a change, and a benchmark's warnings and samples depend on the machine. */
+const dependsOnTiming = /lag\w* was number, is null|(warnings|samples|timelines)\[\].* is gone/i;
+
+function problemsOf({ name, since, isRepeatable }: Step, current: Outcome): string[] {
+  const checks = releases.slice(since).flatMap((release) => {
+    const recorded = recordings.get(release)!.get(name);
+    assert.ok(recorded, `${release} has no recording of "${name}"; see record.ts`);
+    const correction = corrections.find((each) => each.releases.includes(release) && each.steps.includes(name));
+    const found = differences(recorded, current);
+    if (correction === undefined) return [found.map((text) => `${text} (${release})`)];
+    if (found.length === 0) return [[`the wrong result of ${release} is back: ${correction.wrong}`]];
+    return correction.now === undefined ? [] : [differences(correction.now, current)];
+  });
+  assert.ok(checks.length > 0, `corrections leave nothing to check in "${name}"`);
+  return checks.flat().filter((text) => isRepeatable || !dependsOnTiming.test(text));
+}
+
+test('commands and routes behave as in every recorded release, apart from the listed corrections', async () => {
+  await using session = new Session(repositoryRoot);
+  await session.start();
+  const failures: string[] = [];
+  for (const step of steps) {
+    const deadlineMs = performance.now() + (failures.length === 0 ? waitTimeoutMs : 1000);
+    for (; ; await sleep(100)) {
+      const { status, output, stderr = '' } = await session.run(step);
+      const problems = problemsOf(step, outcomeOf(status, output));
+      if (problems.length === 0) break;
+      if (step.isRepeatable && performance.now() < deadlineMs) continue;
+      failures.push(
+        `${step.name}\n  ${problems.join('; ')}\n  ${(stderr + output).replace(/\s+/g, ' ').slice(0, 300)}`,
+      );
+      break;
+    }
+  }
+  assert.ok(failures.length === 0, failures.join('\n'));
+});
+
+test('the script has every recorded step, and a step for every released command and route', () => {
+  const latest = releases.at(-1)!;
+  assert.deepEqual(steps.map(({ name }) => name).sort(), [...recordings.get(latest)!.keys()].sort());
+  const exempt = [
+    // Aliases of other routes, and documents.
+    / \/(kafka\/|contexts\/\{\}\/|assets\/|openapi)/,
+    // These run until they are stopped, or stop this machine's nodes, and print no JSON.
+    /^(balance auto|cluster|gateway|stop)$/,
+    // These take long, and write the same report format as `bench produce`.
+    /^bench (consume|latency|partitions|run)$/,
+  ];
+  const names = readSource(`tools/surface/${latest}/names.txt`).matchAll(/^(?:command millrace|route) ([^?\n]+)$/gm);
+  const uncovered = Array.from(names, ([, name]) => name).filter((name) => {
+    const pattern = new RegExp(`^${name.replaceAll('{}', '[^/]+')}($|[ ?])`);
+    return !exempt.some((each) => each.test(name)) && !steps.some(({ action }) => pattern.test(action));
+  });
+  assert.deepEqual(uncovered, []);
+});
+
+test('a removed field and a changed type, status or error code are differences, but a new field is not', () => {
+  const compare = (status: number, output: string) =>
+    differences(outcomeOf(404, '[{"a":1,"error_code":40401}]'), outcomeOf(status, output));
+  assert.deepEqual(compare(404, '[{"a":2,"b":3,"error_code":40401}]'), []);
+  assert.deepEqual(compare(200, '[{"error_code":40403}]'), [
+    'status was 404, is 200',
+    '$[].a is gone',
+    '$[].error_code was 40401, is 40403',
+  ]);
+  assert.deepEqual(compare(404, '[{"a":"1","error_code":40401}]'), ['$[].a was number, is string']);
+  assert.deepEqual(compare(404, '[{"a":null,"error_code":40401}]'), ['$[].a was number, is null']);
+});

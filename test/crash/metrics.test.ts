@@ -11,6 +11,7 @@ import { apiKey } from '../../engine/protocol/generated/api-rows.js';
 import type { JoinGroupResponse } from '../../engine/protocol/generated/join-group-response.js';
 import { privateApiKey } from '../../engine/protocol/private-api-keys.ts';
 import { awaitCoordinator, commitOf, deletion, joining, Listener } from '../support/apache/group-listener.ts';
+import { smallGroups } from '../support/apache/plain-node.ts';
 import { createTopic, NodeClient } from '../support/clients/calls.ts';
 import { IdempotentLoad } from '../support/clients/idempotent-load.ts';
 import { MillraceHere } from '../support/clients/millrace-here.ts';
@@ -274,7 +275,11 @@ test('a topic beyond the limit is counted with all others only, partitions likew
 test('a schema topic that can expire shows in the metrics and in status until it is compacted', async (t) => {
   const [port, httpPort] = (await freePorts(2)) as [number, number];
   const registry = `http://127.0.0.1:${httpPort}`;
-  const properties = { 'millrace.metrics.listener': `http://127.0.0.1:${port}`, 'millrace.http.listeners': registry };
+  const properties = {
+    ...smallGroups,
+    'millrace.metrics.listener': `http://127.0.0.1:${port}`,
+    'millrace.http.listeners': registry,
+  };
   const millrace = new MillraceHere((await startMillrace({ properties }, t)).bootstrap);
   const untilRefused = (value: number, status: number) =>
     eventually(async () => {
@@ -289,6 +294,9 @@ test('a schema topic that can expire shows in the metrics and in status until it
   await status.ended;
   assert.match(status.printed.text, /_schemas can expire.*refuses to use it.*cleanup.policy=compact/s);
   await millrace.run('config topic _schemas --set cleanup.policy=compact');
+  // A write checks the topic at once, which saves waiting for the periodic check.
+  const headers = { 'content-type': 'application/json' };
+  await (await fetch(`${registry}/config`, { method: 'PUT', headers, body: '{"compatibility":"NONE"}' })).text();
   await untilRefused(0, 200);
   assert.doesNotMatch(await millrace.run('status'), /_schemas/);
 });

@@ -4,7 +4,7 @@
  */
 import { eachFlip } from '../base/bit-flips.ts';
 import type { Checksum } from '../base/codec.ts';
-import type { DirectoryEntry, Disk, DiskFile } from '../base/disk.ts';
+import { type DirectoryEntry, type Disk, DiskError, type DiskFile } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
@@ -44,7 +44,7 @@ export async function correctBitFlips(context: Context): Promise<void> {
   await correctQuorumState(context);
   const election = await readQuorumState(disk, metadataLogDirectory);
   for (const path of [bootstrapFileName, ...paths.filter((each) => each.endsWith('.checkpoint'))])
-    await withFile(disk, path, (file) => correctBatches(context, file, 0, null));
+    await correctSnapshot(context, path);
   const epochs = new EpochCheck(await readEpochs(disk));
   for (const path of paths) {
     const baseOffset = /\/(\d{20})\.log$/.exec(path)?.[1];
@@ -68,6 +68,17 @@ async function correctQuorumState(context: Context): Promise<void> {
     if (!isIntactQuorumState(bytes)) continue;
     const byte = Uint8Array.of(bytes[bit >>> 3]);
     return withFile(context.disk, path, (file) => overwrite(context, file, bit >>> 3, byte));
+  }
+}
+
+/** A node needs neither its older snapshots nor write access to `bootstrap.checkpoint`, so these must not stop it. */
+async function correctSnapshot(context: Context, path: string): Promise<void> {
+  const { disk, logger } = context;
+  try {
+    await withFile(disk, path, (file) => correctBatches(context, file, 0, null));
+  } catch (error) {
+    if (!(error instanceof DiskError) || error.operation !== 'read') throw error;
+    logger.warn({ file: `${disk.root}/${path}`, reason: error.reason }, 'a metadata snapshot could not be verified');
   }
 }
 

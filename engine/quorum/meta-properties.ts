@@ -47,7 +47,9 @@ export function decodeMetaProperties(bytes: Uint8Array): MetaProperties {
   if (intact === null) return parse(bytes);
   const { clusterId, directoryId } = intact;
   const lines = `version=1, cluster.id=${clusterId}, directory.id=${directoryId} and this node's node.id`;
-  throw new MetaPropertiesError(`a bit is flipped; rewrite it with the lines ${lines}`);
+  throw new MetaPropertiesError(
+    `a bit is flipped; rewrite it with the lines ${lines}, or remove its #checksum line if you changed an ID on purpose`,
+  );
 }
 
 /** node.id needs no checksum, because it is compared with the configuration. */

@@ -4,7 +4,7 @@ import { eachFlip } from '#engine/base/bit-flips.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { correctBitFlips } from '#engine/quorum/correct-bit-flips.ts';
 import { formatStorage } from '#engine/quorum/kraft-storage.ts';
-import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';
+import { decodeMetaProperties, encodeMetaProperties } from '#engine/quorum/meta-properties.ts';
 import { checksum } from '#native/checksum.ts';
 import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
@@ -104,4 +104,31 @@ test('no flipped bit changes an ID in meta.properties, but an operator can', () 
   }
   const edited = Buffer.from(bytes).toString().replace(clusterId, 'another').replace('node.id=1', 'node.id=3');
   assert.deepEqual(decodeMetaProperties(Buffer.from(edited)), { clusterId: 'another', nodeId: 3, directoryId });
+});
+
+test('an edit of meta.properties that looks like a flipped bit is accepted without the checksum line', () => {
+  const properties = { ...decodeMetaProperties(intact['meta.properties']!), clusterId: 'cluster-2' };
+  const written = Buffer.from(encodeMetaProperties(properties, 0)).toString().replaceAll('\n', '\r\n');
+  assert.deepEqual(decodeMetaProperties(Buffer.from(written)), properties);
+  const edited = written.replace('cluster-2', 'cluster-3');
+  assert.throws(() => decodeMetaProperties(Buffer.from(edited)), /remove its #checksum line/);
+  assert.equal(decodeMetaProperties(Buffer.from(edited.replace(/#checksum.*/, ''))).clusterId, 'cluster-3');
+});
+
+test('a snapshot that cannot be opened or read is reported, and the log is still corrected', async () => {
+  const snapshot = Object.keys(intact).find((each) => each.endsWith('0.checkpoint'))!;
+  const flipped = intact[segment]!.map((byte, at) => byte ^ Number(at === 70));
+  for (const [failing, code] of [
+    ['bootstrap.checkpoint', 'EACCES'],
+    [snapshot, 'EIO'],
+  ] as const) {
+    const disk = new SimulatedDisk({
+      files: { ...intact, [failing]: intact[snapshot]!, [segment]: flipped.slice() },
+      fault: ({ kind, path }) => (kind === 'read' && path === failing ? { code } : null),
+    });
+    const logger = new MemoryLogger();
+    await correctBitFlips({ disk, checksum, logger });
+    assert.match(JSON.stringify(logger.lines), new RegExp(code));
+    assert.deepEqual(disk.contents()[segment], intact[segment]);
+  }
 });

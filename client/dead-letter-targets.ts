@@ -49,12 +49,12 @@ export class ReplayTargets {
 
   /** Why the letter does not go to the topic that it names. */
   async replayError({ target, retryTopic, group }: StoredLetter): Promise<string | null> {
-    if (target === null) return 'the letter names no topic';
+    if (target === null) return 'the dead letter names no topic';
     const unusable = await this.topicError(target);
     if (unusable !== null) return unusable;
     if (retryTopic !== null) return this.once(['retry', target], () => this.retryError(target));
     if (group === null || group === '' || group.length > maxGroupLength) {
-      return `the letter names no share group that reads ${target}`;
+      return `the dead letter names no share group that reads ${target}`;
     }
     return this.once(['share', group, target], () => this.shareError(group, target));
   }
@@ -66,7 +66,7 @@ export class ReplayTargets {
   copyError(topic: string): Promise<string | null> {
     return this.once(['copy', topic], async () => {
       const risk = await forgeryRisk(this.client, this.deadLetterTopic, topic);
-      return risk && `${topic} does not confirm the letter's copy of the record, and ${risk}`;
+      return risk && `${topic} does not confirm the dead letter's copy of the record, and ${risk}`;
     });
   }
 

@@ -26,7 +26,7 @@ export function laterNative<T>(name: string): { readonly load: () => T | null } 
   const load = (): T | null => {
     if (loaded !== undefined) return loaded;
     loaded = loadNative<T>(name);
-    if (loaded === null) process.emitWarning(`JavaScript replaces a native package: ${missing.at(-1)}`);
+    if (loaded === null) process.emitWarning(`using a JavaScript fallback for a native package: ${missing.at(-1)}`);
     return loaded;
   };
   return { load };

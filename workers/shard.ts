@@ -191,7 +191,7 @@ class ShardThread {
       jobs: this.jobs,
       lookUp: (host, found) => {
         addressOfHost(host).then(found, (error: Error) =>
-          logger.warn({ err: error, host }, 'a host with a limit for connections is not known'),
+          logger.warn({ err: error, host }, 'a host in max.connections.per.ip.overrides cannot be resolved'),
         );
       },
       connect: (host, port, events, connected) => {
@@ -336,7 +336,7 @@ class ShardThread {
       this.canPass = false;
       this.logger.info(
         { reason: (error as Error).message },
-        'one thread serves all connections: this Node cannot pass them on',
+        'one thread serves all connections: this Node version cannot transfer them between threads',
       );
     }
     return this.canPass;

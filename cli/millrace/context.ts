@@ -92,7 +92,10 @@ export function waitMsFor(seconds: number | undefined, stderr: object): number |
 }
 
 function adviceFor(server: string): string {
-  return `\`millrace doctor ${server}\` finds out why; \`millrace\` starts a broker, and --server names another one.`;
+  return (
+    `\`millrace doctor ${server}\` diagnoses the cause; \`millrace\` starts a broker, and --server selects ` +
+    'another one.'
+  );
 }
 
 /** Column headers in Kafka's terms, for keys whose released names must stay in JSON output. */

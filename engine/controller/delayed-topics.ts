@@ -38,7 +38,7 @@ export function placeForTopic(
   const suitable = all.filter(([id]) => !ignoresDelays(context, configs, id));
   const placed = placeReplicas({ brokers: () => suitable }, partitions, factor, context.random);
   if (!('problem' in placed) || suitable.length === all.length) return placed;
-  return { problem: `${placed.problem} A broker does not count if it ${reason}.` };
+  return { problem: `${placed.problem} A broker is not eligible if it ${reason}.` };
 }
 
 /** Why the first of these replicas cannot be the preferred leader, or null. */

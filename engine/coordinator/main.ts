@@ -49,13 +49,14 @@ export async function main(options: MainOptions): Promise<void> {
   const { properties, file } = options.settings;
   const { config, ports } = await addressesOf(options.settings.config);
   for (const warning of [...brokerConfigWarnings(config), ...protocolWarnings(config)]) logger.warn({}, warning);
-  if (options.isPortable) logger.info({}, 'portable mode: no native code, and one thread listens for all');
-  for (const missing of options.missingNatives) logger.warn({}, `JavaScript replaces a native package: ${missing}`);
+  if (options.isPortable) logger.info({}, 'portable mode: no native code, and one thread accepts all connections');
+  for (const missing of options.missingNatives)
+    logger.warn({}, `using a JavaScript fallback for a native package: ${missing}`);
   const isGuarded = config.values.text('authorizer.class.name') !== '';
   for (const { listener, host } of isGuarded ? [] : openListeners(config)) {
     logger.warn(
       { listener, host },
-      'any client that reaches this listener may do anything, because clients need not authenticate',
+      'any client that reaches this listener has full access, because authentication is not required',
     );
   }
   const metrics = config.metricsListener;
@@ -85,7 +86,7 @@ export async function main(options: MainOptions): Promise<void> {
     compression,
     codec,
     fatal: (reason, error, status = exitStatus.fatal) => {
-      logger.error({ err: error }, `${reason}; the process ends`);
+      logger.error({ err: error }, `${reason}; exiting`);
       process.exit(status);
     },
   });
@@ -120,7 +121,7 @@ function givenLogLevel(): LogLevel {
 function checkLogFormat(): void {
   const text = process.env.MILLRACE_LOG_FORMAT ?? '';
   if (text === '' || namedLogFormat() !== undefined) return;
-  const message = `MILLRACE_LOG_FORMAT is ${text}, which is no format: use one of ${logFormats.join(', ')}`;
+  const message = `MILLRACE_LOG_FORMAT is ${text}, which is not a log format: use one of ${logFormats.join(', ')}`;
   refuse(exitStatus.usage, new Error(message));
 }
 

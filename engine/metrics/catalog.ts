@@ -48,7 +48,7 @@ millrace_tier_unlisted_offsets | gauge | topic | Offsets that are neither on dis
 millrace_tier_failing | gauge | work | 1 while a tiered storage operation is failing: copy, delete, read or metadata. Run millrace status for the cause.
 millrace_tier_copy_throttled_seconds_total | counter | | Time that uploads were throttled by remote.log.manager.copy.max.bytes.per.second.
 millrace_mirror_lag_records | gauge | mirror, topic | Records that the source had at its last response and this node has not copied, in the partitions that it leads. Mirror metrics exist only while the cluster has a mirror.
-millrace_mirror_lag_seconds | gauge | mirror, topic | The longest time since one of these partitions had all that the source had. It grows while the source is unreachable or the mirror is paused.
+millrace_mirror_lag_seconds | gauge | mirror, topic | The longest time since one of these partitions was caught up with the source. It grows while the source is unreachable or the mirror is paused.
 millrace_mirror_copied_bytes_total | counter | mirror, topic | Bytes copied from the source.
 millrace_mirror_partitions | gauge | mirror, state | Mirrored partitions that this node leads: LOG_ALIGNMENT, MIRRORING or FAILED. Only failed ones count while the mirror is paused.
 millrace_mirror_sync_failing | gauge | mirror, task | On the coordinator of mirrors, 1 while topics, groups, acls or schemas cannot be copied, or some of them would block a promotion.
@@ -159,7 +159,7 @@ kafka_controller_kafkacontroller_lastappliedrecordtimestamp | gauge | | When the
 kafka_controller_kafkacontroller_lastappliedrecordlagms | gauge | | Milliseconds since the newest metadata record in the image was written; 0 on the active controller.
 kafka_controller_kafkacontroller_lastcommittedrecordoffset | gauge | | Offset of the newest metadata record that is committed.
 kafka_log_logmanager_offlinelogdirectorycount | gauge | | Log directories that are offline.
-kafka_log_logmanager_logdirectoryoffline | gauge | logDirectory | 1 where the log directory is offline.
+kafka_log_logmanager_logdirectoryoffline | gauge | logDirectory | 1 if the log directory is offline.
 kafka_log_log_size | gauge | topic, partition | Bytes of the partition's log on this node.
 kafka_log_log_retentionsizein_percent | gauge | topic, partition | The log size as a percentage of retention.bytes; 0 without that limit (KIP-1257).
 kafka_log_log_logstartoffset | gauge | topic, partition | The log start offset.
@@ -182,7 +182,7 @@ process_resident_memory_bytes | gauge | | Resident memory of the process, includ
 process_open_fds | gauge | | Open file descriptors.
 process_max_fds | gauge | | The limit of open file descriptors.
 process_start_time_seconds | gauge | | When the process started, in seconds since 1970.
-millrace_build | info | version, node_id, cluster_id | The version that runs, with the ids of its node and cluster.
+millrace_build | info | version, node_id, cluster_id | The running version, with the node ID and cluster ID.
 millrace_shards | gauge | | Running shard threads.
 millrace_shards_max | gauge | | The maximum number of shards.
 millrace_shards_in_use | gauge | | Shards that currently receive connections and partitions.
@@ -204,7 +204,7 @@ millrace_requests_in_flight | gauge | shard | In-flight requests beyond the firs
 millrace_requests_waiting | gauge | shard | Requests waiting for a credit, for memory or for a request slot.
 millrace_heap_request_bytes | gauge | shard | Bytes of requests and responses outside the arena.
 millrace_index_cache_bytes | gauge | shard | Memory for segment indexes, which millrace.index.cache.bytes limits.
-millrace_producer_state_entries | gauge | shard | Producers that the open partitions remember. A producer counts once in each partition that it wrote to.
+millrace_producer_state_entries | gauge | shard | Producer state entries in open partitions. A producer counts once in each partition that it wrote to.
 millrace_producer_state_bytes | gauge | shard | Memory for producer state, which millrace.producer.state.bytes limits.
 millrace_producer_state_evictions_total | counter | shard | Idle producers that were evicted before producer.id.expiration.ms.
 millrace_producer_state_refusals_total | counter | shard | Batches of new producers that were refused because too many producers were active recently.

@@ -340,6 +340,6 @@ function withoutCoordinator(error: unknown): never {
   if (!(error instanceof KafkaError && error.code === errorCode.COORDINATOR_NOT_AVAILABLE)) throw error;
   throw new HttpError(
     50001,
-    'the cluster has no coordinator of transactions, which gives registries their turn to write: transaction.state.log.replication.factor may ask for more brokers than there are',
+    'the cluster has no transaction coordinator, which registries need to serialize their writes: transaction.state.log.replication.factor may exceed the number of brokers',
   );
 }

@@ -211,7 +211,7 @@ export class MirrorFetcher {
     const found = committedBatches(data.records ?? emptyBytes, member.fetchOffset, highWatermark);
     // The epochs do not show this if the source has deleted the records in which the two logs differ.
     if (found.baseOffset < member.fetchOffset && partition.endOffset > partition.logStartOffset) {
-      const message = `The source has other records than this log from offset ${found.baseOffset} on, as after an unclean election.`;
+      const message = `The source's records differ from this log from offset ${found.baseOffset} on, as after an unclean election.`;
       return this.stop(member, { kind: 'failed', reason: 'diverged', message, offset: found.baseOffset });
     }
     if (found.hasGaps && partition.mayMissTombstones(nowMs)) {

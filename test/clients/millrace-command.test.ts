@@ -189,7 +189,7 @@ test('what cannot be done is said in a line', async () => {
 test('a setting that the broker does not know is kept with a warning', async () => {
   const set = await millrace(['config', 'broker', '1', '--set', 'num.partiions=4']);
   assert.equal(set.code, 0);
-  assert.match(set.stderr, /^warning: the broker keeps num\.partiions, but .* \(did you mean num\.partitions\?\)\n$/);
+  assert.match(set.stderr, /^warning: the broker stores num\.partiions, but .* \(did you mean num\.partitions\?\)\n$/);
   const unset = await millrace(['config', 'broker', '1', '--unset', 'num.partiions']);
   assert.deepEqual([unset.code, unset.stderr], [0, '']);
 });
@@ -201,7 +201,7 @@ test('a broker that does not listen is waited for, which is said at once', async
   const [first, second, advice] = stderr.split('\n');
   assert.equal(first, `${server} cannot be reached: ECONNREFUSED; waiting up to 1 s`);
   assert.equal(second, `${server} cannot be reached: ECONNREFUSED`);
-  assert.match(advice!, /`millrace doctor 127\.0\.0\.1:\d+` finds out why/);
+  assert.match(advice!, /`millrace doctor 127\.0\.0\.1:\d+` diagnoses the cause/);
 });
 
 test('bin/millrace.js knows every command as such, and starts nodes for all other words', async () => {

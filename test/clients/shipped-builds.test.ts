@@ -92,5 +92,5 @@ longTest('the single file for arm64 serves with its native code, under an emulat
     assert.equal(Buffer.from(record.value!).toString(), 'snappy'.repeat(100));
   }
   assert.equal(await node.stop(), 0);
-  assert.doesNotMatch(node.printed, /JavaScript replaces/);
+  assert.doesNotMatch(node.printed, /using a JavaScript fallback for/);
 });

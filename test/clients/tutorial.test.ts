@@ -111,7 +111,7 @@ step('what would do harm is refused before anything changes', async () => {
   assert.match(await millrace.run(`node drain ${third.id}`, 1), /cannot leave broker \d+: .* Add a broker first/);
   assert.match(await millrace.run('node drain 9', 1), /The cluster has no node 9/);
   assert.match(await millrace.run(`node restart ${first.id}`, 1), /Specify how to stop and start it/);
-  assert.match(await millrace.run('node restart', 1), /Name the nodes to restart/);
+  assert.match(await millrace.run('node restart', 1), /Specify the nodes to restart/);
   const twin = join(fourth.home, 'twin.properties');
   writeFileSync(twin, readFileSync(join(third.home, 'server.properties'), 'utf8').replace(third.data, fourth.data));
   assert.match(await millrace.run(`node add ${twin}`, 1), /The cluster already has a node \d+/);

@@ -216,7 +216,10 @@ test('a properties file that cannot be is refused in one line', async (t) => {
   assert.match(levelled.stderr, /^millrace: MILLRACE_LOG_LEVEL is loud, [^\n]+ debug, info, warn, error, silent\n$/);
   const formatted = await runRefusedMillrace([await propertiesFile(t, directory)], { MILLRACE_LOG_FORMAT: 'xml' });
   assert.equal(formatted.code, 2);
-  assert.equal(formatted.stderr, 'millrace: MILLRACE_LOG_FORMAT is xml, which is no format: use one of text, json\n');
+  assert.equal(
+    formatted.stderr,
+    'millrace: MILLRACE_LOG_FORMAT is xml, which is not a log format: use one of text, json\n',
+  );
   const absent = await runRefusedMillrace([join(directory, 'absent.properties')]);
   assert.match(absent.stderr, /^millrace: cannot read .*absent\.properties[^\n]*\n$/);
   assert.deepEqual(readdirSync(directory), []);

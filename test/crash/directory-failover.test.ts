@@ -175,7 +175,7 @@ test('a broker none of whose log directories can be had does not start', async (
   const properties = { 'log.dirs': join(file, 'data'), 'metadata.log.dir': join(home, 'metadata') };
   await assert.rejects(startMillrace({ properties }, t), ({ ended }: MillraceDidNotServe) => {
     assert.equal(ended.code, 1);
-    assert.match(ended.stdout, /all log directories have failed: \S+data; the process ends/);
+    assert.match(ended.stdout, /all log directories have failed: \S+data; exiting/);
     return true;
   });
 });
@@ -185,7 +185,7 @@ async function endWithTheLast(node: Millrace, data: readonly string[], fail: () 
   await Promise.allSettled([fail()]);
   const { code, stdout } = await node.ended;
   assert.equal(code, 1, stdout);
-  const said = stdout.split('\n').filter((line) => line.includes('; the process ends'));
+  const said = stdout.split('\n').filter((line) => line.includes('; exiting'));
   assert.equal(said.length, 1, stdout);
   assert.ok(said[0]!.includes(`all log directories have failed: ${data.join(', ')}`), said[0]);
 }

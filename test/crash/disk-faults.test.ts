@@ -241,7 +241,7 @@ async function endWithTheMetadataLog(t: TestContext, home: string, isMounted: bo
   const made = await makeTopicsUntilTheEnd(setting.client);
   const { code, stdout } = await setting.node.untilEnded();
   assert.equal(code, 1, stdout);
-  assert.ok(stdout.includes('; the process ends'), stdout);
+  assert.ok(stdout.includes('; exiting'), stdout);
   assert.ok(made.length > 0);
   if (isMounted) await resize(setting.metadata, 8 << 20);
   await setting.node.restart();

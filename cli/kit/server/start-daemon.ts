@@ -19,7 +19,8 @@ const lastBytes = 64 * 1024;
 
 /** Takes the arguments of `kafka-server-start.sh`. Throws CommandError. */
 export async function startDaemon([file, ...rest]: readonly string[]): Promise<void> {
-  if (file === undefined || file.startsWith('-')) throw new UsageError(usage, 'a properties file comes first');
+  if (file === undefined || file.startsWith('-'))
+    throw new UsageError(usage, 'the first argument must be a properties file');
   const { nodeId } = readBrokerConfig(file, overridesOf(rest));
   const logDirectory = resolve(process.env.LOG_DIR || join(workFolder(), 'logs'));
   mkdirSync(logDirectory, { recursive: true });
@@ -37,7 +38,7 @@ export async function startDaemon([file, ...rest]: readonly string[]): Promise<v
   });
   const code = await Promise.race([ended, isWell(log, sizeBefore)]);
   if (code !== null) {
-    throw new CommandError(`${lastLineOf(log)}\nThe node ended with status ${code}; see ${log}`);
+    throw new CommandError(`${lastLineOf(log)}\nThe node exited with status ${code}; see ${log}`);
   }
   writeFileSync(join(logDirectory, `kafkaServer-${nodeId}.pid`), `${child.pid}\n`);
   child.unref();

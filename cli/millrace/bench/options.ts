@@ -64,7 +64,7 @@ export interface WorkloadFlags {
 export function withClusterOptions(command: Command, defaultNodes: number): Command {
   const nodes = `without --server: how many nodes to start (default: ${defaultNodes})`;
   const againstHome = 'also start and measure the same nodes from this installation of Apache Kafka or Millrace';
-  const maxDisk = 'the most that all replicas may take on disk (default: a quarter of the free space)';
+  const maxDisk = 'the disk space limit for all replicas (default: a quarter of the free space)';
   return command
     .optionsGroup('Cluster options:')
     .option('--against <host:port>', 'also measure this cluster, in alternating rounds')
@@ -75,7 +75,7 @@ export function withClusterOptions(command: Command, defaultNodes: number): Comm
     .option('--nodes <count>', nodes, wholeNumber(1, clusterLimits.nodes - 1))
     .option('--dir <directory>', 'without --server: where the nodes keep their data (default: the temporary directory)')
     .option('--override <key=value>', 'without --server: a broker config; may be repeated', collect)
-    .option('--topic-prefix <text>', 'the start of the names of its topics', topicPrefix, 'millrace-bench')
+    .option('--topic-prefix <text>', "the prefix of the benchmark's topic names", topicPrefix, 'millrace-bench')
     .option('--max-disk <bytes>', maxDisk, size(1e6, 1e18))
     .option('-y, --yes', 'do not ask before saturating a cluster that has other topics')
     .optionsGroup('Output options:')
@@ -190,5 +190,5 @@ function time(text: string): number {
 
 function topicPrefix(text: string): string {
   if (/^[a-z\d][\w.-]{0,199}$/i.test(text)) return text;
-  throw new InvalidArgumentError(`"${text}" is not the start of a topic name: use letters, digits, ".", "_" and "-".`);
+  throw new InvalidArgumentError(`"${text}" is not a valid topic name prefix: use letters, digits, ".", "_" and "-".`);
 }

@@ -12,7 +12,7 @@ export function parseTopics(text: string, earlier: readonly string[] = []): stri
   const names = text.split(',').map((name) => name.trim());
   const wrong = names.find((name) => !/^[\w.-]{0,249}(\*[\w.-]{0,249}){0,2}$/.test(name) || name === '');
   if (wrong === undefined) return [...new Set([...earlier, ...names])];
-  throw new InvalidArgumentError(`"${wrong}" is not the name of a topic, with * at most twice.`);
+  throw new InvalidArgumentError(`"${wrong}" is not a valid topic name with at most two * wildcards.`);
 }
 
 function parseListener(text: string): { host: string; port: number } {

@@ -67,7 +67,7 @@ export function addBalance(program: Command, context: Context): void {
         const { format } = command.optsWithGlobals<CommonOptions>();
         const settings = runSettings(flags, signal, say);
         if ((await cluster.glance([])).moving.size > 0) {
-          throw new CommandError('Partitions are being moved. A plan can be made when they have arrived.');
+          throw new CommandError('Partitions are being reassigned. Try again when the reassignments have finished.');
         }
         if (flags.sample > 0) context.streams.stderr.write(`Measuring the traffic for ${flags.sample} s.\n`);
         const weighed = await cluster.weigh(settings.sampleMs);

@@ -65,7 +65,7 @@ function addProductionLoads(bench: Command, context: Context): void {
     .option('--intensity <factor>', 'multiplies the load of each tenant', decimal(0.01, 100), 1)
     .action(async (_, command: Command) => (await actions()).neighbours(context, command));
   withLoadOptions(bench.command('backlog'))
-    .description('measure how fast consumers drain a backlog while producers go on at --rate (default: 10000)')
+    .description('measure how fast consumers drain a backlog while producers continue at --rate (default: 10000)')
     .option('--backlog <bytes>', 'the size of the backlog in one replica (default: 1GB)', size(1e5, 1e15))
     .action(async (_, command: Command) => (await actions()).backlog(context, command));
 }

@@ -90,7 +90,7 @@ function unknownAmong(given: readonly string[], settings: readonly DescribeConfi
   const known = settings.filter(({ configType }) => configType !== unknownType).map(({ name }) => name);
   return settings
     .filter(({ name, configType }) => configType === unknownType && given.includes(name))
-    .map(({ name }) => `warning: the broker keeps ${name}, but knows no such setting${didYouMean(name, known)}`);
+    .map(({ name }) => `warning: the broker stores ${name}, but does not recognize it${didYouMean(name, known)}`);
 }
 
 /** Groups have a config of the same name, so it is easily set on a queue's topic by mistake. */

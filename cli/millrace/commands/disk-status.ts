@@ -26,12 +26,12 @@ async function directoriesOf(client: Client, node: number): Promise<Obstacle[]> 
     if (health == null) return [];
     const subject = `The log directory ${logDir} of broker ${node}`;
     if (health.condition === directoryCondition.hung) {
-      const advice = 'Check the disk and the kernel log. Leaderships return by themselves once it responds again.';
+      const advice = 'Check the disk and the kernel log. Leadership is restored automatically once it responds again.';
       return { what: `${subject} does not respond.`, advice };
     }
     return {
       what: `${subject} is full and rejects producers: ${sizeText(Number(usableBytes))} are free, and ${sizeText(health.reserveBytes)} are reserved.`,
-      advice: 'Delete topics or records, lower the retention, or enlarge the volume. Writes resume by themselves.',
+      advice: 'Delete topics or records, lower the retention, or enlarge the volume. Writes resume automatically.',
     };
   });
 }

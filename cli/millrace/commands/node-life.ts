@@ -92,7 +92,7 @@ export function addNodeLife(program: Command, context: Context): void {
     .option(...startWith)
     .option(...timeout)
     .action(async (ids: number[], { all = false }: { readonly all?: boolean }, command: Command) => {
-      if (all === ids.length > 0) throw new CommandError('Name the nodes to restart, or give --all.');
+      if (all === ids.length > 0) throw new CommandError('Specify the nodes to restart, or use --all.');
       await withWork(command, async (work) =>
         (await import('../node/rolling-restart.ts')).restartNodes(work, all ? null : ids),
       );

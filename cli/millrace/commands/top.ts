@@ -68,7 +68,7 @@ async function showLive(watch: ClusterMonitor, options: TopOptions, context: Con
   const refresh = async (): Promise<void> => {
     while (!signal.aborted) {
       const overview = await watch.next().catch((error: unknown) => {
-        if (error instanceof NoResponse) return `No broker responds: ${cellText(error.message)}`;
+        if (error instanceof NoResponse) return `No broker is responding: ${cellText(error.message)}`;
         throw error;
       });
       if (signal.aborted) return;

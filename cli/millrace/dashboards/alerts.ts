@@ -197,7 +197,7 @@ export const alerts: readonly Alert[] = [
     expression: 'millrace_unrepaired_ranges > 0',
     forMinutes: 1,
     summary: 'A log on {{ $labels.instance }} has corrupt records that cannot be repaired.',
-    action: 'Run `millrace status` to see the offsets, the cause and the way out.',
+    action: 'Run `millrace status` to see the offsets, the cause and the fix.',
   },
   {
     name: 'MillraceLeaderLostRecords',

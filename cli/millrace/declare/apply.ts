@@ -144,7 +144,10 @@ async function execute(steps: readonly Step[], tell: Say, lease?: Lease): Promis
     } catch (error) {
       const made = counted(changesOf(steps.slice(0, at)).length, 'change');
       const failed = namesText(step.changes.map(({ kind, name }) => printable(`${kind} ${name}`)));
-      tell(`Stopped after ${made}; ${failed} may be changed in part. Another run makes the changes that are left.`);
+      tell(
+        `Stopped after ${made}; ${failed} may be partially changed. Run the command again to apply the remaining ` +
+          'changes.',
+      );
       throw error;
     }
   }

@@ -119,7 +119,7 @@ export class Declared {
   addAcl(rule: AclContent): void {
     this.kinds.add('acls');
     this.rules.set(contentOf(rule), rule);
-    if (this.rules.size > maxAcls) throw new CommandError(`the files make more than ${maxAcls} ACLs`);
+    if (this.rules.size > maxAcls) throw new CommandError(`the files declare more than ${maxAcls} ACLs`);
   }
 
   allow(principal: string, operations: readonly (AclOperation | 'All')[], resources: Resources): void {

@@ -86,7 +86,7 @@ function recordRules(topic: ChosenTopic): Rule[] {
       needsFlag: false,
       detail: ({ entry, before }) => before !== undefined && entry.startOffset > before.startOffset && '-',
       text: () =>
-        'the records that were deleted between the two backups come back, also those deleted before that time',
+        'the records that were deleted between the two backups are restored, including those deleted before that time',
     },
     {
       kind: 'timestamps',
@@ -140,7 +140,7 @@ function emptiness(
 function settingChanges({ entry, manifest, before }: ChosenTopic, partitionCount: number): RestoreDifference[] {
   const note = (kind: DifferenceKind, text: string) => ({ kind, topic: entry.name, needsFlag: false, text });
   if (before === null) {
-    const text = `no backup has it from before that time, so it gets the configuration and partitions of backup ${manifest.id}, and the records that are stamped early enough`;
+    const text = `no backup has it from before that time, so it gets the configuration and partitions of backup ${manifest.id}, and the records whose timestamps are early enough`;
     return [note('configuration', text)];
   }
   const found: RestoreDifference[] = [];

@@ -165,7 +165,7 @@ test('create, list, verify and prune, with a pin', async (t) => {
 test('bad options are refused with their cause', async () => {
   const errors = {
     '--to x --every soon': /not a duration/,
-    '--to x --topics a/b': /not the name of a topic/,
+    '--to x --topics a/b': /not a valid topic name/,
     '--to x --segment-size 5GB': /more than 1\.07 GB/,
     '--to x --metrics 127.0.0.1:1': /--metrics needs --every/,
     '--to ftp://x/y': /ftp:\/\/ is not supported/,

@@ -94,7 +94,7 @@ test('the Debian package installs, starts, upgrades and is removed, and its reco
     'kafka-topics.sh --bootstrap-server 127.0.0.1:9092 --create --topic a; echo kept | millrace produce a',
   );
   assert.equal(await first.stop(), 0);
-  assert.doesNotMatch(first.printed, /could not be notified|JavaScript replaces/);
+  assert.doesNotMatch(first.printed, /could not be notified|using a JavaScript fallback for/);
 
   appendFileSync(join(root, configuration), 'num.partitions=7\n');
   const calls = standInForSystemd(root);

@@ -73,7 +73,7 @@ describe('the single file', () => {
 
     await output(['stop']);
     assert.equal(await node.ended, 0);
-    assert.doesNotMatch(node.printed, /JavaScript replaces|Warning/);
+    assert.doesNotMatch(node.printed, /using a JavaScript fallback for|Warning/);
   });
 
   test("loads AWS's credential provider", async (t) => {

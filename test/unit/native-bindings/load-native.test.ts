@@ -27,7 +27,7 @@ test('what is not there is said at once, what does not work when it is first use
   const warning = once(process, 'warning');
   assert.equal(broken!.load(), null);
   const [{ message }] = (await warning) as [Error];
-  assert.match(message, /^JavaScript replaces a native package: #native\/records\.c: /);
+  assert.match(message, /^using a JavaScript fallback for a native package: #native\/records\.c: /);
   assert.equal(broken!.load(), null);
 });
 

@@ -27,7 +27,8 @@ export function readOwn(file: Field, declared: Declared): void {
   }
   const settings = sections.settings.only('topics', 'services', 'files', 'ccloud', 'confluent');
   for (const cloud of [settings.ccloud, settings.confluent]) {
-    if (cloud.only('enabled').enabled.isTrue()) cloud.refuse('needs accounts of Confluent Cloud; name principals');
+    if (cloud.only('enabled').enabled.isTrue())
+      cloud.refuse('needs Confluent Cloud accounts; specify principals instead');
   }
   readTopics(sections.topics, settings.topics, declared);
   for (const [id, broker] of sections.brokers.entries()) {
@@ -99,7 +100,7 @@ function jsonOf(field: Field): object | undefined {
   try {
     return text === undefined ? undefined : JSON.parse(text);
   } catch (error) {
-    return field.refuse(`must be a text of JSON: ${(error as Error).message}`);
+    return field.refuse(`must be valid JSON: ${(error as Error).message}`);
   }
 }
 

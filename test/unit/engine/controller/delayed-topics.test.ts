@@ -30,7 +30,7 @@ function mixedCluster() {
 test('the controller places no replica of a delayed topic on a broker of Apache Kafka', () => {
   const { fixture, create, idOf } = mixedCluster();
   const topic = { ...assignedTopic('t', [], delayed), numPartitions: 6 };
-  assert.match(create({ ...topic, replicationFactor: 3 }), /does not count if it runs Apache Kafka/);
+  assert.match(create({ ...topic, replicationFactor: 3 }), /is not eligible if it runs Apache Kafka/);
   assert.equal(create({ ...topic, replicationFactor: 2 }), '');
   fixture.run(createPartitions, 3, { topics: [{ name: 't', count: 12, assignments: null }], validateOnly: false });
   for (let index = 0; index < 12; index++) {

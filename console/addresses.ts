@@ -1,17 +1,17 @@
-/** Builds a path from texts of users. Each text stays one part of the path, whatever characters it has. */
+/** Builds a path from user input, encoding each value as a single path segment. */
 export function path(parts: TemplateStringsArray, ...words: readonly (string | number)[]): string {
   return String.raw({ raw: parts }, ...words.map((word) => encodeURIComponent(word)));
 }
 
-/** Browsers take `.` and `..` for steps in a path, even if they are encoded. */
+/** Browsers resolve `.` and `..` as relative path segments, even when encoded. */
 const isStep = (name: string): boolean => name === '.' || name === '..';
 
-/** A subject in a path: also as `:.:NAME`, with the name of the default context. */
+/** The path of a subject. */
 export function subjectPath(subject: string): string {
   return path`/subjects/${pathName(subject)}`;
 }
 
-/** The name of a subject for a path. */
+/** Prefixes the subjects `.` and `..` with the default context (`:.:NAME`), so that they can appear in a path. */
 export const pathName = (subject: string): string => (isStep(subject) ? `:.:${subject}` : subject);
 
 /** The address of a group's route, with the group and other parameters in the query. */

@@ -3,9 +3,9 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 interface Request {
   readonly title: string;
-  /** What will happen. */
+  /** A description of the action's effects. */
   readonly children?: ComponentChildren;
-  /** The text of the button that agrees. */
+  /** The label of the confirm button. */
   readonly action: string;
 }
 
@@ -15,12 +15,12 @@ interface OpenRequest extends Request {
 
 let show: (request: OpenRequest) => void;
 
-/** Shows what an action will do, and resolves to whether the user agrees. */
+/** Asks the user to confirm an action, and resolves to the answer. */
 export function agreed(request: Request): Promise<boolean> {
   return new Promise((respond) => show({ ...request, respond }));
 }
 
-/** The place of the questions in the page. */
+/** Renders the confirmation dialog. */
 export function Confirmations() {
   const [request, setRequest] = useState<OpenRequest>();
   const place = useRef<HTMLDialogElement>(null);

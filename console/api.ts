@@ -14,13 +14,13 @@ export async function ask<Response>(path: string, method = 'GET', body?: unknown
   return (text === '' ? undefined : readJson(text)) as Response;
 }
 
-/** For names and passwords the browser asks by itself. */
+/** Only bearer tokens need a redirect: for Basic authentication, the browser prompts by itself. */
 function reauthenticate({ headers }: Response): void {
   if (!/^Bearer/i.test(headers.get('www-authenticate') ?? '')) return;
   location.assign(served(`/log-in?${new URLSearchParams({ next: location.pathname + location.hash })}`));
 }
 
-/** A proxy in front may respond with a page. */
+/** A reverse proxy may respond with HTML instead of JSON. */
 function errorOf({ status, statusText, headers }: Response, text: string): Rejection {
   const isJson = headers.get('content-type')?.includes('json') ?? false;
   const { error_code: code, message } = isJson ? JSON.parse(text) : {};
@@ -29,7 +29,7 @@ function errorOf({ status, statusText, headers }: Response, text: string): Rejec
 
 let cluster: Promise<string> | undefined;
 
-/** The beginning of the REST proxy's paths for this cluster. */
+/** The REST proxy's path prefix for this cluster. */
 export async function restRoot(): Promise<string> {
   cluster ??= ask<{ data: { cluster_id: string }[] }>('/v3/clusters').then(({ data }) => data[0]!.cluster_id);
   try {

@@ -9,7 +9,7 @@ import { Problem } from './parts.tsx';
 export interface Caller {
   /** Null if callers do not authenticate. */
   readonly name: string | null;
-  /** Whether the server takes changes from this caller. Its brokers may still refuse them. */
+  /** Whether the gateway accepts changes from this caller. The brokers may still deny them. */
   readonly mayChange: boolean;
   /** How to end the session; null if there is none. */
   readonly logsOut: 'open-id' | 'basic' | null;
@@ -54,7 +54,7 @@ export function ReadOnly({
   );
 }
 
-/** Who is authenticated. */
+/** Shows the authenticated user. */
 export function User() {
   const { name, mayChange, logsOut } = useContext(CallerContext);
   const [problem, run, isBusy] = useAction();
@@ -79,7 +79,7 @@ async function endSession(): Promise<void> {
   location.assign(url ?? served('/'));
 }
 
-/** The browser keeps the password. It obeys a server that says to forget it only over a safe connection. */
+/** Browsers cache the password, and honour a request to clear it only in a secure context. */
 async function forgetPassword(): Promise<void> {
   if (!isSecureContext) throw new Error('Close the browser to clear your password.');
   await ask('/console/api/log-out', 'POST');

@@ -6,7 +6,7 @@ import { time } from './texts.ts';
 
 export interface Line {
   readonly name: string;
-  /** Null where nothing is known. */
+  /** Null marks a missing sample. */
   readonly values: readonly (number | null)[];
 }
 
@@ -18,7 +18,7 @@ interface ChartProps {
   readonly atMs: readonly number[];
   readonly lines: readonly Line[];
   readonly show: (value: number) => string;
-  /** Charts of the same name show the same moment when the mouse is over one of them. */
+  /** Charts with the same key share their cursor position. */
   readonly sync?: string;
   /** A value holds until the next one. */
   readonly isStepped?: boolean;
@@ -41,7 +41,7 @@ export function Chart({ title, atMs, lines, show, sync, isStepped = false }: Cha
         width: element.clientWidth,
         height: heightPx,
         cursor: { y: false, ...(sync !== undefined && { sync: { key: sync } }) },
-        // Small values get no steps of half a record.
+        // The axis reaches at least 1, to avoid tiny fractions of a record.
         scales: { y: { range: (_, __, max) => [0, Math.max(max * 1.05, 1)] } },
         axes: [
           { ...axis, values: hours },

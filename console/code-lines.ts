@@ -15,7 +15,7 @@ const token = new RegExp(
   'g',
 );
 
-/** Together the tokens are the line again. */
+/** Concatenating the tokens reproduces the line. */
 export function tokensOf(line: string): Token[] {
   const tokens: Token[] = [];
   let end = 0;

@@ -7,8 +7,7 @@ export interface Data<Value> {
 }
 
 /**
- * Requests data when the page is shown, and again after each pause of `everyMs`. The last response stays until the next
- * one arrives.
+ * Loads data on mount, and reloads it after each pause of `everyMs`. The last response is kept until the next arrives.
  */
 export function useData<Value>(load: () => Promise<Value>, keys: readonly unknown[], everyMs = 0): Data<Value> {
   const [value, setValue] = useState<Value>();

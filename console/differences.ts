@@ -3,10 +3,7 @@ export interface DifferentLine {
   readonly line: string;
 }
 
-/**
- * For texts with more lines than this, only the whole texts are shown, because the table grows with the product of
- * both.
- */
+/** The diff table grows with the product of both line counts. Above this size, the text is shown without a diff. */
 const maxCells = 4_000_000;
 
 /** Compares the lines of two texts, with as few added and removed lines as possible. */

@@ -3,7 +3,7 @@
  * every browser has.
  */
 
-/** A number that JavaScript would write in another way: 9007199254740993, 1.0 or 1e400. */
+/** A number that would not survive a round trip through JavaScript: 9007199254740993, 1.0 or 1e400. */
 class WrittenNumber {
   readonly text: string;
 
@@ -16,7 +16,7 @@ class WrittenNumber {
   }
 }
 
-/** Begins the texts that stand for such numbers while JSON is read or written. No other text begins like this. */
+/** A unique prefix for the placeholder strings that replace such numbers during parsing and serialization. */
 const mark = `number ${String(Math.random()).slice(2)} `;
 const marked = new RegExp(`"${mark}([^"]+)"`, 'g');
 
@@ -46,7 +46,7 @@ export function writeJson(value: unknown, indent?: number): string {
   return text.replaceAll(marked, '$1');
 }
 
-/** The place of the quote that ends the text which begins at `start`. */
+/** The index of the closing quote of the string that begins at `start`. */
 function endOfText(json: string, start: number): number {
   for (let end = json.indexOf('"', start + 1); ; end = json.indexOf('"', end + 1)) {
     let before = end;

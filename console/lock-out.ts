@@ -1,6 +1,6 @@
-/** Warnings before a change of permissions that shuts out, or lets in, more users than it names. */
+/** Warnings about ACL changes that revoke or grant access for more users than they name. */
 
-/** In the form of the REST proxy. */
+/** An ACL in the REST proxy's format. */
 export interface Rule {
   readonly resource_type: string;
   readonly resource_name: string;
@@ -26,7 +26,7 @@ export function resourceText({ resource_type: type, resource_name: name, pattern
   return name === '*' ? `all ${wordsOf(type)}s` : `${wordsOf(type)} ${name}`;
 }
 
-/** Describes what a new ACL takes away from others; empty if it takes nothing away. */
+/** Describes the access that other users lose through a new ACL; empty if they lose none. */
 export function warningToAdd(rule: Rule, { rules, isOpenWithoutRule }: RuleSet): string {
   const isForAll = rule.principal === 'User:*' && rule.host === '*';
   const resource = resourceText(rule);
@@ -43,7 +43,7 @@ export function warningToAdd(rule: Rule, { rules, isOpenWithoutRule }: RuleSet):
   );
 }
 
-/** Describes what is open to everybody without an ACL; empty if nothing is. */
+/** Describes the resources that deleting an ACL opens to everyone; empty if there are none. */
 export function warningToDelete(rule: Rule, { rules, isOpenWithoutRule }: RuleSet): string {
   if (isOpenWithoutRule === false || rules.some((each) => each !== rule && covers(each, rule))) return '';
   const condition = isOpenWithoutRule ? '' : 'if the brokers have allow.everyone.if.no.acl.found=true, ';
@@ -54,7 +54,7 @@ function sentences(...texts: readonly string[]): string {
   return texts.map((text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`).join(' ');
 }
 
-/** Whether an ACL's pattern includes all resources of another one's. */
+/** Whether the pattern of `rule` matches every resource that `other` matches. */
 function covers(rule: Rule, other: Rule): boolean {
   if (rule.resource_type !== other.resource_type) return false;
   const isForAll = ({ resource_name: name, pattern_type: pattern }: Rule): boolean =>

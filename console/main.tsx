@@ -59,7 +59,7 @@ function readPlace(): string[] {
   try {
     return parts.map(decodeURIComponent);
   } catch {
-    // The address was typed by hand, with a % that begins no code.
+    // A hand-typed URL may contain a % that is not a valid escape.
     return parts;
   }
 }

@@ -1,4 +1,4 @@
-/** What the caller cannot see or do on the current page. */
+/** The caller's access restrictions on the current page. */
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import { ask } from './api.ts';
@@ -11,7 +11,7 @@ interface Denials {
   readonly denied: readonly AclOperation[];
 }
 
-/** By page, the lists from which it draws its conclusions. A `*` stands for a name. */
+/** The resource lists that each page depends on. A `*` matches any name. */
 const listsByPage = new Map(
   Object.entries({
     '': ['topics'],
@@ -49,7 +49,7 @@ function askDenials(resource: Record<string, string>): Promise<Denials> {
   return ask<Denials>(`/console/api/denied-operations?${new URLSearchParams(resource)}`);
 }
 
-/** Says above a page why it may be incomplete. `place` has the parts of the page's address. */
+/** Shows a notice if the page may be incomplete. `place` holds the segments of the page's path. */
 export function PageAccess({
   place: [kind = '', name = '', part = ''],
   children,

@@ -11,7 +11,7 @@ export function Problem({ text }: { readonly text: string }) {
   );
 }
 
-/** Tells of success where the page does not show it otherwise. */
+/** A success message, for actions with no other visible effect. */
 export function Done({ text }: { readonly text: string }) {
   return (
     <p class="good" role="status">
@@ -22,7 +22,7 @@ export function Done({ text }: { readonly text: string }) {
 
 const maxNamed = 10;
 
-/** Says what a page lacks, so that nobody takes it for complete. */
+/** Lists the items omitted from a page, so that it is not mistaken for complete. */
 export function LeftOut({
   reason,
   names = [],
@@ -44,7 +44,7 @@ export function Loading() {
   );
 }
 
-/** The page's content once it has arrived, and the reason if it has not. */
+/** Renders the content once it has loaded, or the error if loading failed. */
 export function Loaded<Value>({
   data: { value, problem },
   children,
@@ -83,7 +83,7 @@ export function Tag({ kind, title, children }: TagProps) {
   );
 }
 
-/** A share from 0 to 1, as a bar and a percentage. With `isUsage`, a high one is a warning. */
+/** A ratio from 0 to 1, as a bar and a percentage. With `isUsage`, a high ratio is shown as a warning. */
 export function Bar({
   share,
   label,
@@ -135,7 +135,7 @@ export function Tabs({ tabs, current }: { readonly tabs: Readonly<Record<string,
   );
 }
 
-/** A name that leads to its page. */
+/** Links a resource name to its page. */
 export function NameLink({
   page,
   name,
@@ -150,7 +150,7 @@ export function NameLink({
   );
 }
 
-/** A time in the browser's zone. The same in UTC appears when the mouse rests on it. */
+/** A time in the browser's time zone, with UTC in a tooltip. */
 export function Time({ ms }: { readonly ms: number }) {
   const date = new Date(ms);
   const utc = Number.isNaN(date.getTime()) ? undefined : date.toISOString();

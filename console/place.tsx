@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { fieldOf } from './forms.ts';
 
-/** Places in a topic, by what the server calls them. */
+/** Labels for positions in a topic, keyed by the server's name for them. */
 const places = { earliest: 'the beginning', latest: 'the end', offset: 'an offset', time: 'a time' } as const;
 export type PlaceKind = keyof typeof places;
 
@@ -10,7 +10,7 @@ interface PlaceProps {
   readonly kinds: readonly PlaceKind[];
 }
 
-/** Fields for a place in a topic. `placeOf` reads them. */
+/** Fields for a position in a topic. `placeOf` reads them. */
 export function Place({ label, kinds }: PlaceProps) {
   const [kind, setKind] = useState(kinds[0]!);
   return (
@@ -30,7 +30,7 @@ export function Place({ label, kinds }: PlaceProps) {
   );
 }
 
-/** The offset or the time, if the place needs one. */
+/** The offset or time field, if the position needs one. */
 export function PlaceValue({ kind }: { readonly kind: string }) {
   if (kind === 'offset') {
     return (
@@ -48,7 +48,7 @@ export function PlaceValue({ kind }: { readonly kind: string }) {
   ) : null;
 }
 
-/** What the server calls the place that was entered. Times are sent in UTC, because it may be in another zone. */
+/** The entered position in the server's format. Times are sent in UTC, since the server's time zone may differ. */
 export function placeOf(form: HTMLFormElement): string {
   const kind = fieldOf(form, 'place');
   if (kind === 'offset') return fieldOf(form, 'offset');

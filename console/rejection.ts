@@ -1,4 +1,4 @@
-/** The server's response to a request that it does not carry out. */
+/** An error response from the server. */
 export class Rejection extends Error {
   readonly code: number;
 

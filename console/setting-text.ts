@@ -1,4 +1,4 @@
-/** Values of settings as people read and type them. */
+/** Formats and parses human-readable config values. */
 import { timeSpan } from './texts.ts';
 
 const timeUnits = { ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -11,7 +11,7 @@ const msByEnding = new Map([
   ['minutes', timeUnits.min],
   ['hours', timeUnits.h],
 ]);
-/** Java's largest long, or nearly. */
+/** Approximately Java's Long.MAX_VALUE. */
 const unlimited = 9e18;
 
 const unitMsOf = (name: string): number | undefined => msByEnding.get(name.split('.').at(-1)!);
@@ -37,7 +37,7 @@ export function unitHint(name: string): string {
   return isSize(name) ? 'You can add a unit, such as MB or GiB.' : '';
 }
 
-/** Converts `7d` or `1 GiB` to the setting's own unit. Any other text stays as it is, for the broker to judge. */
+/** Converts `7d` or `1 GiB` to the config's own unit. Other text is passed on for the broker to validate. */
 export function typedValue(name: string, text: string): string {
   const [, digits, word = ''] = /^\s*(\d+(?:\.\d+)?)\s*([a-z]+)\s*$/i.exec(text) ?? [];
   const unitMs = unitMsOf(name);

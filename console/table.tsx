@@ -5,7 +5,7 @@ import { count } from './texts.ts';
 
 type Cell = ComponentChildren;
 
-/** Columns whose heads begin with `#` contain numbers. Without rows, they are still being loaded. */
+/** Columns whose headings begin with `#` are numeric. `rows` is undefined while loading. */
 export function Table({
   heads,
   rows,
@@ -49,19 +49,19 @@ export function Table({
 export interface Column<Row> {
   readonly head: string;
   readonly cell: (row: Row) => Cell;
-  /** What the column is sorted by. Numbers are aligned to the right, and begin with the highest. */
+  /** The sort key. Numeric columns are right-aligned, and sort in descending order first. */
   readonly by: (row: Row) => string | number;
 }
 
 interface ListProps<Row> {
   readonly columns: readonly Column<Row>[];
-  /** Undefined while they are loaded. */
+  /** Undefined while loading. */
   readonly rows: readonly Row[] | undefined;
-  /** What a search looks at. */
+  /** The searchable text of a row. */
   readonly textOf: (row: Row) => string;
   readonly empty: string;
   readonly searchLabel?: string;
-  /** More fields beside the search. */
+  /** Extra controls beside the search field. */
   readonly children?: ComponentChildren;
 }
 

@@ -1,4 +1,4 @@
-/** Numbers and times as the pages show them. */
+/** Formats numbers and times for display. */
 
 import { sizeText as bytes } from '../operations/size-text.ts';
 

@@ -2,12 +2,12 @@ import { path } from '../addresses.ts';
 import { Tabs } from '../parts.tsx';
 import { Settings } from './settings.tsx';
 
-/** `all` in place of a node: what counts for every broker without a value of its own. */
+/** Used in place of a node ID to select the cluster-wide defaults. */
 const all = 'all';
 
 export function BrokerPage({ node, last }: { readonly node: string; readonly last: string }) {
   const isAll = node === all;
-  // The tab of the broker that was shown before stays.
+  // Keep the tab of the previously shown broker.
   const broker = isAll ? last : node;
   const tabs = {
     ...(broker !== '' && { [`Broker ${broker}`]: `#${path`/brokers/${broker}`}` }),

@@ -9,7 +9,7 @@ import type { Message } from './messages/message.ts';
 import { Inline, TransactionTag } from './messages/shown.tsx';
 
 interface Followed extends Message {
-  /** Where the text stands: `key` or `value.order.id`. */
+  /** The location of the match: `key` or `value.order.id`. */
   readonly place: string;
   readonly readers: readonly { readonly group: string; readonly hasRead: boolean; readonly atMs: number | null }[];
 }
@@ -26,7 +26,7 @@ interface Found {
 const hourMs = 3_600_000;
 const since = { '1': 'the last hour', '24': 'the last day', '168': 'the last week', all: 'the beginning' };
 
-/** The way of an order, a user or a request through several topics. */
+/** Traces an order, a user or a request across topics. */
 export function FollowPage({ text }: { readonly text: string }) {
   const [found, setFound] = useState<Found>();
   const [problem, run, isBusy] = useAction();

@@ -141,7 +141,7 @@ function Search({ setWanted }: { readonly setWanted: (text: string) => void }) {
   );
 }
 
-/** Apache Kafka's explanations fill pages, so the rest of a long one unfolds. */
+/** Apache Kafka's config documentation can be very long, so text beyond this length is collapsed. */
 const maxUnfolded = 200;
 
 function Explained({ config: { name, documentation } }: { readonly config: Config }) {
@@ -203,7 +203,7 @@ function NewValue({ config, set, cancel }: NewValueProps) {
   );
 }
 
-/** Brokers list some settings only where they are set, and for all brokers none at first. */
+/** Brokers list some configs only once they are set, and initially list no cluster-wide defaults. */
 function OtherSetting({ set }: { readonly set: (key: string, text: string) => unknown }) {
   return (
     <details>

@@ -27,7 +27,7 @@ interface Contents {
 export function TopicsPage() {
   const isComplete = useIsComplete();
   const { value, problem, reload } = useData(() => ask<readonly Topic[]>('/console/api/topics?sizes=false'), []);
-  // It takes longer, so the names are shown first.
+  // Topic contents load more slowly, so the names are shown first.
   const contents = useData(
     async () => value && new Map(Object.entries(await ask<Record<string, Contents>>('/console/api/topic-contents'))),
     [value],

@@ -13,7 +13,7 @@ export interface ConnectionMoverOptions {
   readonly counts: ConnectionCounts;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The connection is no longer this shard's, but it is still counted. */
+  /** Called when a connection has left this shard. It still counts towards the limits. */
   readonly left: (connection: ServedConnection) => void;
 }
 
@@ -28,8 +28,8 @@ interface PendingMove {
 const notMuted = Number.NEGATIVE_INFINITY;
 
 /**
- * Moves the connections of one shard to others, and continues those that come from there. A connection moves when all
- * its started requests have completed and their responses are sent, so no request is reordered or run twice.
+ * Moves this shard's connections to other shards, and adopts incoming ones. A connection moves only once all its
+ * started requests have completed and their responses are sent, so no request is reordered or run twice.
  */
 export class ConnectionMover {
   private readonly options: ConnectionMoverOptions;
@@ -49,7 +49,7 @@ export class ConnectionMover {
     for (const connection of connections) {
       const earlier = this.pending.get(connection);
       if (to === moves.self) this.cancel(connection);
-      // Its timer continues: otherwise repeated commands could pause a connection for ever.
+      // Keep the running timer, or repeated commands could pause a connection forever.
       else if (earlier !== undefined) Object.assign(earlier, { to, untilMs });
       else {
         this.pending.set(connection, { to, untilMs, timer: undefined });
@@ -104,8 +104,8 @@ export class ConnectionMover {
   }
 
   /**
-   * Nothing is in flight on the connection. Without a command it moves to the shard that owns most of what it fetches,
-   * unless that shard has more connections already.
+   * Called when a connection has nothing in flight. Unless a move was commanded, it moves to the shard that owns most
+   * of its fetched partitions, provided that shard does not already have more connections.
    */
   quiet(connection: ServedConnection): void {
     const { counts, clock } = this.options;
@@ -140,7 +140,7 @@ export class ConnectionMover {
     moves.give({ offer: taken.offer, address, listener: peer.identity.listenerName, to, moved });
   }
 
-  /** Gives a new connection the state that it had on its old shard. Returns how long quotas still hold it back. */
+  /** Restores the state that a connection had on its old shard. Returns its remaining throttle time. */
   adopt(connection: ServedConnection, moved: MovedConnection): number {
     const { moves, clock } = this.options;
     const { peer } = connection;
@@ -157,7 +157,7 @@ export class ConnectionMover {
     connection.turnAtMs = moved.turnAtMs + aheadMs;
     if (moved.received.length > 0) {
       connection.takeIn(moved.received);
-      // Its transport has no socket yet.
+      // Deferred, because the transport has no socket yet.
       moves.defer(() => connection.proceed());
     }
     return moved.mutedUntilMs + aheadMs - nowMs;

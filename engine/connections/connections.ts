@@ -30,7 +30,7 @@ export interface ConnectionsOptions {
   readonly memory: IngressMemory;
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
-  /** For log lines that clients cause. */
+  /** The logger for messages that clients can trigger. */
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly counts: ConnectionCounts;
@@ -46,39 +46,38 @@ export interface ConnectionsOptions {
    */
   readonly requestsAtOnce: number;
   readonly idleMs: () => number;
-  /** Whether only brokers use a listener: their connections are accepted, however many clients there are. */
+  /** Whether a listener is inter-broker only. Its connections are accepted regardless of the client count. */
   readonly isOfBrokers?: (listenerName: string) => boolean;
   /**
-   * How long a client's connection waits for its turn (`max.connection.creation.rate`). -1: too long; absent:
-   * connections do not wait.
+   * The throttle time for a new connection (`max.connection.creation.rate`), or -1 if it would be too long. Absent if
+   * connections are not throttled.
    */
   readonly delayMs?: (address: string) => number;
-  /** Decides what clients may do; absent if they may do everything. */
+  /** Absent if authorization is disabled. */
   readonly authorizer?: Authorizer | undefined;
-  /** Whether other requests find no memory. */
+  /** Whether other requests are waiting for memory. */
   readonly isMemoryShort: () => boolean;
   readonly requestTurn: () => void;
-  /** Replaces `requestTurn` for responses, if every turn ends with a look at `hasResponses`. */
+  /** Replaces `requestTurn` for responses, if every turn ends by checking `hasResponses`. */
   readonly ensureTurn?: () => void;
 }
 
-/** What happens to a new connection, and how it is counted. */
+/** The admission decision for a new connection, which also determines how it is counted. */
 export type ConnectionAdmission = 'served' | 'waits' | 'refused';
 
 /** The client connections of one shard. */
 export class Connections implements RequestHandler {
   private readonly options: ConnectionsOptions;
   private readonly open = new Set<ServedConnection>();
-  /** Connections for which there is no room yet. */
+  /** Connections waiting for a free slot. */
   private readonly waiting: WaitingConnections<ServedConnection>;
   /** Connections that have responses to send. */
   private readonly ready = new Fifo<Connection>();
   /**
-   * Backpressure: connections that have requests in flight and may not start another, because there are too many.
-   * Oldest first.
+   * Backpressure: connections with requests in flight that the request limit blocks from starting more. Oldest first.
    */
   private readonly held = new Set<Connection>();
-  /** The sum of their weights, and its bound. */
+  /** The total weight of in-flight requests, and its limit. */
   private inFlight = 0;
   private readonly maxInFlight: number;
   private nowTickMs: number;
@@ -111,14 +110,14 @@ export class Connections implements RequestHandler {
     return this.options.counts.isOverShare(shards);
   }
 
-  /** A connection that came here does not continue here. */
+  /** Releases the count of a connection that will not be served on this shard. */
   leave(client: string, entry: ConnectionAdmission = 'served'): void {
     const { counts } = this.options;
     if (entry === 'served') counts.leave(client);
     else if (entry === 'waits') counts.leaveWaiting(client);
   }
 
-  /** Counts a connection in, unless there are too many. */
+  /** Counts a new connection, unless a limit is exceeded. */
   enter(client: string, listenerName: string): ConnectionAdmission {
     const entry = this.options.counts.enter(client, this.isOfBrokers(listenerName));
     if (entry === 'served' || entry === 'waits') return entry;
@@ -137,7 +136,7 @@ export class Connections implements RequestHandler {
     logger.warn({ client, reason }, 'a connection over the limit was closed');
   }
 
-  /** Accepts a connection. Null: there are too many, and it is closed at once. */
+  /** Accepts a connection. Returns null, and closes it immediately, if a limit is exceeded. */
   accept(
     transport: Transport,
     terms: ListenerSettings,
@@ -182,13 +181,13 @@ export class Connections implements RequestHandler {
     return connection;
   }
 
-  /** The time for which a connection waited for room does not count as idle. */
+  /** Time spent waiting for a slot does not count as idle. */
   private admit(connection: ServedConnection): void {
     connection.lastActiveMs = this.options.clock.monotonicMs();
     this.serve(connection);
   }
 
-  /** Serves a connection for which there is room. */
+  /** Starts serving an admitted connection. */
   private serve(connection: ServedConnection): void {
     const { metrics, clock } = this.options;
     this.open.add(connection);
@@ -196,13 +195,13 @@ export class Connections implements RequestHandler {
     connection.isServed = true;
     const waitMs = connection.turnAtMs - clock.monotonicMs();
     if (waitMs > 0) {
-      // The connection is counted and open. The kernel keeps what its client sends until then.
+      // The connection stays open and counted. The kernel buffers the client's data until the delay ends.
       connection.hold();
       clock.schedule(Math.ceil(waitMs), () => connection.release());
     } else connection.release();
   }
 
-  /** Requests that count for `queued.max.requests`. */
+  /** The requests that count towards `queued.max.requests`. */
   get requestsInFlight(): number {
     return Math.ceil(this.inFlight / limits.requestWeight);
   }
@@ -245,7 +244,7 @@ export class Connections implements RequestHandler {
     served.mute();
     const end = (): void => {
       const leftMs = served.mutedUntilMs - clock.monotonicMs();
-      // The broker did not read from the client, so it does not count as idle.
+      // Time spent muted does not count as idle.
       served.lastActiveMs = clock.monotonicMs();
       if (leftMs > 0 && !served.isClosed) {
         clock.schedule(Math.min(Math.ceil(leftMs), limits.throttledAtOnceMs), end);
@@ -295,7 +294,7 @@ export class Connections implements RequestHandler {
     this.options.requestTurn();
   }
 
-  /** The connection is closed, or has moved. */
+  /** Removes a connection that has closed or moved. */
   private forget(connection: ServedConnection): void {
     this.open.delete(connection);
     this.held.delete(connection);
@@ -325,16 +324,15 @@ export class Connections implements RequestHandler {
     }
   }
 
-  /** The clock is read once for each read, and once for everything that a step of the turn sends. */
+  /** The clock is sampled once per socket read and once per flush. */
   nowMs(): number {
     if (!this.isFlushing) this.nowTickMs = this.options.clock.monotonicMs();
     return this.nowTickMs;
   }
 
   /**
-   * A step of every turn: sends the responses that are ready. Requests that can start because of that may complete at
-   * once, but their responses wait for the next step. Otherwise a client that sends thousands of requests in one go
-   * would have the thread to itself.
+   * Sends the ready responses, once per turn. This may unblock requests that complete immediately, but their responses
+   * wait for the next flush. Otherwise a client that pipelines thousands of requests would monopolize the thread.
    */
   flush(): void {
     this.nowTickMs = this.options.clock.monotonicMs();
@@ -345,7 +343,7 @@ export class Connections implements RequestHandler {
     this.isFlushing = false;
   }
 
-  /** Connections that waited start the requests that they can, and go to the end of the queue if some are left. */
+  /** Blocked connections start as many requests as the limit allows, and are requeued if they have more. */
   private releaseHeld(): void {
     for (let left = this.held.size; left > 0 && this.inFlight < this.maxInFlight; left--) {
       const [connection] = this.held;
@@ -354,7 +352,7 @@ export class Connections implements RequestHandler {
     }
   }
 
-  /** Closes connections whose time is up; called about once a second. */
+  /** Closes connections that have timed out. Called about once a second. */
   tick(): void {
     this.closeIdle();
     this.closeExcess();
@@ -376,7 +374,7 @@ export class Connections implements RequestHandler {
     }
   }
 
-  /** Closes the connections that were quiet the longest, as Apache Kafka does. */
+  /** Closes the least recently used connections, as Apache Kafka does. */
   private closeExcess(): void {
     const { excess } = this.options.counts;
     if (excess === 0) return;

@@ -10,7 +10,7 @@ export interface ListenerSettings extends ConnectionSettings {
   readonly principalRules: PrincipalRules;
 }
 
-/** The settings of a node's listeners, made once for each configuration. */
+/** Caches the settings of a node's listeners until the configuration changes. */
 export class ListenerSettingsCache {
   private readonly config: () => EffectiveBrokerConfig;
   private madeFrom: EffectiveBrokerConfig | undefined;

@@ -7,24 +7,20 @@ interface Hold {
 }
 
 /**
- * Connections whose clients keep memory from others: they do not read a response, or do not finish a request. That does
- * not matter while there is enough memory. While memory is short, each connection has a limited time to release what it
- * holds, however many bytes move meanwhile: otherwise a client could hold memory forever by sending a byte now and
- * then.
+ * Tracks connections that hold memory because the client does not read a response or finish a request. This matters
+ * only under memory pressure, when each connection gets a deadline to release its memory. Progress does not extend the
+ * deadline, or a client could hold memory forever by trickling bytes.
  */
 export class MemoryHolders {
   private readonly holds = new Map<Connection, Hold>();
-  /**
-   * An object that stands for what a connection holds, and stays the same as long as that does. Undefined: it holds
-   * nothing.
-   */
+  /** Returns a stable token for the memory that a connection holds, or undefined if it holds none. */
   private readonly heldBy: (connection: Connection) => unknown;
 
   constructor(heldBy: (connection: Connection) => unknown) {
     this.heldBy = heldBy;
   }
 
-  /** To be called about once a second while memory is short. Returns the connections whose time is over. */
+  /** Returns the connections past their deadline. Call about once a second under memory pressure. */
   overdue(connections: Iterable<Connection>, nowMs: number): readonly Connection[] {
     const overdue: Connection[] = [];
     for (const connection of connections) {
@@ -41,7 +37,7 @@ export class MemoryHolders {
     this.holds.delete(connection);
   }
 
-  /** There is enough memory again. */
+  /** Called when the memory pressure ends. */
   clear(): void {
     this.holds.clear();
   }

@@ -21,20 +21,20 @@ export interface MovedSessions {
   readonly share: readonly MovedShareSession[];
 }
 
-/** What is passed along with a connection that moves to another shard. Its times are on the clock that threads share. */
+/** The state that moves with a connection to another shard. Times use the clock shared by all threads. */
 export interface MovedConnection {
-  /** The coordinator asked for the move, so the numbers of connections do not matter. */
+  /** The coordinator requested the move, so the shards' connection counts are ignored. */
   readonly isCommanded: boolean;
   readonly peer: MovedPeer;
   readonly sessions: MovedSessions;
-  /** Bytes that were read and belong to no started request. They begin with the size of a frame. */
+  /** Received bytes that belong to no started request. They begin at a frame's size prefix. */
   readonly received: Uint8Array;
   readonly lastActiveMs: number;
   readonly turnAtMs: number;
   readonly mutedUntilMs: number;
 }
 
-/** A connection that is moving, by the number of its offer. It counts as its old shard's until the new one takes it. */
+/** A connection in transit, identified by its offer number. It counts against the old shard until adopted. */
 export interface LeavingConnection {
   readonly offer: number;
   readonly address: string;
@@ -55,7 +55,7 @@ export interface ConnectionMoves {
   readonly adoptSessions: (peer: Peer, sessions: MovedSessions) => void;
 }
 
-/** A copy of what moves, for a clock that is `aheadMs` ahead. */
+/** Copies the movable state, adjusting its times to a clock that is `aheadMs` ahead. */
 export function movedPeer(peer: Peer | MovedPeer, aheadMs: number): MovedPeer {
   const { identity, clientSoftwareName, clientSoftwareVersion, hasArrived = true } = peer;
   const { asking, saslSession, telemetry } = peer;

@@ -10,11 +10,11 @@ export class ServedConnection extends Connection implements DispatchedConnection
   peer!: Peer;
   /** Nothing is read from the connection before this time (`max.connection.creation.rate`). */
   turnAtMs = 0;
-  /** Quotas hold the client back until this time; 0: they do not. */
+  /** The time at which quota throttling ends; 0 if not throttled. */
   mutedUntilMs = 0;
-  /** False while it waits for room (`max.connections`). */
+  /** False while the connection waits for a slot (`max.connections`). */
   isServed = false;
-  /** Its TLS handshake is done. */
+  /** Whether the TLS handshake has completed. */
   isSecured = false;
 
   listenerSettings!: ListenerSettings;
@@ -30,7 +30,7 @@ export class ServedConnection extends Connection implements DispatchedConnection
     return peer.isAuthenticated && peer.authentication === undefined && super.mayMove;
   }
 
-  /** Takes the client's name from its certificate, unless the client has to authenticate with SASL. */
+  /** Derives the principal from the client's certificate, unless the listener uses SASL. */
   secured(subject: string | null): void {
     this.isSecured = true;
     const { principalRules, protocol } = this.listenerSettings;

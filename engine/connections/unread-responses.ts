@@ -4,8 +4,7 @@ import { apiKey } from '../protocol/generated/api-rows.js';
 import { MemoryHolders } from './memory-holders.ts';
 
 /**
- * Requests whose responses may be far larger than they are: they describe everything that exists, or say much about
- * each thing named.
+ * APIs whose responses can be far larger than the request, because they list all resources or describe each in detail.
  */
 const describing: ReadonlySet<number> = new Set([
   apiKey.Metadata,
@@ -23,10 +22,10 @@ const describing: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * Backpressure on clients that do not read their responses. A response may take hundreds of megabytes of heap, and a
- * request of a few bytes can ask for it. While unread responses take too much, no client gets another one before it has
- * read the last, describe requests wait, and a client that holds more than its share for a while is disconnected.
- * Requests for records and groups continue.
+ * Backpressure on clients that do not read their responses. A request of a few bytes can produce a response that takes
+ * hundreds of megabytes of heap. While unread responses exceed their limit, a client must read its last response before
+ * it gets another, describe requests wait, and a client that holds more than its share for too long is disconnected.
+ * Record and group requests continue.
  */
 export class UnreadResponses {
   private bytes = 0;
@@ -61,7 +60,7 @@ export class UnreadResponses {
     return true;
   }
 
-  /** A step of every turn: connections that waited continue, as long as there is room. */
+  /** Resumes waiting connections while under the limit. Called every turn. */
   release(): void {
     for (const connection of this.waiting) {
       if (this.areTooMany) return;
@@ -75,7 +74,7 @@ export class UnreadResponses {
     this.holders.forget(connection);
   }
 
-  /** To be called about once a second. Returns the connections that are to be closed. */
+  /** Returns the connections to close. Call about once a second. */
   overdue(connections: ReadonlySet<Connection>, nowMs: number): readonly Connection[] {
     if (this.areTooMany) for (const connection of connections) connection.countUnread();
     if (!this.areTooMany) {

@@ -3,7 +3,7 @@ import type { Random } from '../base/random.ts';
 import type { Connection } from '../net/connection.ts';
 import type { ConnectionCounts } from '../net/connection-counts.ts';
 
-/** The time between two checks for room; a wait may be up to twice as long. */
+/** The interval between checks for a free slot. Jitter may up to double it. */
 const pollIntervalMs = 25;
 
 export interface WaitingConnectionsOptions<Waiting> {
@@ -11,14 +11,14 @@ export interface WaitingConnectionsOptions<Waiting> {
   readonly clock: Clock;
   /** Absent if no other thread has connections. */
   readonly random: Random | undefined;
-  /** Called when there is room for the connection, and it is counted. */
+  /** Called once the connection has obtained a slot. */
   readonly admit: (connection: Waiting) => void;
 }
 
 /**
- * Connections that came when there was no room (`max.connections`): they wait for it, as in Apache Kafka. The kernel
- * keeps what their clients send. Any thread may make room, and none notifies the others, so each polls. The interval is
- * random, so that no thread always polls just after another.
+ * Connections beyond `max.connections` wait for a slot, as in Apache Kafka, while the kernel buffers their data. Any
+ * thread may free a slot without notifying the others, so each thread polls. The interval is random, so that no thread
+ * always polls just after another.
  */
 export class WaitingConnections<Waiting extends Connection> {
   private readonly options: WaitingConnectionsOptions<Waiting>;
@@ -38,14 +38,14 @@ export class WaitingConnections<Waiting extends Connection> {
     return this.waiting.values();
   }
 
-  /** The connection is counted among those that wait. */
+  /** The connection must already be counted as waiting. */
   add(connection: Waiting): void {
     connection.hold(true);
     this.waiting.add(connection);
     this.schedulePoll();
   }
 
-  /** The connection is closed. Returns whether it waited; if so, it is counted no longer. */
+  /** Removes a closed connection and releases its count. Returns whether it was waiting. */
   delete(connection: Waiting): boolean {
     if (!this.waiting.delete(connection)) return false;
     this.options.counts.leaveWaiting(connection.transport.remoteAddress);

@@ -14,7 +14,7 @@ function readText(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    // A sandbox may hide these files in many ways. Node's own count holds then.
+    // A sandbox may hide these files in many ways. Fall back to Node's own count.
     if (errnoOf(error) !== '') return '';
     throw error;
   }

@@ -9,10 +9,10 @@ import { ConfigError } from '../metadata/config/types.ts';
 /** Reads a value of `config.providers.NAME.param.*`. */
 type Parameters = (name: string) => string | undefined;
 
-/** The values at one path. Throws an error that says why there is no value. */
+/** Looks up a key at one path. Throws a descriptive error if it has no value. */
 type Source = (key: string) => string;
 
-/** Reads a file. Throws an error if it is too large, alone or with those before it. */
+/** Reads a file. Throws if it exceeds the per-file or the total size limit. */
 type Reader = (path: string) => Uint8Array;
 
 /** Throws an error that says why the path cannot be used. */
@@ -28,8 +28,8 @@ const providers: ReadonlyMap<string, Provider> = new Map([
 ]);
 
 /**
- * Fills in the variables of `config.providers`. Apache Kafka leaves a variable without a value as text, and then uses
- * that as a password or a path; here it is refused. Throws ConfigError, which names no value.
+ * Resolves the variables of `config.providers`. Apache Kafka leaves an unresolved variable as text, and then uses it as
+ * a password or a path; Millrace throws a ConfigError, which reveals no values.
  */
 export function withProvidedValues(texts: ReadonlyMap<string, string>): Map<string, string> {
   if (!texts.has('config.providers')) return new Map(texts);
@@ -86,7 +86,7 @@ function fromDirectory(path: string, parameter: Parameters, read: Reader): Sourc
   };
 }
 
-/** The path without links, if `allowed.paths` has it. */
+/** Resolves symlinks, and checks the result against `allowed.paths`. */
 function allowed(path: string, parameter: Parameters): string {
   if (path === '') throw new Error('the variable needs a path and a key');
   const real = realpathSync(path);

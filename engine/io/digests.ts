@@ -3,7 +3,7 @@ import type { Digests } from '../base/digests.ts';
 
 const bytesOf = { sha256: 32, sha512: 64 } as const;
 
-/** Hashes by Node's crypto library. */
+/** Digests backed by node:crypto. */
 export const digests: Digests = {
   hash: (name, bytes) => createHash(name).update(bytes).digest(),
   hmac: (name, key, bytes) => createHmac(name, key).update(bytes).digest(),

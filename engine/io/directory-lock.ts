@@ -74,7 +74,7 @@ class HeldLock implements DirectoryLock {
 async function takeFileLock(directory: string): Promise<FileLock | null> {
   const path = `${directory}/.lock`;
   try {
-    // The error for a missing directory names it; the one of the lock would not.
+    // Unlike the locking error, the error from `stat` names the missing directory.
     await stat(directory);
     const lock = await lockFile(path);
     if (lock === 'held') throw await held(directory);
@@ -138,7 +138,7 @@ async function commandOf(pid: number): Promise<string> {
   try {
     return ` (${(await readFile(`/proc/${pid}/comm`, 'utf8')).trim()})`;
   } catch (error) {
-    // The process has ended, or belongs to another user: only its number can be shown.
+    // The process has exited or belongs to another user, so only its PID can be shown.
     if (errnoOf(error) !== '') return '';
     throw error;
   }

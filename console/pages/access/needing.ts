@@ -2,7 +2,7 @@ import { Rejection } from '../../rejection.ts';
 
 const notPermitted = 40301;
 
-/** Names the missing permission if the cluster refuses a request for want of one. */
+/** Adds the missing permission to an authorization error. */
 export async function needing<Response>(operation: string, request: Promise<Response>): Promise<Response> {
   try {
     return await request;

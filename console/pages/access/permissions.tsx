@@ -115,7 +115,7 @@ function NewRule({ added }: { readonly added: () => void }) {
   const submit = onSubmit((form) =>
     run(async () => {
       const rule = ruleIn(form);
-      // Other permissions may have come since the page was loaded.
+      // ACLs may have been added since the page was loaded.
       const warning = warningToAdd(rule, await load());
       const request = { title: 'Add this ACL?', action: 'Add it', children: <p>{warning}</p> };
       if (warning !== '' && !(await agreed(request))) return;

@@ -9,12 +9,12 @@ import { Table } from '../../table.tsx';
 import { count } from '../../texts.ts';
 import { needing } from './needing.ts';
 
-/** Null: everybody without a quota of their own. */
+/** A null name means the default entity. */
 type Entity = Readonly<Record<string, string | null>>;
 
 interface Quota {
   readonly entity: Entity;
-  /** Null: a limit that is infinite. */
+  /** Null means unlimited. */
   readonly limits: Readonly<Record<string, number | null>>;
 }
 
@@ -122,7 +122,7 @@ export function Quotas() {
 }
 
 interface QuotaFormProps {
-  /** Undefined to add one. */
+  /** Undefined when adding a quota. */
   readonly quota: Quota | undefined;
   readonly saved: () => void;
   readonly cancelled: () => void;
@@ -145,7 +145,7 @@ function QuotaForm({ quota, saved, cancelled }: QuotaFormProps) {
       const limits = keys.flatMap(([key]): (readonly [string, number | null])[] => {
         const text = fieldOf(form, key);
         if (text !== '') return [[key, Number(text)]];
-        // An empty field of a quota that exists removes this limit.
+        // Clearing a field of an existing quota removes that limit.
         return quota !== undefined && key in quota.limits ? [[key, null]] : [];
       });
       if (limits.length === 0) throw new Error('Enter at least one limit.');
@@ -202,7 +202,7 @@ function QuotaForm({ quota, saved, cancelled }: QuotaFormProps) {
 
 const isForOthers = (form: HTMLFormElement, type: string): boolean => fieldOf(form, `${type} others`) !== '';
 
-/** A name, or all that have no quota of their own. */
+/** Selects a named entity or the default entity. */
 function EntityName({ type }: { readonly type: string }) {
   const [isForAll, setForAll] = useState(false);
   return (

@@ -4,7 +4,7 @@ import { Card, Facts, Heading, Loaded, Problem, Tag, Time } from '../../parts.ts
 import { Table } from '../../table.tsx';
 import { bytes, count, countOf, timeSpan } from '../../texts.ts';
 
-/** All that is known of an encrypted backup. */
+/** The only details available for an encrypted backup. */
 interface NamedBackup {
   readonly id: string;
   readonly takenAtMs: number;
@@ -20,7 +20,7 @@ interface Backup extends NamedBackup {
   readonly warnings: readonly string[];
 }
 
-/** One that cannot be read has only its address and a problem. */
+/** An unreadable destination has only `address` and `problem`. */
 interface Destination {
   readonly address: string;
   readonly problem?: string;

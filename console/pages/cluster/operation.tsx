@@ -1,4 +1,4 @@
-/** What the pages share that start an operation under the cluster's lease. */
+/** Shared components for pages that start an operation under the cluster's lease. */
 import type { ComponentChildren } from 'preact';
 import { agreed } from '../../agreement.tsx';
 import { ask } from '../../api.ts';

@@ -11,14 +11,14 @@ export interface Plan {
     readonly replicas: readonly number[];
     readonly why: string;
   }[];
-  /** Of all reassignments; `partitions` may have only the first. */
+  /** The total number of reassignments; `partitions` may be truncated. */
   readonly count: number;
   readonly brokers: readonly { readonly id: number; readonly before: Load; readonly after: Load }[];
   readonly warnings: readonly string[];
   readonly summary: string;
   /** False if the traffic was not measured. */
   readonly isSampled: boolean;
-  /** Some replicas cannot leave a broker that is drained. */
+  /** Some replicas cannot be moved off the draining broker. */
   readonly isStuck: boolean;
 }
 

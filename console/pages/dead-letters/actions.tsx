@@ -1,4 +1,4 @@
-/** What can be done with dead letters. Each asks first, and resolves to a sentence about the outcome, or to none. */
+/** Actions on dead letters. Each asks for confirmation, and resolves to an outcome message, if any. */
 import { agreed } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { countOf } from '../../texts.ts';
@@ -12,7 +12,7 @@ interface Replayed {
   readonly targets: readonly { readonly topic: string; readonly count: number }[];
 }
 
-/** A sentence names so many of the skipped letters. */
+/** The maximum number of skipped dead letters listed in a message. */
 const maxNamed = 3;
 
 const askReplay = (topic: string, which: object) => ask<Replayed>(`${lettersAddress(topic)}/replays`, 'POST', which);

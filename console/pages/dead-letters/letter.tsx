@@ -11,7 +11,7 @@ export interface Spot {
   readonly offset: number;
 }
 
-/** Null stands for what the letter does not say. */
+/** A field is null if the dead letter lacks that information. */
 export interface Letter extends Spot {
   readonly timestampMs: number;
   readonly source: (Spot & { readonly topic: string }) | null;
@@ -20,7 +20,7 @@ export interface Letter extends Spot {
   readonly message: string | null;
   /** Null for the letters of share groups. */
   readonly retryTopic: string | null;
-  /** The topic that a replay writes to, and why it would refuse to. */
+  /** The replay's target topic, and the reason if a replay would be refused. */
   readonly target: string | null;
   readonly refusal: string | null;
   readonly replayedMs: number | null;
@@ -33,7 +33,7 @@ interface LetterProps {
   readonly letter: Letter;
 }
 
-/** Where the record was. It opens to the record itself, which is fetched only then. */
+/** The original record's location. Expanding it fetches the record. */
 export function FailedRecord({ topic, letter }: LetterProps) {
   const [isOpen, setOpen] = useState(false);
   const { source } = letter;

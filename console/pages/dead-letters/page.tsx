@@ -14,7 +14,7 @@ interface Letters {
   readonly next: Spot | null;
 }
 
-/** Makes the button of an action. */
+/** Creates the button for an action. */
 type ButtonFor = (text: string, action: () => Promise<string>, kind?: string) => preact.JSX.Element;
 
 const first: Spot = { partition: 0, offset: 0 };
@@ -35,7 +35,7 @@ export function DeadLettersPage({ topic }: { readonly topic: string }) {
   const button: ButtonFor = (text, action, kind = '') => {
     const act = async (): Promise<void> => {
       setDone('');
-      // A part of the letters may be done although the action failed.
+      // Reload after a failure too, since some dead letters may have been processed.
       setDone(await action().finally(reload));
     };
     return (

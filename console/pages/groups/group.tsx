@@ -17,7 +17,7 @@ interface Names {
 
 interface GroupDetails {
   readonly type: 'consumer' | 'share' | 'streams';
-  /** These two only in share groups. */
+  /** `queues` and `deadLetterTopic` are present only for share groups. */
   readonly queues?: readonly Queue[];
   readonly deadLetterTopic?: string | null;
   readonly state: string;
@@ -27,7 +27,7 @@ interface GroupDetails {
     readonly clientId: string;
     readonly clientHost: string;
     readonly assignment: readonly { readonly topic: string; readonly partition: number }[];
-    /** In share groups; null if a leader does not tell. */
+    /** Share groups only; null if a leader does not report it. */
     readonly locked?: number | null;
     /** In streams groups. */
     readonly tasks?: Readonly<Record<'active' | 'standby' | 'warmUp', readonly string[]>>;

@@ -12,7 +12,7 @@ interface Group {
   readonly name: string;
   readonly state: string;
   readonly type: string;
-  /** Null if the coordinator does not tell. */
+  /** Null if the coordinator does not report it. */
   readonly members: number | null;
   readonly topics: number;
   readonly behind: number | null;

@@ -2,7 +2,7 @@ import { Card, Facts, NameLink, Problem } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count } from '../../texts.ts';
 
-/** A partition of a share group. Counts are null where its leader does not tell them. */
+/** A share partition. Counts are null if its leader does not report them. */
 export interface Queue {
   readonly topic: string;
   readonly partition: number;
@@ -12,7 +12,7 @@ export interface Queue {
   readonly locked: number | null;
   readonly paused: number | null;
   readonly dying: number | null;
-  /** At index n: the records that were delivered n times and are not done. */
+  /** Index n counts the unfinished records with a delivery count of n. */
   readonly deliveries: readonly number[];
   readonly problem: string | null;
 }
@@ -21,7 +21,7 @@ interface QueuesProps {
   readonly queues: readonly Queue[];
   readonly state: string;
   readonly members: number;
-  /** Undefined if the caller may not know it. */
+  /** Undefined if the caller is not authorized to see it. */
   readonly deadLetterTopic: string | null | undefined;
 }
 

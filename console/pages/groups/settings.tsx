@@ -12,7 +12,7 @@ import { type Config, configsAddress, Settings, Value } from '../settings.tsx';
 
 const deadLetterKey = 'errors.deadletterqueue.topic.name';
 
-/** What a queue needs most, by key. */
+/** The most important share group configs, by key. */
 const fields: Readonly<Record<string, { readonly label: string; readonly choices?: readonly string[] }>> = {
   'share.auto.offset.reset': { label: 'Start from', choices: ['earliest', 'latest'] },
   'share.delivery.count.limit': { label: 'Delivery attempts' },

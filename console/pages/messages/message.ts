@@ -16,14 +16,14 @@ export interface Message {
   readonly valueSchemaId?: number;
   /** Only in transactional records, and not in the live view. */
   readonly transaction?: 'committed' | 'aborted' | 'pending' | 'unknown';
-  /** Only in a record that was read to be written again. */
+  /** Present only if the record was fetched to be produced again. */
   readonly original?: Readonly<Record<'key' | 'value', OriginalPart>>;
 }
 
 interface OriginalPart {
   /** In base64. */
   readonly bytes: string | null;
-  /** Which message of a Protobuf schema it is. */
+  /** Identifies the message type within a Protobuf schema. */
   readonly messageIndexes?: readonly number[];
 }
 
@@ -45,7 +45,7 @@ export function headerText(base64: string | null): string {
   return printable(bytes) ?? inPairs([...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join(''));
 }
 
-/** What a binary header holds, with its number if Java's serializers could have written it. Null for text. */
+/** Describes a binary header, with its numeric value if a Java serializer could have written it. Null for text. */
 export function binaryNote(base64: string | null): string | null {
   const bytes = bytesOf(base64 ?? '');
   if (printable(bytes) !== null) return null;
@@ -54,7 +54,7 @@ export function binaryNote(base64: string | null): string | null {
   return `binary, int${8 * bytes.length} ${BigInt.asIntN(8 * bytes.length, unsigned)}`;
 }
 
-/** Small numbers are valid UTF-8, and would be invisible characters. */
+/** Rejects control characters: small binary numbers are valid UTF-8, but would be invisible. */
 function printable(bytes: Uint8Array): string | null {
   const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
   return /\uFFFD|[^\P{Cc}\t\r\n]|^[\t\r\n]+$/u.test(text) ? null : text;

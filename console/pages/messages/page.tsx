@@ -15,7 +15,7 @@ export function Messages({ topic }: { readonly topic: string }) {
   const { shown, empty, offline, problem, isBusy, isLive, unfinished, start, goOn, showLast, exactly } =
     useRecords(topic);
   const [error, run] = useAction();
-  /** A record that is written again. */
+  /** The record to produce again. */
   const [draft, setDraft] = useState<Message>();
   const writeAgain = (message: Message) => run(async () => setDraft(await exactly(message)));
   return (

@@ -15,30 +15,30 @@ interface Found {
   readonly before?: string;
 }
 
-/** What the user looks for. */
+/** The search criteria. */
 export interface Wanted {
-  /** `last`, `live`, or a place that the server knows. */
+  /** `last`, `live`, or a position that the server accepts. */
   readonly from: string;
   readonly partition: string;
   readonly filter: string;
 }
 
 export interface Records {
-  /** Undefined while nothing was read yet. */
+  /** Undefined until the first read completes. */
   readonly shown: readonly Message[] | undefined;
-  /** What to say if `shown` has no record. */
+  /** The message to display if `shown` is empty. */
   readonly empty: string;
   readonly offline: readonly string[] | undefined;
   readonly problem: string;
   readonly isBusy: boolean;
   readonly isLive: boolean;
-  /** Records that the last search looked at, if it can go on. */
+  /** The number of records that the last search scanned, if it can be resumed. */
   readonly unfinished: number | undefined;
   readonly start: (wanted: Wanted) => void;
   readonly goOn: () => void;
-  /** Shows the last ones that match, with those that were just written. */
+  /** Shows the latest matching records, including any just produced. */
   readonly showLast: () => void;
-  /** Reads a record in the form in which it can be written. */
+  /** Fetches a record with its original bytes, so that it can be produced again. */
   readonly exactly: (message: Message) => Promise<Message>;
 }
 

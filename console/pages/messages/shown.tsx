@@ -91,7 +91,7 @@ export function TransactionTag({ message: { transaction } }: { readonly message:
   );
 }
 
-/** A line that opens. What is in it may be long, so it is made only then. */
+/** An expandable row. Its content may be large, so it is rendered only when expanded. */
 function Value({ message, writeAgain }: { readonly message: Message; readonly writeAgain: ShownProps['writeAgain'] }) {
   const [isOpen, setOpen] = useState(false);
   const { value, valueType, key, keyType } = message;

@@ -8,7 +8,7 @@ import { Card, Done, Problem } from '../../parts.tsx';
 import { Rejection } from '../../rejection.ts';
 import { base64Of, type Header, headerText, type Message, textOf } from './message.ts';
 
-/** Formats of keys and values, by what the server calls them. */
+/** Labels for key and value formats, keyed by the server's format name. */
 const formats = {
   STRING: 'text',
   JSON: 'JSON',
@@ -33,7 +33,7 @@ interface Written {
 
 interface NewMessageProps {
   readonly topic: string;
-  /** A record whose contents are filled in. */
+  /** The record that prefills the form. */
   readonly draft: Message | undefined;
   readonly written: () => unknown;
 }
@@ -43,7 +43,7 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
   const [done, setDone] = useState('');
   const [headers, setHeaders] = useState<readonly Header[]>(draft?.headers ?? []);
   const place = useRef<HTMLFormElement>(null);
-  /** Browsers change line ends in fields, so edits are found by comparing with what the fields first held. */
+  /** Browsers normalize line endings in fields, so edits are detected against the fields' initial values. */
   const unedited = useRef<Partial<Record<Part, string>>>({});
   useLayoutEffect(() => {
     if (draft === undefined) return;
@@ -57,7 +57,7 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
       const edited = parts.filter((part) => contentOf(form, part) !== unedited.current[part]);
       const dataOf = (part: Part): object =>
         edited.includes(part) ? partOf(form, part, draft) : originalOf(draft!, part);
-      // An edited part names its schema itself, and readers would believe the old header.
+      // An edited key or value carries its own schema ID, so the old header would mislead consumers.
       const outdated = edited.map((part) => `__${part}_schema_id`);
       const response = await ask<Written>((await restRoot()) + path`/topics/${topic}/records`, 'POST', {
         ...dataOf('key'),
@@ -149,7 +149,7 @@ interface HeaderFieldsProps {
   readonly setHeaders: (headers: readonly Header[]) => void;
 }
 
-/** Headers that are not edited keep their bytes, even if these are no text. */
+/** Unedited headers keep their bytes, even if they are binary. */
 function HeaderFields({ headers, setHeaders }: HeaderFieldsProps) {
   const change = (index: number, changed: Partial<Header>): void =>
     setHeaders(headers.map((header, at) => (at === index ? { ...header, ...changed } : header)));
@@ -182,13 +182,13 @@ function contentOf(form: HTMLFormElement, part: Part): string {
   return `${fieldOf(form, `${part} format`)} ${textIn(form, part)}`;
 }
 
-/** Encoding it again could give other bytes, and so another key in a compacted topic. */
+/** Re-encoding could produce different bytes, and thus a different key in a compacted topic. */
 function originalOf({ original }: Message, part: Part): object {
   const { bytes } = original![part];
   return bytes === null ? {} : { [part]: { type: 'BINARY', data: bytes } };
 }
 
-/** The key or value for the REST proxy. Without one the record has none, and a value that is missing is a tombstone. */
+/** The key or value in the REST proxy's format. An omitted part is null; a null value is a tombstone. */
 function partOf(form: HTMLFormElement, name: Part, draft: Message | undefined): object {
   const schemaId = draft?.[`${name}SchemaId`];
   const format = fieldOf(form, `${name} format`) as Format;
@@ -214,7 +214,7 @@ function formatOf(type: string, schemaId: number | undefined): Format {
   return plainFormats[type] ?? 'STRING';
 }
 
-/** What the fields of a draft begin with. Values with a schema are JSON, even if they are texts. */
+/** The initial text of a draft's field. Values with a schema are shown as JSON, even if they are strings. */
 function entered(value: unknown, type: string, schemaId: number | undefined): string {
   if (type === 'null') return '';
   return schemaId === undefined ? textOf(value, type, 2) : writeJson(value, 2);

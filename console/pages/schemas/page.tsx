@@ -48,7 +48,7 @@ function Versions({ versions, deleted }: { readonly versions: readonly Schema[];
   );
   const [shown, before] = [versions[index]!, versions[index + 1]];
   const { subject, version, id } = shown;
-  /** `route` is that of one version, or empty for all. */
+  /** `route` selects one version, or is empty for all versions. */
   const remove = (title: string, route: string) =>
     run(async () => {
       const children = <p>Records that were written with it can still be read.</p>;

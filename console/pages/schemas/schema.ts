@@ -9,7 +9,7 @@ export interface Schema {
   readonly schema: string;
 }
 
-/** The text with a line for each field. Protobuf has that already. */
+/** Pretty-prints a schema. Protobuf schemas are already formatted. */
 export function laidOut({ schema }: Schema): string {
   try {
     return writeJson(readJson(schema), 2);

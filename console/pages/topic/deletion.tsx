@@ -14,11 +14,11 @@ import { loadReaders } from './readers.tsx';
 interface Planned {
   readonly partition: number;
   readonly from: number;
-  /** The first record that stays. */
+  /** The first offset to keep. */
   readonly to: number;
 }
 
-/** What cannot be undone: old records, all records, or the topic. */
+/** Irreversible actions: deleting old records, all records, or the topic. */
 export function Deletion({ topic }: { readonly topic: string }) {
   const [problem, run, isBusy] = useAction();
   const [done, setDone] = useState('');

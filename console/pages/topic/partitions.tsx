@@ -27,7 +27,7 @@ interface TopicDetails {
 const loadTopic = (topic: string) => ask<TopicDetails>(path`/console/api/topics/${topic}`);
 export const loadPartitions = async (topic: string) => (await loadTopic(topic)).partitions;
 
-/** Deleted records and markers of transactions within a partition count, too. */
+/** Counts offsets, so compacted records and transaction markers are included. */
 export function recordsIn(partitions: readonly Partition[]): number {
   return partitions.reduce((sum, { start, end }) => sum + (end ?? 0) - (start ?? 0), 0);
 }

@@ -9,7 +9,7 @@ import { countOrUnknown } from '../../texts.ts';
 export interface Reader {
   readonly name: string;
   readonly state: string;
-  /** Those that read this topic; null if that is not known. */
+  /** The number of members that consume this topic; null if unknown. */
   readonly members: number | null;
   readonly behind: number | null;
 }

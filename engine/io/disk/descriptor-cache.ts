@@ -11,7 +11,7 @@ export class DescriptorCache {
   #maxOpen: number;
   readonly #clean = new RecencyList();
   readonly #dirty = new RecencyList();
-  /** How many files have pinned regions, which last as long as slow readers take. */
+  /** The number of files with pinned regions. Slow readers can keep a region pinned for a long time. */
   #pinnedCount = 0;
 
   constructor(maxOpen: number) {
@@ -19,7 +19,7 @@ export class DescriptorCache {
     this.#maxOpen = maxOpen;
   }
 
-  /** Closes descriptors beyond a budget that has become smaller. */
+  /** Lowers the budget, and closes the excess descriptors. */
   shrinkTo(maxOpen: number): void {
     this.#maxOpen = Math.min(this.#maxOpen, Math.max(1, maxOpen));
     this.#evictExcess(null);

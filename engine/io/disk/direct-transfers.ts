@@ -59,7 +59,7 @@ export class DirectTransfers {
     return this.policy?.isDirect(nowMs) === true;
   }
 
-  /** Writes on this thread, or on the writer thread with the others of this turn. False: the pool has to do it. */
+  /** Writes inline, or batches the write for the writer thread. Returns false if the pool must perform it. */
   tryWrite(
     file: RealFile,
     positionBytes: number,
@@ -94,7 +94,7 @@ export class DirectTransfers {
     this.policy?.offloaded(nowMs - startedMs, bytes, nowMs);
   }
 
-  /** False if the path exists, or if this thread may not look. */
+  /** False if the path exists, or if this thread may not block to check. */
   isKnownAbsent(absolutePath: string): boolean {
     const startedMs = this.clock.monotonicMs();
     if (!this.mayBlock(startedMs)) return false;
@@ -109,7 +109,7 @@ export class DirectTransfers {
     this.bulk?.flush();
   }
 
-  /** Writes at once, and blocks the thread for that. */
+  /** Writes synchronously. */
   writeAlone(
     file: RealFile,
     positionBytes: number,
@@ -138,7 +138,7 @@ export class DirectTransfers {
       waitMs,
       timed: (blockedMs, bytes) => this.policy?.offloaded(blockedMs, bytes, this.clock.monotonicMs()),
       occupy: (run) => {
-        // Writes that are under way are waited for even if the queue is full.
+        // In-flight writes must be awaited even if the queue is full.
         if (!this.queue.submit(lane.change, run)) run(() => {});
       },
     });

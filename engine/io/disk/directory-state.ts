@@ -6,7 +6,7 @@ import { DirectoryHealth } from '../../base/directory-health.ts';
  */
 export class DirectoryState {
   readonly #word: Int32Array;
-  /** It lies in the following words. Undefined if there are none, because the directory is not monitored. */
+  /** Stored in the words that follow. Undefined if the directory is not monitored. */
   readonly health: DirectoryHealth | undefined;
 
   /** `word[0]` must be in a SharedArrayBuffer if more than one thread uses the directory. */
@@ -25,8 +25,8 @@ export class DirectoryState {
   }
 
   /**
-   * Only the first caller among all threads calls `tell`, and does so before other threads are woken: the process may end
-   * because of them, and the reason must be in the log by then.
+   * Only the first caller across all threads calls `tell`. It does so before waking the other threads, because they may
+   * exit the process, and the reason must be logged by then.
    */
   takeOffline(tell: () => void): void {
     if (Atomics.compareExchange(this.#word, 0, 0, 1) !== 0) return;

@@ -5,10 +5,7 @@ import { type DurableNames, durableNames, packFiles } from '../../../native-bind
 import type { SmallWrite } from '../../base/disk.ts';
 import { remove, unlessAbsent } from './name-operations.ts';
 
-/**
- * Operations on names that are durable when they are done. They throw Node's errors, and SyncFailure if an fsync
- * failed.
- */
+/** Namespace operations that are durable on completion. They throw Node's errors, or SyncFailure if an fsync fails. */
 export interface DurableOperations {
   /** Creates missing parents too. */
   makeDirectory(path: string): Promise<void>;
@@ -26,10 +23,7 @@ export class SyncFailure extends Error {
   }
 }
 
-/**
- * Windows has no fsync for directories. NTFS keeps a journal of names, which is all that their durability relies on
- * there.
- */
+/** Windows cannot fsync a directory, so durability relies on the NTFS metadata journal. */
 const canSyncDirectories = process.platform !== 'win32';
 
 /** Makes one system call at a time, each as a task of libuv's pool. */
@@ -88,7 +82,7 @@ export const callByCall: DurableOperations = {
   },
 };
 
-/** Makes each operation as one task of the pool. */
+/** Runs each operation as a single pool task. */
 function atOnce(native: DurableNames): DurableOperations {
   return {
     makeDirectory: async (path) => check(await native.makeDirectory(path), 'mkdir', path),

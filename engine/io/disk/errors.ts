@@ -1,7 +1,7 @@
 import { getSystemErrorMessage, getSystemErrorName } from 'node:util';
 import { DiskError, type DiskErrorCode } from '../../base/disk.ts';
 
-/** The engine's codes for the kernel's errors. All that are not here are EOTHER. */
+/** Maps errno names to the engine's error codes. Unlisted errors become EOTHER. */
 const codeOf: Readonly<Record<string, DiskErrorCode>> = {
   ENOSPC: 'ENOSPC',
   EDQUOT: 'ENOSPC',

@@ -1,6 +1,6 @@
 import type { RealFile } from './real-file.ts';
 
-/** The files of one disk by their directory, so that a rename finds those that it moves. */
+/** Indexes a disk's files by directory, so that a rename can find the affected files. */
 export class FileNames {
   readonly #byDirectory = new Map<string, Set<RealFile>>();
 

@@ -6,7 +6,7 @@ import type { RenameGate } from './rename-gate.ts';
 
 const permissions = 0o644;
 
-/** Opens the files of one disk at their first use, each only once at a time, and never while a rename runs. */
+/** Opens a disk's files on first use. An open never overlaps a rename, or another open of the same file. */
 export class FileOpener {
   readonly #root: string;
   readonly #gate: RenameGate;
@@ -29,7 +29,7 @@ export class FileOpener {
       return;
     }
     if (file.openWaiters !== null) {
-      // The open that is running may fail where this one, which may create the file, would succeed.
+      // The pending open may fail where this one would succeed by creating the file.
       file.openWaiters.push(() => this.open(file, create, done));
       return;
     }

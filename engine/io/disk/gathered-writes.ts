@@ -2,7 +2,7 @@ import { type BriefWriter, openBriefWriter, writeColumn, writeColumns } from '..
 import { diskLimits } from '../../base/io-limits.ts';
 import { systemError } from './errors.ts';
 
-/** Gets the result of one write: the number of bytes written, or the error. */
+/** Receives the result of one write: the number of bytes written, or the error. */
 export type Written = (error: Error | null, written: number) => void;
 
 /** Writes that go to the kernel together. The writer's thread reads the table and the buffers until it is done. */
@@ -45,20 +45,19 @@ class Batch {
   }
 }
 
-/** The disk's part in these writes. */
+/** The settings and callbacks that the disk supplies. */
 export interface WriteKeeper {
   /** How long this thread waits for a batch before it continues with other work. */
   readonly waitMs: number;
-  /** A batch was written, and waited this long for the disk. */
+  /** Reports how long a completed batch was blocked on the disk. */
   timed(blockedMs: number, bytes: number): void;
-  /** Gets a slot in libuv's pool, for waiting there. */
+  /** Acquires a slot in libuv's pool in which to wait for the batch. */
   occupy(run: (finished: () => void) => void): void;
 }
 
 /**
- * The writes of one turn to one disk. The writer's thread makes them while this one waits, but only briefly, so a disk
- * that stalls does not hold up other work for longer. Passing writes to the thread costs more than a write to
- * memory, so it is done once in each turn.
+ * Batches one turn's writes to one disk. The writer thread performs them while this thread waits briefly, which bounds
+ * the delay that a stalled disk causes. The handover costs more than a write to memory, so it happens once per turn.
  */
 export class GatheredWrites {
   readonly #writer: BriefWriter;
@@ -69,7 +68,7 @@ export class GatheredWrites {
   #isBusy = false;
   readonly #flushLater = (): void => this.flush();
 
-  /** Null if there is no such writer. */
+  /** Null if the native writer is unavailable. */
   static open(keeper: WriteKeeper): GatheredWrites | null {
     const writer = openBriefWriter(diskLimits.writeBytes);
     return writer === null ? null : new GatheredWrites(writer, keeper);
@@ -85,7 +84,10 @@ export class GatheredWrites {
     return this.#isBusy;
   }
 
-  /** Written with the next `flush`, or at the end of the current event. The memory of `buffers` is read until then. */
+  /**
+   * Queues a write for the next `flush`, or the end of the current event. `buffers` must stay unchanged until it
+   * completes.
+   */
   add(fd: number, positionBytes: number, buffers: readonly Uint8Array[], written: Written): void {
     if (this.#gathering.count === 0) queueMicrotask(this.#flushLater);
     this.#gathering.add(fd, positionBytes, buffers, written);

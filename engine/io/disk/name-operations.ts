@@ -8,9 +8,9 @@ import { type DirectoryEntry, DiskError, type ReadEntry } from '../../base/disk.
 import { diskLimits } from '../../base/io-limits.ts';
 import { errnoOf } from './errors.ts';
 
-// Operations on names that need not be durable. Each throws Node's errors.
+// Namespace operations that need not be durable. Each throws Node's errors.
 
-/** Checks a path as the engine uses it: relative, and inside the directory. */
+/** Asserts that a path is relative and stays inside the log directory. */
 export function checked(path: string): string {
   assert(!path.startsWith('/') && !path.includes('\0') && !path.split('/').includes('..'), `path ${path} is relative`);
   return path.endsWith('/') ? path.slice(0, -1) : path;
@@ -55,7 +55,7 @@ export const readDirectory =
           diskLimits.preloadedBytes,
         );
         if (typeof response !== 'number') return readEntries(response);
-        // New partitions have no directory yet, so this case is frequent, and making an error takes longer than the
+        // This case is common, since new partitions have no directory, and building an error costs more than the
         // operation.
         if (response === ENOENT) throw new DiskError('ENOENT', 'readDirectory', path);
         const code = getSystemErrorName(-response);

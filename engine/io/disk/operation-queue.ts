@@ -6,8 +6,8 @@ import { OperationWatch } from '../../base/operation-watch.ts';
 export type QueuedOperation = (finished: () => void) => void;
 
 /**
- * The kinds of operations. They take turns, so that none waits for all operations of another kind: when thousands of
- * partitions are made or moved, their directories are made and renamed (`name`), and writes must not wait for that.
+ * Lanes are served round-robin, so that no kind of operation starves another. For example, writes must not wait while
+ * the directories of thousands of partitions are created or renamed (`name`).
  */
 export const lane = { change: 0, read: 1, sync: 2, removal: 3, name: 4 } as const;
 export type OperationLane = (typeof lane)[keyof typeof lane];
@@ -47,7 +47,7 @@ export class OperationQueue {
     return this.#lanes.reduce((sum, { length }) => sum + length, 0);
   }
 
-  /** False if the queue is full; then nothing was accepted. */
+  /** Returns false, without accepting the operation, if the queue is full. */
   submit(which: OperationLane, run: QueuedOperation): boolean {
     if (this.#inFlight < this.#maxInFlight && this.queued === 0 && this.#hasPlace(which)) {
       this.#start(which, run);

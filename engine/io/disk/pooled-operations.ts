@@ -49,7 +49,7 @@ export class PooledOperations {
     while (!file.changing && file.waiting.length > 0) file.waiting.shift()!();
   }
 
-  /** Runs one operation through the queue. It ends with one call of `done`, never inside this call. */
+  /** Runs an operation through the queue. `done` is called exactly once, and never synchronously. */
   pool<T>(
     which: OperationLane,
     file: RealFile | null,

@@ -11,10 +11,9 @@ export interface FileLock {
 const sqliteBusy = 5;
 
 /**
- * Takes an exclusive POSIX lock (fcntl) on a file, which is created if needed and never written to. Node has no
- * function for that, but its built-in SQLite locks its database file this way: it locks bytes from 2^30 on, which are
- * part of the whole-file lock of Java's FileChannel.tryLock. So each refuses the other. `unsupported`: this Node has no
- * SQLite.
+ * Takes an exclusive POSIX lock (fcntl) on a file, which is created if needed and never written. Node has no API for
+ * this, but its built-in SQLite locks bytes from 2^30 of its database file. That range overlaps the whole-file lock of
+ * Java's FileChannel.tryLock, so the two exclude each other. Returns `unsupported` if Node lacks SQLite.
  */
 export async function lockFile(path: string): Promise<FileLock | 'held' | 'unsupported'> {
   const sqlite = await loadSqlite();
@@ -33,10 +32,7 @@ export async function lockFile(path: string): Promise<FileLock | 'held' | 'unsup
   return { release: () => locked.close() };
 }
 
-/**
- * The process that holds a POSIX lock on a file; null if there is none, or it cannot be told (in the portable
- * mode).
- */
+/** The PID that holds a POSIX lock on a file; null if there is none, or in portable mode, where it is unknown. */
 export async function lockHolder(path: string): Promise<number | null> {
   if (isPortable) return null;
   try {

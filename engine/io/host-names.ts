@@ -6,7 +6,7 @@ export interface NameService {
   nameOf(address: string): Promise<string>;
 }
 
-/** Most nodes never need the module. */
+/** Loaded lazily, since most nodes never need it. */
 const dns = () => process.getBuiltinModule('node:dns/promises');
 
 const system: NameService = {
@@ -15,7 +15,7 @@ const system: NameService = {
   nameOf: async (address) => (await dns().lookupService(address, 0)).hostname,
 };
 
-/** As in Java, a reverse name counts only if it resolves to the address again; otherwise the address stands for it. */
+/** As in Java, a reverse lookup must be forward-confirmed; otherwise the address itself is used. */
 async function verifiedNameOf(address: string, names: NameService): Promise<string> {
   const verify = async (name: string) => ((await names.addressesOf(name)).includes(address) ? name : address);
   return names
@@ -32,7 +32,7 @@ export function canonicalNamesOf(host: string, names = system): Promise<string[]
   );
 }
 
-/** The host of a service principal: the name of an address, or the given name unless the canonical one extends it. */
+/** The host for a service principal. The canonical name is used if `host` is an IP address, or if it extends `host`. */
 export async function principalHostOf(host: string, names = system): Promise<string> {
   const plain = (name: string): string => name.toLowerCase().replace(/\.$/, '');
   const [canonical = host] = await canonicalNamesOf(host, names);

@@ -1,6 +1,6 @@
 import { homedir, tmpdir } from 'node:os';
 
-/** `KAFKA_OPTS`, after those of a Java virtual machine's own system properties that JAAS files commonly use. */
+/** `KAFKA_OPTS`, preceded by the built-in JVM system properties that JAAS files commonly use. */
 export function javaOptions(): string {
   const { KAFKA_OPTS: given = '', USER, LOGNAME } = process.env;
   if (!given.includes('java.security.auth.login.config')) return given;

@@ -3,8 +3,8 @@ import { jsonLogLimits } from '../base/io-limits.ts';
 import type { Logger } from '../base/logger.ts';
 
 /**
- * Appends lines of JSON to a file. Several threads may write to the same file; the kernel keeps their lines apart. If
- * the disk is too slow, lines are left out, and the next one says how many.
+ * Appends JSON lines to a file. Several threads may share the file, since the kernel does not interleave their lines.
+ * If the disk is too slow, lines are dropped, and the next line reports how many.
  */
 class JsonLog {
   private readonly stream: WriteStream;

@@ -4,13 +4,13 @@ import type { CheckedToken, TokenChecker } from '../security/sasl/oauth-server.t
 import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
 import { providerKeys } from './provider-keys.ts';
 
-/** Only algorithms with public keys. With the others, anyone who knows the public key could sign. */
+/** Asymmetric algorithms only. With a symmetric one, anyone who knows the public key could sign tokens. */
 const algorithms = [
   ...['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'],
   ...['ES256', 'ES384', 'ES512', 'EdDSA', 'Ed25519'],
 ];
 
-/** Checks the tokens of OAUTHBEARER with the provider's keys. */
+/** Validates OAUTHBEARER tokens against the provider's keys. */
 export function tokenChecker(settings: OauthSettings, logger: Logger): TokenChecker {
   const keys = providerKeys(settings, logger);
   const options: JWTVerifyOptions = {
@@ -38,7 +38,7 @@ export function tokenChecker(settings: OauthSettings, logger: Logger): TokenChec
   };
 }
 
-/** A token need not name its key. Then it is good if one of the provider's keys of that kind has signed it. */
+/** A token without a key ID is valid if any matching key of the provider signed it. */
 async function verifyWithAny(
   token: string,
   keys: errors.JWKSMultipleMatchingKeys,
@@ -54,7 +54,7 @@ async function verifyWithAny(
   throw new errors.JWSSignatureVerificationFailed();
 }
 
-/** Whether the error is about the response with the keys, not about the token. */
+/** Whether the error concerns the JWKS response rather than the token. */
 function isOfProvider({ code }: errors.JOSEError): boolean {
   return code === errors.JOSEError.code || code === errors.JWKSTimeout.code || code === errors.JWKSInvalid.code;
 }

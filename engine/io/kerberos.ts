@@ -20,13 +20,13 @@ import {
 } from '../security/sasl/kerberos.ts';
 import { principalHostOf } from './host-names.ts';
 
-/** For each queue of each thread. Every running call has a thread of its own. */
+/** Limits per queue and thread. Every running call has its own thread. */
 const maxRunningCalls = 4;
 const maxWaitingCalls = 4096;
 /** A peer that keeps rejecting this node must not make it flood the KDC. */
 const minReloginMs = 10_000;
 
-/** Separate queues, so that calls that wait for the KDC never delay the clients of a listener, nor passwords a node. */
+/** Separate queues keep KDC calls from delaying a listener's clients, and password logins from delaying a node. */
 const queues = {
   local: new Semaphore(() => maxRunningCalls),
   kdc: new Semaphore(() => maxRunningCalls),
@@ -83,7 +83,9 @@ async function call(queue: Semaphore, operation: KerberosOperation, inputs: Kerb
 
 type ServiceName = Pick<KerberosInputs, 'service' | 'host'>;
 
-/** By `name@host`: the form that the KDC knew last time. Its ticket is cached, so it works while the KDC is down. */
+/**
+ * The service name that the KDC last accepted, by `name@host`. Its ticket is cached, so it works while the KDC is down.
+ */
 const knownServices = new Map<string, ServiceName>();
 const maxKnownServices = 10_000;
 

@@ -20,16 +20,16 @@ export interface LoggerOptions {
   readonly fd?: number;
 }
 
-/** Lines that cannot be written are kept up to this size, until they can be. */
+/** Lines that cannot be written yet are buffered up to this size. */
 const keptBytes = 1 << 20;
 
-/** The format that MILLRACE_LOG_FORMAT names; undefined where it names none. */
+/** The format set in MILLRACE_LOG_FORMAT, if any. */
 export function namedLogFormat(): LogFormat | undefined {
   const name = process.env.MILLRACE_LOG_FORMAT?.toLowerCase();
   return logFormats.find((each) => each === name);
 }
 
-/** Unless a format is named a terminal gets text, and a file or a pipe gets JSON. */
+/** By default, a terminal gets text, and a file or pipe gets JSON. */
 function isText(fd: number): boolean {
   return (namedLogFormat() ?? (isatty(fd) ? 'text' : 'json')) === 'text';
 }

@@ -5,7 +5,7 @@ import { requestFromProvider } from './provider-request.ts';
 const urlKey = 'sasl.oauthbearer.token.endpoint.url';
 const fetchMs = 10_000;
 
-/** What a client sends to get a token. */
+/** The parameters of a token request. */
 interface TokenRequest {
   readonly url: string;
   readonly id: string;
@@ -15,7 +15,7 @@ interface TokenRequest {
 
 interface IssuedToken {
   readonly token: string;
-  /** Undefined if the provider does not tell. */
+  /** Undefined if the provider reports no lifetime. */
   readonly lifeMs: number | undefined;
 }
 
@@ -25,22 +25,18 @@ interface KeptToken {
   readonly endsAtMs: number;
 }
 
-/**
- * Tokens that are still good, by their request. Nodes open connections at any time, also while the provider is out of
- * reach.
- */
+/** Unexpired tokens, by request. Nodes must be able to open connections while the provider is unreachable. */
 const kept = new Map<string, KeptToken>();
 const maxKept = 100;
-/** The share of a token's life after which a new one is requested. */
+/** The fraction of a token's lifetime after which it is refreshed. */
 const renewalShare = 0.8;
 const requested = new Map<string, Promise<string>>();
 
 /**
- * Gets a token for OAUTHBEARER: from a file, or from the provider with this client's own credentials (RFC 6749, section
- * 4.4). `options` are those of the login module. Throws Error, without the credentials.
+ * Gets an OAUTHBEARER token from a file, or with the client credentials grant (RFC 6749, section 4.4). `options` are
+ * the login module's. Errors never include the credentials.
  *
- * @param wasRefused the last authentication failed: the key of a kept token may be revoked, so a new token is
- * requested.
+ * @param wasRefused the last authentication failed. The cached token's key may be revoked, so a new token is requested.
  */
 export async function fetchToken(
   values: OauthValues,
@@ -63,7 +59,7 @@ export async function fetchToken(
   if (known !== undefined && nowMs < known.renewAtMs && !wasRefused) return known.token;
   const renewed = renew(key, request);
   if (known === undefined || nowMs >= known.endsAtMs) return renewed;
-  // Each authentication tries again until the old token ends, and after that the error is thrown.
+  // Each authentication retries the refresh. The error is thrown only once the old token has expired.
   renewed.catch(() => undefined);
   return known.token;
 }

@@ -3,11 +3,11 @@ import { isPortable } from '../../native-bindings/portable.ts';
 import { limits } from '../base/limits.ts';
 import { errnoOf } from './disk/errors.ts';
 
-/** The limit that is assumed if the system does not tell it. */
+/** The limit to assume if the system reports none. */
 const assumedLimit = 1024;
 /** Descriptors for everything else: listeners, the controller's connections, pipes, the metadata log, checkpoints. */
 const reserved = 512;
-/** A thread can work with as few as these, but slowly. */
+/** The minimum with which a thread still works, though slowly. */
 const fewest = 8;
 
 /**
@@ -31,17 +31,17 @@ export function parseOpenFileLimit(limits: string): number | null {
 }
 
 /**
- * The maximum number of connections that the brokers' listeners hold, whatever `max.connections` says (it is unlimited
- * by default): two thirds of what the limit leaves after a reserve. Otherwise a flood of connections would take the
- * descriptors from the log's files, and a file that cannot be opened takes its directory offline.
+ * A hard cap on broker connections, regardless of `max.connections` (unlimited by default): two thirds of the open file
+ * limit after a reserve. Otherwise a connection flood would leave no descriptors for log files, and a file that cannot
+ * be opened takes its directory offline.
  */
 export function connectionCeiling(limit: number): number {
   return Math.max(fewest, Math.floor(((limit - reserved) * 2) / 3));
 }
 
 /**
- * How many descriptors each thread may hold open for log files: the limit, less one for each connection that clients
- * may have, that may wait for room, and that is reserved for brokers, less a reserve, divided among the threads.
+ * Each thread's descriptor budget for log files. Client, waiting and inter-broker connections and a reserve are
+ * subtracted from the limit, and the rest is divided among the threads.
  */
 export function descriptorBudget(limit: number, maxConnections: number, threads: number): number {
   const ceiling = connectionCeiling(limit);

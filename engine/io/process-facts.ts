@@ -3,7 +3,7 @@ import { isPortable } from '../../native-bindings/portable.ts';
 import type { ProcessFacts } from '../base/process-facts.ts';
 import { openFileLimit } from './open-files.ts';
 
-/** The system's figures for the whole process, whichever thread asks. */
+/** Process-wide statistics, which are the same on every thread. */
 export function processNumbers(startedAtMs: number): ProcessFacts {
   const { user, system } = process.cpuUsage();
   return {
@@ -16,7 +16,7 @@ export function processNumbers(startedAtMs: number): ProcessFacts {
   };
 }
 
-/** Linux has these unless it was built without them, or the process may not read them. */
+/** Linux provides these counters, unless the kernel was built without them or access is denied. */
 function ioCounters(): Map<string, number> {
   try {
     const lines = isPortable ? [] : readFileSync('/proc/self/io', 'latin1').matchAll(/^(\w+): (\d+)$/gm);
@@ -27,7 +27,7 @@ function ioCounters(): Map<string, number> {
   }
 }
 
-/** Linux lists the open files; the one that is used for listing them is not counted. */
+/** Counts open descriptors on Linux, excluding the one used to list them. */
 function openFileCount(): number | undefined {
   if (isPortable) return undefined;
   try {

@@ -10,9 +10,9 @@ const fetchMs = 10_000;
 const refreshWaitMs = 1000;
 
 /**
- * The keys that sign a provider's tokens. They are fetched for the first token, and again when they are due or a token
- * names an unknown key. When that fails, the old ones stay in use: an outage of the provider must not lock out clients
- * that have their tokens.
+ * A provider's signing keys. They are fetched for the first token, and refreshed periodically or when a token names an
+ * unknown key. If a refresh fails, the old keys stay in use: a provider outage must not lock out clients with valid
+ * tokens.
  */
 export function providerKeys(settings: OauthSettings, logger: Logger): JWTVerifyGetKey {
   const { keysUrl: url, refreshMs, retryBackoffMs, retryBackoffMaxMs } = settings;

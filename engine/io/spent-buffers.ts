@@ -1,11 +1,11 @@
 import { collector } from './collect-when-idle.ts';
 
-/** V8 begins a full collection at some 8 MB of new buffers, and a socket's bytes pass two buffers. */
+/** V8 starts a major GC after about 8 MB of new buffers, and a socket's bytes pass through two buffers. */
 const collectEveryBytes = 2 * 1024 * 1024;
 
 /**
- * Returns a function that counts the bytes of buffers that are no longer used, and frees them by a collection of young
- * objects. A thread that streams bytes makes too few objects to cause one, so V8 would use full collections instead.
+ * Returns a function that counts the bytes of discarded buffers, and frees them with a minor GC. A streaming thread
+ * allocates too few objects to trigger one, so V8 would otherwise run major GCs.
  */
 export function spentBuffers(): (bytes: number) => void {
   const collect = collector();

@@ -1,12 +1,12 @@
 import { createContext, Script } from 'node:vm';
 
-/** Node can interrupt only what such a script calls. */
+/** Node can interrupt only code that is called from a vm script. */
 const script = new Script('work()');
 const context = createContext({ work: undefined });
 
 /**
- * Does some work on this thread, and interrupts it after `maxMs`, wherever it is, also within a regular expression.
- * Returns whether it came to its end. What it changed may be incomplete otherwise.
+ * Runs `work` on this thread, and interrupts it after `maxMs`, even inside a regular expression. Returns whether it
+ * finished. If not, its changes may be incomplete.
  */
 export function doWithin(maxMs: number, work: () => void): boolean {
   context.work = work;

@@ -42,7 +42,7 @@ export interface RealDiskOptions {
   readonly descriptors: DescriptorCache;
   /** Without a policy, every write goes through the pool. */
   readonly policy?: SpeedPolicy;
-  /** Shows the operations in flight to the directory's monitor. */
+  /** Exposes in-flight operations to the directory's monitor. */
   readonly watch?: OperationWatch;
   /** For work that can be repeated later: writes fail with ENOSPC before they use up the reserve of free space. */
   readonly sparesReserve?: boolean;
@@ -74,7 +74,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   readonly #operations: PooledOperations;
   readonly #recentWrites = new RecentWrites();
   readonly #files = new FileNames();
-  /** Files being replaced, with callers that wait to replace them again: both would use the same temporary name. */
+  /** Serializes replacements of the same file, which would otherwise share a temporary name. */
   readonly #replacing = new Map<string, (() => void)[]>();
   readonly #sparesReserve: boolean;
   readonly #direct: DirectTransfers;
@@ -161,7 +161,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     this.#operations.change<number>(real, 'write', 0, done, (finish) =>
       this.#operations.open(real, 'write', true, finish, () => {
         const startedMs = this.#clock.monotonicMs();
-        // Only the opening had to wait; the write itself can be direct.
+        // Only the open had to use the pool; the write itself can be direct.
         if (this.#direct.mayBlock(startedMs)) {
           this.#direct.writeAlone(real, positionBytes, buffers, startedMs, finish);
           return;
@@ -177,10 +177,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     );
   }
 
-  /**
-   * Makes the writes of this turn that wait for others. Without this call they are made at the end of the current
-   * event.
-   */
+  /** Issues this turn's batched writes. Without this call, they are issued at the end of the current event. */
   flushWrites(): void {
     this.#direct.flushWrites();
   }
@@ -246,7 +243,7 @@ export class RealDisk implements Disk, DescriptorOwner {
           });
         }),
       );
-    // It must run after the writes that were called before, but not wait for later ones.
+    // A sync must follow earlier writes, but need not wait for later ones.
     if (real.changing) this.#operations.hold(real, start);
     else start();
   }
@@ -353,7 +350,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     const target = names.checked(to);
     this.#operations.pool(lane.name, null, 'rename', from, nothing, done, (finish) =>
       this.#gate.enterRename(() => {
-        // The gate opens before the sync, which may take long: new segments of all logs would wait for it.
+        // Release the gate before the sync, which may be slow and would block new segments in every log.
         this.#move(source, target)
           .finally(() => this.#gate.leaveRename())
           .then(() => syncRename(this.#absolute(source), this.#absolute(target)))
@@ -371,7 +368,9 @@ export class RealDisk implements Disk, DescriptorOwner {
     this.#files.moved(source, target);
   }
 
-  /** Windows renames neither to a name that is open nor a directory with open files. They are opened again when used. */
+  /**
+   * Windows cannot rename onto an open file, or rename a directory with open files. Closed files are reopened on use.
+   */
   async #closeIdle(paths: readonly string[]): Promise<void> {
     const open = paths.flatMap((path) => this.#files.at(path)).filter(({ fd, inFlight }) => fd >= 0 && inFlight === 0);
     await Promise.all(

@@ -15,7 +15,7 @@ export class RealFile implements DiskFile {
   fd = -1;
   /** Operations that use the descriptor now; it is not closed while there are any. */
   inFlight = 0;
-  /** Operations that were submitted and are not completed, whether they run or not. */
+  /** Submitted operations that have not completed, whether queued or running. */
   pending = 0;
   /** A write or truncation is under way. The next one waits in `waiting`, so that appends keep their order. */
   changing = false;
@@ -39,7 +39,7 @@ export class RealFile implements DiskFile {
   /** The file was closed while regions were pinned: the descriptor is closed when the last of them is released. */
   outlivesClose = false;
   whenIdle: (() => void) | null = null;
-  /** Callbacks that wait for the open that is running; null if none is. */
+  /** Callbacks waiting for the pending open; null if no open is pending. */
   openWaiters: (() => void)[] | null = null;
   readonly owner: DescriptorOwner;
 
@@ -75,10 +75,7 @@ export class RealFile implements DiskFile {
     return false;
   }
 
-  /**
-   * A caller that reads through a long file in memory must let others have their turn now and then; such a read goes
-   * through the pool.
-   */
+  /** A long scan of a cached file must yield now and then, which it does by sending a read through the pool. */
   mayReadNow(positionBytes: number, lengthBytes: number, recent: boolean, nowMs: number): boolean {
     return this.isReady(positionBytes, lengthBytes, recent, nowMs) && (recent || isThereTimeFor(lengthBytes));
   }
@@ -91,7 +88,7 @@ export interface DescriptorOwner {
   unpinned(file: RealFile): void;
 }
 
-/** Old bytes that this thread has read without a pause. */
+/** The bytes of non-recent data that this thread has read without yielding. */
 let readInOneGo = 0;
 
 function isThereTimeFor(lengthBytes: number): boolean {
@@ -105,7 +102,7 @@ export function markWritten(file: RealFile): void {
   file.writes++;
 }
 
-/** Why only some of the bytes were written: the device is full. */
+/** The error for a short write, which usually means that the device is full. */
 export function short(root: string, file: RealFile, written: number, bytes: number): DiskError {
   const { bavail, bsize } = statfsSync(root);
   const code = bavail * bsize < bytes - written ? 'ENOSPC' : 'ESHORT';

@@ -2,12 +2,12 @@ import { diskLimits } from '../../base/io-limits.ts';
 
 const { ringBytes, maxWriteBytes, keptMs } = diskLimits.recentWrites;
 
-/** Where the copy of a file's last write lies. */
+/** Locates the cached copy of a file's last write. */
 export class LastWrite {
   positionBytes = 0;
   /** 0: there is no copy. */
   lengthBytes = 0;
-  /** How many bytes the ring had taken before the copy. */
+  /** The total bytes written to the ring before this copy. */
   ringPosition = 0;
   writtenMs = 0;
 }
@@ -20,7 +20,7 @@ export class RecentWrites {
   private ring: Uint8Array | undefined;
   private takenBytes = 0;
 
-  /** Replaces the copy in `last` with one of these buffers, which have `bytes` in all. */
+  /** Replaces the copy in `last` with a copy of `buffers`, whose total size is `bytes`. */
   keep(last: LastWrite, positionBytes: number, buffers: readonly Uint8Array[], bytes: number, nowMs: number): void {
     last.lengthBytes = bytes > maxWriteBytes ? 0 : bytes;
     if (last.lengthBytes === 0) return;
@@ -36,7 +36,7 @@ export class RecentWrites {
     }
   }
 
-  /** False: there is no copy of all these bytes. */
+  /** Returns false unless the whole range is cached. */
   read(last: LastWrite, positionBytes: number, into: Uint8Array, nowMs: number): boolean {
     const skipBytes = positionBytes - last.positionBytes;
     if (last.lengthBytes === 0 || skipBytes < 0 || skipBytes + into.length > last.lengthBytes) return false;

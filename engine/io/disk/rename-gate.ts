@@ -1,7 +1,7 @@
 /**
- * Keeps opening files by name apart from renaming. An open that runs while its path moves would miss the file, or
- * create an empty one in the old place. Several opens may run together; a rename waits for running opens, and later
- * opens wait for the rename.
+ * Makes opens and renames mutually exclusive. An open that raced with a rename would miss the file, or create an empty
+ * one at the old path. Opens may run concurrently; a rename waits for running opens, and later opens wait for the
+ * rename.
  */
 export class RenameGate {
   #opens = 0;

@@ -1,13 +1,13 @@
 import { diskLimits } from '../../base/io-limits.ts';
 
 export interface SpeedThresholds {
-  /** From this time on an operation counts as slow; a transfer may take longer, by its size over `bytesPerMs`. */
+  /** The duration at which an operation counts as slow. A transfer is also allowed its size divided by `bytesPerMs`. */
   readonly slowMs: number;
   readonly bytesPerMs: number;
   /** Direct writes end when slow operations add up to this time within `slowWindowMs`. */
   readonly stallMs: number;
   readonly slowWindowMs: number;
-  /** How long a directory must then have no slow write. It doubles with each stall. */
+  /** How long a directory must go without a slow write before direct writes resume. It doubles with each stall. */
   readonly firstQuietMs: number;
   readonly maxQuietMs: number;
   /** This many bytes within `bulkWindowMs` also end direct writes, for `firstQuietMs`. */

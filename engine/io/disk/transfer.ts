@@ -4,8 +4,7 @@ import { diskLimits } from '../../base/io-limits.ts';
 import { systemError } from './errors.ts';
 
 /**
- * The end of the system call that begins with buffer `from`: it takes one buffer, or as many as have at most
- * `writeBytes`.
+ * The end index of the buffers for the next system call: as many from `from` as fit in `writeBytes`, but at least one.
  */
 function pieceEnd(buffers: readonly Uint8Array[], from: number): number {
   let bytes = 0;
@@ -14,10 +13,7 @@ function pieceEnd(buffers: readonly Uint8Array[], from: number): number {
   return end;
 }
 
-/**
- * Makes gathered writes synchronously. Returns the bytes written, fewer if a call wrote only a part. Throws Node's
- * errors.
- */
+/** Performs a synchronous vectored write. Returns the bytes written, which may be short. Throws Node's errors. */
 export function writeNow(fd: number, positionBytes: number, buffers: readonly Uint8Array[]): number {
   if (nativeWriteNow === null) return writeByNode(fd, positionBytes, buffers);
   const written = nativeWriteNow(fd, positionBytes, buffers, diskLimits.writeBytes);
@@ -25,7 +21,7 @@ export function writeNow(fd: number, positionBytes: number, buffers: readonly Ui
   return written;
 }
 
-/** The same without native code. */
+/** `writeNow` without native code. */
 export function writeByNode(fd: number, positionBytes: number, buffers: readonly Uint8Array[]): number {
   let written = 0;
   for (let from = 0; from < buffers.length; ) {
@@ -42,7 +38,7 @@ export function writeByNode(fd: number, positionBytes: number, buffers: readonly
   return written;
 }
 
-/** The same through the pool. */
+/** `writeNow` through libuv's pool. */
 export function writePooled(
   fd: number,
   positionBytes: number,

@@ -1,6 +1,6 @@
 export type BindFailure = 'address-in-use' | 'permission-denied' | 'address-not-available' | 'other';
 
-/** A listener that could not be bound, with a message of one line. */
+/** A failure to bind a listener. The message is a single line. */
 export class BindError extends Error {
   override readonly name = 'BindError';
   readonly reason: BindFailure;

@@ -10,9 +10,9 @@ export interface ClientHandshakeOptions {
   readonly native: NativeContext;
   /** For SNI; empty if the server is known only by its address. */
   readonly serverName: string;
-  /** Gets the server's certificate in DER, whose chain is trusted. Returns an error if it is not for this server. */
+  /** Receives the server's DER certificate once its chain is verified. Returns an error on a host name mismatch. */
   readonly checkIdentity: (certificate: Uint8Array) => Error | undefined;
-  /** The slot belongs to the caller from now on. */
+  /** Transfers ownership of the slot to the caller. */
   readonly secure: (slot: number) => void;
   /** The caller must destroy the handshake. */
   readonly failed: (error: Error) => void;
@@ -28,7 +28,7 @@ export class ClientHandshake implements PolledSocket, Beginning {
     this.options = options;
   }
 
-  /** Continues the connection under a descriptor of its own. */
+  /** Takes over the connection by duplicating its descriptor. */
   start(fd: number): void {
     const { sockets, native, serverName } = this.options;
     const slot = sockets.add(fd, this);

@@ -14,7 +14,7 @@ export interface SocketOptions {
   readonly events: TransportEvents;
   /** If set, the connection uses TLS. */
   readonly tls?: TlsClient | undefined;
-  /** Called when the connection is made, and encrypted if it is to be. If that fails, `events.closed` gets the reason, and this is never called. */
+  /** Called once the connection and any TLS handshake are complete. On failure, `events.closed` is called instead. */
   readonly connected: () => void;
 }
 

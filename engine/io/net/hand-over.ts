@@ -9,29 +9,28 @@ import {
 export { canDuplicateDescriptors, takeDescriptor } from '../../../native-bindings/descriptors.ts';
 
 /**
- * The kernel distributes connections by a hash among the threads that listen on a port. With two threads, one of them
- * gets all of four connections in one case out of seven. So a thread that has more than its share gives an accepted
- * connection to another thread. That thread uses a descriptor of its own, because each thread closes only its own
- * descriptors. On its way the connection is an offer, which is closed if the thread ends before another has taken it
- * (`takeDescriptor`).
+ * The kernel hashes connections across the threads that listen on a port. With two threads, one of them gets all of
+ * four connections in one case out of seven. A thread with more than its share therefore hands accepted connections to
+ * another, which duplicates the descriptor, because each thread closes only its own. A connection in transit is an
+ * offer, which is closed if the thread exits before another has taken it (`takeDescriptor`).
  */
 export interface HandOver {
   /** Whether the next connection should go to another thread. */
   isWanted(): boolean;
-  /** Takes an offer, which must be taken or refused in the end. */
+  /** Hands over an offer, which must eventually be taken or rejected. */
   give(offer: number, remoteAddress: string): void;
-  /** Where there are no offers, a message can carry the connection itself. False: the connection stays here. */
+  /** Sends the socket in a message, where offers are unsupported. Returns false if it stays on this thread. */
   pass?(socket: Socket, remoteAddress: string): boolean;
 }
 
-/** Node's descriptor for the socket; null if it is closed, or is not a socket of the kernel's. */
+/** The socket's file descriptor; null if it is closed or is not an OS socket. */
 export function descriptorOf(socket: Socket): number | null {
   const { _handle: handle } = socket as unknown as { readonly _handle: { readonly fd?: number } | null };
   const fd = handle?.fd;
   return fd === undefined || fd < 0 ? null : fd;
 }
 
-/** Takes the connection out of this thread without any effect on it, and returns its offer. Null: it has to stay. */
+/** Detaches a connection from this thread without disturbing it. Returns its offer, or null if it cannot move. */
 export function takeOut(socket: Socket): number | null {
   const fd = descriptorOf(socket);
   const offer = fd === null ? null : offerDescriptor(fd);
@@ -46,8 +45,8 @@ export function closeOffered(offer: number): void {
 }
 
 /**
- * The connection in this thread, paused, under a new descriptor; null if there is none left. Its options (no delay,
- * keep alive) are stored in the kernel and stay the same.
+ * Wraps a duplicate of `fd` in a paused socket; null if descriptors are exhausted. The kernel preserves the socket
+ * options (no delay, keep alive).
  */
 export function takeIn(fd: number): Socket | null {
   const own = duplicateDescriptor(fd);

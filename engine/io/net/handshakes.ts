@@ -18,15 +18,15 @@ export interface Handshake {
 export class Handshakes {
   readonly #clock: Clock;
   readonly #defer: (run: () => void) => void;
-  /** Each with its time limit, oldest first. */
+  /** Unfinished handshakes and their timeouts, oldest first. */
   readonly #open = new Map<Handshake, Timer>();
-  /** Each with the time at which it began. */
+  /** Started handshakes and their start times. */
   readonly #begun = new Map<Handshake, number>();
   readonly #ready = new Set<Handshake>();
   readonly #waitingSteps = new Fifo<(stepped: () => void) => void>();
   #runningSteps = 0;
   #isBeginning = false;
-  /** Runs while newcomers wait for the oldest handshake to finish or become stale. */
+  /** Runs while new handshakes wait for the oldest to finish or become stale. */
   #staleTimer: Timer | undefined;
 
   constructor(clock: Clock, defer: (run: () => void) => void) {
@@ -49,7 +49,10 @@ export class Handshakes {
     this.#open.set(handshake, this.#clock.schedule(limits.ms, late));
   }
 
-  /** The client's first bytes have arrived. Its time starts again when it is served, or a long queue would fail everyone. */
+  /**
+   * Called on the client's first bytes. The timeout restarts when the handshake begins, or a long queue would time out
+   * every client.
+   */
   ready(handshake: Handshake): void {
     if (!this.#open.has(handshake)) return;
     this.#open.get(handshake)!.cancel();
@@ -57,7 +60,7 @@ export class Handshakes {
     this.#beginSome();
   }
 
-  /** The connection is encrypted, or closed. */
+  /** Called when the handshake completes or the connection closes. */
   done(handshake: Handshake): void {
     this.#open.get(handshake)?.cancel();
     this.#open.delete(handshake);
@@ -66,7 +69,7 @@ export class Handshakes {
     if (this.#ready.size > 0) this.#beginSome();
   }
 
-  /** Runs a step on another thread when there is room. Handshakes that have begun go before newcomers. */
+  /** Runs a step on another thread once a slot is free. Started handshakes take priority over new ones. */
   step(run: (stepped: () => void) => void): void {
     if (this.#runningSteps === limits.stepsAtOnce) {
       this.#waitingSteps.push(run);
@@ -103,7 +106,7 @@ export class Handshakes {
     });
   }
 
-  /** False: newcomers must wait, because the handshakes that have begun may still finish. */
+  /** Returns false if new handshakes must wait, because the started ones may still finish. */
   #makeRoom(): boolean {
     if (this.#begun.size < limits.begunAtOnce) return true;
     const [oldestMs] = this.#begun.values();

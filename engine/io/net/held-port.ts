@@ -3,19 +3,18 @@ import { BindError } from './bind-error.ts';
 import { probeBind } from './bind-probe.ts';
 import { addressOfHost } from './host-lookup.ts';
 
-/** A free port, kept from other processes until it is released. */
+/** A free port, reserved until it is released. */
 export interface HeldPort {
   readonly port: number;
   release(): void;
 }
 
-/** A socket that is bound and does not listen. Node has it since 24.19 and 26.4. */
+/** A socket that is bound but not listening. Available since Node 24.19 and 26.4. */
 const { BoundSocket } = net as { readonly BoundSocket?: typeof net.BoundSocket };
 
 /**
- * Lets the system choose a port of this host. With `reusePort`, listeners that have this option too can open the port
- * while it is held. An older Node can hold no port: another process could take it before it is opened. Rejects with
- * BindError.
+ * Reserves an ephemeral port. With `reusePort`, listeners that also set it can bind the port while it is held. Older
+ * Node versions cannot hold a port, so another process could take it first. Rejects with BindError.
  */
 export async function holdPort(host: string, reusePort: boolean): Promise<HeldPort> {
   if (BoundSocket === undefined) return { port: await probeBind(host, 0), release: () => {} };

@@ -17,7 +17,7 @@ const open: OpenLine = ({ host, port }, events) => {
     if (probe()) events.opened();
     else socket.destroy();
   });
-  // A broker sends nothing unasked, so bytes come from another program.
+  // A broker never sends unsolicited bytes, so any data comes from another program.
   for (const event of ['timeout', 'data', 'error']) socket.on(event, () => socket.destroy());
   const closed = (): void => events.closed();
   socket.once('close', closed);

@@ -4,7 +4,7 @@ import { httpLimits } from '../../base/limits.ts';
 import { BindError } from './bind-error.ts';
 import { namesThisMachine } from './loopback.ts';
 
-// An `import` would read everything that the module exports, and so load an HTTP client: a fifth of a second.
+// An `import` would evaluate every export, and thus load an HTTP client, which takes 200 ms.
 const { createServer } = process.getBuiltinModule('node:http');
 
 export interface HttpResponse {
@@ -17,11 +17,11 @@ export interface HttpServerOptions {
   readonly host: string;
   /** 0 means a free port. */
   readonly port: number;
-  /** Names besides those of this machine under which a loopback address is also served. */
+  /** Additional host names to accept on a loopback address, besides this machine's own. */
   readonly allowedHosts?: readonly string[];
   /** Handles GET for a path, without its query; undefined if there is no such page. */
   readonly respond: (path: string, accept: string | undefined) => HttpResponse | Promise<HttpResponse> | undefined;
-  /** Gets the error if a page could not be made, or a connection could not be accepted. */
+  /** Called if rendering a page or accepting a connection fails. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -33,8 +33,8 @@ export interface HttpServer {
 const plain = 'text/plain; charset=utf-8';
 
 /**
- * Serves read-only pages to a few clients at a time. Clients that are slow, send much or stay for long are
- * disconnected. Rejects with BindError.
+ * Serves read-only pages to a few clients at a time, and closes slow, oversized or long-lived connections. Rejects with
+ * BindError.
  */
 export function serveHttp(options: HttpServerOptions): Promise<HttpServer> {
   const { headerBytes, headersMs, requestMs, idleMs, connections, requestsPerConnection } = httpLimits;
@@ -50,7 +50,7 @@ export function serveHttp(options: HttpServerOptions): Promise<HttpServer> {
   );
   server.maxConnections = connections;
   server.maxRequestsPerSocket = requestsPerConnection;
-  // For invalid requests and headers that are too large: Node's own response, then the connection is closed.
+  // Answer malformed requests and oversized headers as Node would, then close the connection.
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
     if (!socket.writable || error.code === 'ECONNRESET') socket.destroy();
     else {

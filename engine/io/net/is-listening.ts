@@ -3,8 +3,8 @@ import { connect } from 'node:net';
 const timeoutMs = 1000;
 
 /**
- * Whether a process listens there: true if a connection is accepted, false if it is refused. Null if the host does not
- * respond, or its name is not found, because that says nothing about a process.
+ * Probes a port: true if the connection is accepted, false if it is refused. Null on a timeout or DNS failure, which
+ * proves nothing about the process.
  */
 export function isListening(host: string, port: number, onResponse: (isListening: boolean | null) => void): void {
   let response: boolean | null = null;

@@ -19,7 +19,7 @@ const ebadf = 9;
 
 /** How accepted connections are treated, whichever thread accepted them. */
 export interface Entrance {
-  /** A new connection. Returns the receiver of its events, or null to close it at once. */
+  /** Called for a new connection. Returns its event handlers, or null to close it immediately. */
   readonly accept: (transport: Transport) => TransportEvents | null;
   /** If set, connections use TLS. */
   readonly tls?: TlsServer | undefined;
@@ -32,16 +32,16 @@ export interface ListenOptions extends Entrance {
   /** Lets other threads listen on the same port; see supportsReusePort and probeBind. */
   readonly reusePort?: boolean;
   readonly backlog?: number;
-  /** Gets the error if a connection could not be accepted, or the port could not be opened again yet. */
+  /** Called if accepting a connection or reopening the port fails. */
   readonly failed: (error: Error) => void;
-  /** Takes connections that another thread should have. */
+  /** Hands connections over to other threads. */
   readonly handOver?: HandOver;
 }
 
 /**
- * Continues with a connection that another thread accepted; the caller still owns `fd`. False: there are no descriptors
- * left. Node's streams need a descriptor before the stream exists, so if the thread ends between the two, the
- * descriptor stays open. `tlsOffer`: the connection is encrypted already, and its state waits under this number.
+ * Adopts a connection that another thread accepted; the caller still owns `fd`. Returns false if descriptors are
+ * exhausted. Node's streams need the descriptor before the stream exists, so it leaks if the thread exits in between.
+ * `tlsOffer` identifies the TLS state of an already encrypted connection.
  */
 export function adopt(fd: number, remoteAddress: string, entrance: Entrance, tlsOffer?: number): boolean {
   const { accept, tls } = entrance;
@@ -61,7 +61,7 @@ export function adopt(fd: number, remoteAddress: string, entrance: Entrance, tls
   return socket !== null;
 }
 
-/** The connection keeps the certificates of its handshake, whichever the listener has now. */
+/** The connection keeps the certificates of its handshake, even if the listener's have changed since. */
 function adoptEncrypted(fd: number, remoteAddress: string, accept: Entrance['accept'], tlsOffer: number): boolean {
   const sockets = threadSockets();
   const native = threadTls();
@@ -74,12 +74,12 @@ function adoptEncrypted(fd: number, remoteAddress: string, accept: Entrance['acc
   return true;
 }
 
-/** Continues with a connection that came in a message, or that was to leave in one. */
+/** Adopts a socket that arrived in a message, or that could not be sent in one. */
 export function receive(socket: object, remoteAddress: string, entrance: Entrance): void {
   begin(socket as Socket, entrance, remoteAddress);
 }
 
-/** Continues with a connection that this thread was about to give away. False: there are no descriptors left. */
+/** Reclaims a connection that this thread had offered. Returns false if descriptors are exhausted. */
 export function takeBack(offer: number, remoteAddress: string, entrance: Entrance): boolean {
   const fd = takeDescriptor(offer);
   if (fd === null) return false;
@@ -131,8 +131,7 @@ class TcpListener implements Listener {
   }
 
   /**
-   * The port is closed, and not just unserved: if threads share it, the kernel would still assign connections to this
-   * one.
+   * Closes the listening socket. Otherwise the kernel would keep assigning a shared port's connections to this thread.
    */
   pause(): void {
     if (this.#state !== 'listening') return;
@@ -161,7 +160,7 @@ class TcpListener implements Listener {
       setImmediate(done);
       return;
     }
-    // Its callback would wait for connections that the server itself keeps (TLS), and these may stay.
+    // The callback of `close` would wait for the server's own (TLS) connections, which may stay open.
     server.close();
     setImmediate(done);
   }
@@ -202,7 +201,7 @@ class TcpListener implements Listener {
 function begin(
   socket: Socket,
   { accept, tls }: Entrance,
-  // If the client has already gone, there is no address.
+  // The address is missing if the client has already disconnected.
   remoteAddress = socket.remoteAddress ?? '',
 ): void {
   const sockets = tls === undefined || tls.native !== null ? threadSockets() : null;
@@ -233,7 +232,9 @@ function beginStream(transport: SocketTransport, socket: Socket, events: Transpo
   else transport.attach(landing, true);
 }
 
-/** The handshake of a native connection. The caller still owns `fd`; null if the connection is gone. */
+/**
+ * Starts the handshake of a native connection. The caller still owns `fd`, which is null if the connection has closed.
+ */
 function greet(
   transport: NativeTransport,
   fd: number | null,

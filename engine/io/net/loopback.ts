@@ -1,9 +1,9 @@
 import { isIP } from 'node:net';
 
 /**
- * Whether the Host header of a request has an address, a name of this machine, or one of `allowed`. A web page whose own
- * name was made to resolve to this machine sends that name. Nobody can register a name without a dot, or one below
- * `.internal`: containers have such names for each other and for their machine.
+ * Guards against DNS rebinding: the Host header must be an IP address, a name of this machine, or one of `allowed`.
+ * Names without a dot or under `.internal` are accepted too: they cannot be registered, and containers use them for
+ * each other and for their host.
  */
 export function namesThisMachine(header: string | undefined, allowed: readonly string[] = []): boolean {
   const host = (header ?? '').replace(/:[0-9]*$/, '').replace(/^\[(.*)\]$/, '$1');

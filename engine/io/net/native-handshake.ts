@@ -9,14 +9,14 @@ import type { Beginning } from './native-transport.ts';
 export interface NativeHandshakeOptions {
   readonly sockets: SocketTable;
   readonly tls: NativeTls;
-  /** Prepared for `tls`. */
+  /** The context created by `tls`. */
   readonly context: unknown;
   readonly verify: number;
   /**
-   * The slot belongs to the caller from now on. `certificate`: the client's certificate in DER; null if it showed none.
+   * Transfers ownership of the slot to the caller. `certificate` is the client's, in DER; null if it presented none.
    */
   readonly secure: (slot: number, certificate: Uint8Array | null) => void;
-  /** `isFault`: the client made an error, and did not only close the connection. */
+  /** `isFault` distinguishes a client error from a plain disconnect. */
   readonly failed: (reason: string, isFault: boolean) => void;
 }
 
@@ -35,7 +35,7 @@ export class NativeHandshake implements PolledSocket, Beginning, Handshake {
     this.#options = options;
   }
 
-  /** Continues the connection under a descriptor of its own. Returns the negative errno if there is none left. */
+  /** Takes over the connection by duplicating its descriptor. Returns the negative errno on failure. */
   start(fd: number): number {
     this.#slot = this.#options.sockets.add(fd, this);
     if (this.#slot < 0) return this.#slot;
@@ -50,7 +50,7 @@ export class NativeHandshake implements PolledSocket, Beginning, Handshake {
     if (this.#slot >= 0) this.#await();
   }
 
-  /** The client's time starts here. */
+  /** Starts the handshake timeout. */
   #await(): void {
     handshakes.add(this);
     this.#watch(pollIn);
@@ -131,7 +131,7 @@ export class NativeHandshake implements PolledSocket, Beginning, Handshake {
   }
 }
 
-/** Errors of OpenSSL for bytes that are not TLS. */
+/** The errors that OpenSSL reports for non-TLS traffic. */
 const foreign = /wrong version number|http request|proxy request|packet length|bad record type|record layer failure/;
 
 function reasonOf(reason: string): string {

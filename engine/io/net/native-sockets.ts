@@ -20,9 +20,9 @@ export function hasTimeForSockets(): boolean {
   return turnTimer.elapsedMs < turnLimits.socketsMs;
 }
 
-/** A connection that is told when its socket can be read from or written to. */
+/** A connection that is notified when its socket becomes readable or writable. */
 export interface PolledSocket {
-  /** The connection moves so many bytes that it waits for the others: see `BulkEvents`. */
+  /** High-throughput connections are served after the others: see `BulkEvents`. */
   readonly isBulk?: boolean;
   readable(): void;
   writable(): void;
@@ -52,7 +52,7 @@ class SocketTable {
     return this.native.open(this.#events, (count) => this.#happened(count));
   }
 
-  /** Returns the socket's slot, with a descriptor of its own, or the negative errno. The caller still owns `fd`. */
+  /** Registers a duplicate of `fd`, and returns its slot or the negative errno. The caller still owns `fd`. */
   add(fd: number, socket: PolledSocket): number {
     const slot = this.#free.pop() ?? this.#sockets.length;
     if (slot === this.#sockets.length) this.#sockets.push(undefined);
@@ -65,7 +65,7 @@ class SocketTable {
     return slot;
   }
 
-  /** From now on, another owner gets the events of the socket. */
+  /** Redirects the socket's events to a new owner. */
   passOn(slot: number, socket: PolledSocket): void {
     this.#sockets[slot] = socket;
   }
@@ -76,21 +76,21 @@ class SocketTable {
     this.native.close(slot, reset ? 1 : 0);
   }
 
-  /** Has `woken` called whenever another thread uses the token that is returned. 0: that is not possible. */
+  /** Returns a token with which other threads can trigger `woken`, or 0 if that is unsupported. */
   onWake(woken: () => void): number {
     this.#wakeListeners.push(woken);
     return this.native.wakeToken();
   }
 
-  /** Runs a function after the events at hand. That is cheaper than `setImmediate` while they are those of sockets. */
+  /** Runs a function after the current events. During socket events, this is cheaper than `setImmediate`. */
   readonly defer = (run: () => void): void => {
     if (this.#isTelling && this.#afterEvents === undefined) this.#afterEvents = run;
     else turnTimer.defer(run);
   };
 
   /**
-   * Events that come while others are handled share their writes to files and sockets. With small requests that saves
-   * half the system calls.
+   * Also handles events that arrive meanwhile, so that their file and socket writes are batched. With small requests,
+   * this halves the system calls.
    */
   #happened(count: number): void {
     turnTimer.begin();
@@ -110,7 +110,7 @@ class SocketTable {
     }
   }
 
-  /** False: no socket had an event. */
+  /** Dispatches the events. Returns false if none was for a socket. */
   #tell(count: number): boolean {
     const events = this.#events;
     let hasSockets = false;
@@ -141,7 +141,7 @@ export const wakeThread = nativeSockets?.wake;
 
 let table: SocketTable | null | undefined;
 
-/** The sockets of this thread, made at the first call; null if there are none, and Node's streams are used. */
+/** This thread's socket table, created on first use. Null if Node's streams are used instead of native sockets. */
 export function threadSockets(): SocketTable | null {
   if (table !== undefined) return table;
   const made = nativeSockets === null ? null : new SocketTable(nativeSockets);

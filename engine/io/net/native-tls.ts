@@ -41,9 +41,9 @@ function encrypted(tls: NativeTls, shutDown: (slot: number) => number): ByteWay 
   };
 }
 
-/** For the thread that relays connections: the TLS state of those that are on their way. */
+/** Lets the relaying thread manage the TLS state of connections in transit. */
 export const tlsOffers = {
-  /** The state now outlives the thread that offered it. False: that thread has ended already. */
+  /** Makes the state outlive the offering thread. Returns false if that thread has already exited. */
   hold: (offer: number): boolean => threadTls()?.tls.hold(offer) === 0,
   /** Frees the state, unless a thread has taken it. */
   discard: (offer: number): void => void threadTls()?.tls.discard(offer),
@@ -53,7 +53,7 @@ export const tlsOffers = {
 export function nativeContext(material: TlsMaterial, side: 'server' | 'client'): NativeContext | null {
   const known = threadTls();
   const { key, chain, trusted, clientCertificates, minVersion, maxVersion } = material;
-  // Only Node has the list of public authorities.
+  // Only Node has the bundle of public CAs.
   const isKnown = trusted !== null || (side === 'server' && clientCertificates === 'none');
   const hasKey = key !== null && chain !== null;
   if (known === null || !isKnown || (side === 'server' && !hasKey)) return null;

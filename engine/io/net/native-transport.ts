@@ -19,16 +19,16 @@ import { hasTimeForSockets, type PolledSocket, type SocketTable } from './native
 
 type WriteDone = (failed: boolean) => void;
 
-/** How the bytes of a connection get to and from the kernel: as they are, or encrypted. */
+/** Reads and writes a connection's bytes, either as plaintext or through TLS. */
 export interface ByteWay {
   read(slot: number, into: Uint8Array): number;
   write(slot: number, pieces: readonly unknown[], from: number, to: number, skipBytes: number, more: number): number;
   shutDown(slot: number): number;
-  /** Returns 1 if received bytes are left that no event will announce. Absent if that cannot happen. */
+  /** Returns 1 if buffered bytes remain that will trigger no poll event. Absent if that cannot happen. */
   hasPending?(slot: number): number;
-  /** Offers its state of the connection to other threads, in place of `release`. Absent if it has none. */
+  /** Called instead of `release` to offer the connection's state to other threads. Absent if there is no state. */
   offer?(slot: number, offer: number): number;
-  /** Why the last call failed with this negative errno, if there is more to say than its name. */
+  /** Details of the last call's failure with this negative errno, if any. */
   reason?(errno: number): string | undefined;
   /** Called before the socket is closed. */
   release?(slot: number): void;
@@ -48,8 +48,8 @@ const econnreset = 104;
 const watchUnknown = -2;
 
 /**
- * A Transport over a native socket. Written bytes go to the kernel at once, or at `uncork`, in one system call; what it
- * does not accept waits until it can. The kernel itself sends parts of files.
+ * A Transport over a native socket. Writes reach the kernel immediately, or in one system call at `uncork`. Bytes that
+ * it does not accept are queued until the socket is writable. File regions are sent with zero copy.
  */
 export class NativeTransport extends Addressed implements Transport, PolledSocket {
   readonly #table: SocketTable;
@@ -69,7 +69,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   /** True before there is a socket, while the kernel accepts no more bytes, and after a turn's budget is used. */
   #isBlocked = true;
   #hasPriority = false;
-  /** What the connection received in its last turn. */
+  /** The bytes received in the connection's last turn. */
   #lastReadBytes = 0;
   #error: Error | undefined;
   #unsentBytes = 0;
@@ -109,12 +109,12 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   waitForHandshake(beginning: Beginning, events: TransportEvents): void {
     this.#events = events;
     this.#connecting = beginning;
-    // The kernel would send parts of files without encryption.
+    // Zero-copy sends would bypass encryption.
     this.writeFile = undefined;
     if (this.#isReading) beginning.wanted();
   }
 
-  /** Continues with the socket in this slot, whose handshake is done. */
+  /** Takes over the socket in this slot after its handshake. */
   startAfter(slot: number, way: ByteWay): void {
     this.#connecting = null;
     this.#table.passOn(slot, this);
@@ -134,7 +134,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     this.destroy();
   }
 
-  /** Continues with a connected Node socket from which nothing was read, under a descriptor of its own. */
+  /** Takes over a connected, unread Node socket by duplicating its descriptor. */
   startWith(socket: Socket, events: TransportEvents): void {
     this.#connecting = null;
     this.#add(descriptorOf(socket));
@@ -142,14 +142,14 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     this.#begin(events);
   }
 
-  /** Continues with a connection of another thread. The caller still owns `fd`. */
+  /** Adopts a connection from another thread. The caller still owns `fd`. */
   startOn(fd: number, events: TransportEvents): void {
     this.#add(fd);
     this.#begin(events);
   }
 
   /**
-   * The same for a connection that is encrypted already. `take` moves its TLS state to the slot, and returns 0 or the
+   * Like `startOn`, for an already encrypted connection. `take` moves its TLS state to the slot, and returns 0 or the
    * negative errno.
    */
   startEncryptedOn(fd: number, events: TransportEvents, way: ByteWay, take: (slot: number) => number): void {
@@ -216,7 +216,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     if (this.#connecting !== null && 'wanted' in this.#connecting) this.#connecting.wanted();
   }
 
-  /** Reads bytes that were decrypted together with earlier ones, because no event announces them. */
+  /** Reads bytes that are already decrypted and buffered, since they trigger no poll event. */
   #readPending(): void {
     if (!this.#isReading || this.#isClosed || this.#way.hasPending?.(this.#slot) !== 1) return;
     turnTimer.defer(() => {
@@ -257,7 +257,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
 
   readable(): void {
     if (this.#hasEnded) {
-      // Nothing more can come except the news that the other direction is closed, too.
+      // After EOF, an event can only mean that the other direction has closed too.
       this.#fail('read', -econnreset);
       return;
     }
@@ -279,7 +279,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
       bytes += length;
       this.#lastReadBytes = bytes;
       this.#events.received(length);
-      // The read returned less than there was room for, so there was no more.
+      // A short read means that the socket is drained.
       if (length < into.length || this.#isClosed || !this.#isReading) return;
       if (!this.#hasPriority && !hasTimeForSockets()) break;
     }
@@ -305,7 +305,9 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     if (this.#corks === 0) this.#send();
   }
 
-  /** Sends what is queued, including what callbacks write meanwhile. Beyond the budget, it goes on in a later turn. */
+  /**
+   * Sends the queue, including writes that callbacks add meanwhile. Anything over the budget waits for a later turn.
+   */
   #send(): void {
     if (this.#isSending || this.#isBlocked || this.#isClosed) return;
     this.#isSending = true;
@@ -326,7 +328,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     this.#watch(this.#wanted());
   }
 
-  /** Sends a part of a file, or the bytes before the next such part, up to about `maxBytes`. Returns their number. */
+  /** Sends a file region, or the buffers before the next one, up to about `maxBytes`. Returns the byte count. */
   #sendNext(maxBytes: number): number {
     const { native } = this.#table;
     const queue = this.#queue;
@@ -389,14 +391,11 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     if (this.#watched === flags || this.#slot < 0 || this.#isClosed) return;
     this.#watched = flags;
     const done = this.#table.native.watch(this.#slot, flags);
-    // There would be no more events for this socket.
+    // Without a watch, the socket would never get another event.
     if (done < 0) this.#fail('watch', done);
   }
 
-  /**
-   * There is data or an error that the owner does not want to know of now: without this, the event would be repeated
-   * for ever.
-   */
+  /** Handles data or an error while reading is paused. Otherwise the poll event would fire forever. */
   #stopLooking(): void {
     const wanted = this.#wanted();
     if (this.#watched !== wanted) this.#watch(wanted);
@@ -413,7 +412,10 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     if (this.#isEnding) this.#finish();
   }
 
-  /** Everything is sent and `end` was called: the connection closes when the peer closes its side. */
+  /**
+   * After `end`, shuts down the write side once everything is sent. The connection closes when the peer closes its
+   * side.
+   */
   #finish(): void {
     if (this.#isClosed || this.#unsentBytes > 0) return;
     if (this.#hasEnded) this.destroy();
@@ -427,7 +429,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     this.destroy();
   }
 
-  /** Continues when the current call is over. */
+  /** Finishes closing asynchronously. */
   #later(): void {
     setImmediate(() => {
       const dones = this.#dones.slice(this.#head, this.#end);

@@ -1,8 +1,8 @@
 import { Socket } from 'node:net';
 
 /**
- * The only module that knows what lies under a net.Socket. A server's sockets copy each read into a new Buffer. With
- * the same handle in a socket made with `onread`, the kernel reads into our own memory, three to five times faster.
+ * This is the only module that uses net.Socket internals. A server's sockets copy each read into a new Buffer. Moving
+ * the handle to a socket created with `onread` lets the kernel read into our own memory, three to five times faster.
  */
 interface StreamHandle {
   useUserBuffer(buffer: Uint8Array): void;
@@ -14,8 +14,8 @@ export interface OnRead {
 }
 
 /**
- * Moves an accepted connection, paused since then (`pauseOnConnect`), into a socket that reads into our memory. Null if
- * this version of Node or this kind of socket has no such handle: the caller then uses the socket that it has.
+ * Moves an accepted, still paused connection (`pauseOnConnect`) into a socket that reads into our memory. Returns null
+ * if the Node version or socket type lacks a suitable handle; the caller then keeps the original socket.
  */
 export function rewrap(accepted: Socket, onread: () => OnRead): Socket | null {
   const shell = accepted as unknown as { _handle: unknown };

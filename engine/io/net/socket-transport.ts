@@ -14,12 +14,12 @@ type WriteDone = (failed: boolean) => void;
  */
 export class SocketTransport extends Addressed implements Transport {
   #socket: Socket | null = null;
-  /** The connection before it is encrypted, and the action that begins the handshake. */
+  /** The raw socket before the handshake, and the function that starts the handshake. */
   #unready: Socket | null = null;
   #begin: (() => void) | null = null;
   #events: TransportEvents | null = null;
   #corks = 0;
-  /** The socket was made with `onread`: its handle is the connection itself, without encryption. */
+  /** The socket was created with `onread`, so its handle is the plaintext connection itself. */
   #lands = false;
   #reading = true;
   #ending = false;
@@ -29,19 +29,16 @@ export class SocketTransport extends Addressed implements Transport {
   /** Pieces written while corked. */
   #held: Uint8Array[] = [];
   #heldDone: (WriteDone | undefined)[] = [];
-  /** Pieces passed to the socket whose callback has not come yet, oldest first. */
+  /** Buffers passed to the socket whose write callback is pending, oldest first. */
   readonly #sent: SentFifo = new SentFifo();
   readonly #onWritten = (): void => this.#written();
 
-  /**
-   * Sets the receiver of events. It must be set before a socket is attached, because that asks for the first landing
-   * buffer.
-   */
+  /** Sets the event handlers. Call this before `attach`, which requests the first receive buffer. */
   setEvents(events: TransportEvents): void {
     this.#events = events;
   }
 
-  /** The option for making a socket that reads into our memory. */
+  /** The `onread` option for a socket that reads into our memory. */
   onread(): { buffer: () => Uint8Array; callback: (length: number) => boolean } {
     const events = this.#events;
     assert(events !== null, 'events are set before a socket is made');
@@ -55,8 +52,8 @@ export class SocketTransport extends Addressed implements Transport {
   }
 
   /**
-   * Prepares for a connection that will be encrypted; `attach` follows after that. `begin` is called once, as soon as
-   * the owner reads. If the connection ends before, so does the transport.
+   * Prepares for a TLS handshake, after which `attach` is called. `begin` is called once, when the owner first reads.
+   * If the connection closes earlier, so does the transport.
    */
   waitFor(socket: Socket, begin: () => void): void {
     this.#unready = socket;
@@ -85,7 +82,10 @@ export class SocketTransport extends Addressed implements Transport {
     return this.#ending;
   }
 
-  /** Uses a socket. `lands`: it was made with `onread`; otherwise its chunks are copied to the landing buffer. */
+  /**
+   * Attaches a socket. `lands` means that it was created with `onread`; otherwise its chunks are copied to the receive
+   * buffer.
+   */
   attach(socket: Socket, lands: boolean): void {
     const events = this.#events;
     assert(this.#socket === null && events !== null, 'one socket, and events for it');
@@ -195,8 +195,7 @@ export class SocketTransport extends Addressed implements Transport {
       }
     }
     socket.uncork();
-    // The copied pieces are free. The callbacks come last, because they may write again, and that must follow all of
-    // this.
+    // The copied buffers can be released. Callbacks run last, so that any writes they make stay in order.
     for (let index = 0; index < heldDone.length; index++) heldDone[index]?.(false);
   }
 

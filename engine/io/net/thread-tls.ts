@@ -5,12 +5,12 @@ import { TlsServer } from './tls-server.ts';
 /** The log line for a refused handshake. */
 export const handshakeFailed = 'a TLS handshake failed, and the connection was closed';
 
-/** Gets the name of the listener, the client's address, and the reason for the rejection. */
+/** Receives the listener name, the client's address and the reason for the rejection. */
 export type HandshakeRefused = (listener: string, client: string, reason: string) => void;
 
 /**
- * Encrypts the connections of one thread. Each listener of this node has a server here, and each listener of other nodes
- * that this node connects to has a client. Both are made when they are first used.
+ * One thread's TLS state: a server for each local listener, and a client for each remote listener that this node
+ * connects to. Both are created on first use.
  */
 export class ThreadTls {
   readonly materials: Map<string, TlsMaterial>;

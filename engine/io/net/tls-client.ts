@@ -4,7 +4,7 @@ import type { TlsMaterial } from '../../base/tls.ts';
 import { type NativeContext, nativeContext } from './native-tls.ts';
 import { contextOptions } from './tls-options.ts';
 
-/** Makes encrypted connections to servers, with the certificates and the checks of one configuration. */
+/** Opens TLS connections with the certificates and verification settings of one configuration. */
 export class TlsClient {
   #context: SecureContext;
   #material: TlsMaterial;
@@ -37,7 +37,9 @@ export class TlsClient {
       .checkServerIdentity(host, new X509Certificate(certificate).toLegacyObject());
   }
 
-  /** The socket emits `secureConnect` when the server has shown a trusted certificate. Nothing is sent before that. */
+  /**
+   * The socket emits `secureConnect` once the server has presented a trusted certificate. Nothing is sent before that.
+   */
   connect(host: string, port: number): TLSSocket {
     const { connect } = process.getBuiltinModule('node:tls');
     const socket = connect({
@@ -54,7 +56,7 @@ export class TlsClient {
   }
 }
 
-/** An address is no valid server name for TLS, but is still compared with the certificate. */
+/** An IP address is not valid for SNI, but is still checked against the certificate. */
 export function serverNameOf(host: string): string {
   return isIP(host) === 0 ? host : '';
 }

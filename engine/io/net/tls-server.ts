@@ -7,9 +7,9 @@ import { type Handshake, handshakes } from './handshakes.ts';
 import { type NativeContext, nativeContext } from './native-tls.ts';
 import { contextOptions } from './tls-options.ts';
 
-/** Gets the result of a handshake. */
+/** Callbacks for the result of a handshake. */
 export interface Secured {
-  /** `certificate`: the client's certificate in DER; null if it showed none. */
+  /** `certificate` is the client's certificate in DER; null if it presented none. */
   secure(socket: TLSSocket, certificate: Uint8Array | null): void;
   /** The connection is closed. */
   failed(reason: string): void;
@@ -19,16 +19,14 @@ export interface Secured {
 const handshakeRecord = 0x16;
 
 interface NativeServer extends NativeContext {
-  /** How OpenSSL checks clients' certificates. */
+  /** OpenSSL's verify mode for client certificates. */
   readonly verify: number;
 }
 
-/**
- * The encryption of one listener in this thread. It opens no port itself, but gets accepted connections.
- */
+/** Terminates TLS for one listener on this thread. It opens no port, but is handed accepted connections. */
 export class TlsServer {
   #material: TlsMaterial;
-  /** Made when they are first used. */
+  /** Created on first use. */
   #server: Server | null = null;
   #native: NativeServer | null | undefined;
   /** By the client's address and port, because Node's server reports results only with those. */
@@ -101,12 +99,12 @@ export class TlsServer {
 
   get #options(): SecureContextOptions {
     const { SSL_OP_NO_TICKET } = process.getBuiltinModule('node:crypto').constants;
-    // Without tickets, every connection shows its certificate, which is checked against the current trust store.
+    // Without session tickets, every connection's certificate is checked against the current trust store.
     return { ...contextOptions(this.#material), secureOptions: SSL_OP_NO_TICKET };
   }
 
   #create(): Server {
-    // Loaded only if needed, because it takes a good part of a thread's start.
+    // Loaded lazily, because it adds noticeably to a thread's startup time.
     const { createServer, createSecureContext } = process.getBuiltinModule('node:tls');
     const { clientCertificates } = this.#material;
     const options = this.#options;
@@ -116,7 +114,7 @@ export class TlsServer {
       rejectUnauthorized: clientCertificates === 'required',
       handshakeTimeout: handshakeLimits.ms,
     });
-    // The server leaves allowPartialTrustChain out when it makes its context.
+    // Node's server omits allowPartialTrustChain when it creates its context.
     (server as unknown as { _sharedCreds: SecureContext })._sharedCreds = createSecureContext(options);
     server.on('secureConnection', (socket) => this.#secure(socket));
     server.on('tlsClientError', (error, socket) => {

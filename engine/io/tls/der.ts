@@ -1,6 +1,6 @@
 /** ASN.1 in DER, and the parts of BER that occur in key stores of other programs. */
 
-/** The bytes are not what the file claims to be. */
+/** Malformed or unexpected file content. */
 export class DerError extends Error {
   override readonly name = 'DerError';
 }
@@ -30,7 +30,7 @@ export const tags = {
 } as const;
 
 const isConstructed = 0x20;
-/** The depth of nested elements without a length. No real file comes near it. */
+/** The maximum nesting of indefinite-length elements, far above that of any real file. */
 const maxNested = 32;
 
 /** The first element of the bytes. Throws DerError. */
@@ -53,7 +53,7 @@ export function element(bytes: Uint8Array, at = 0, depth = 0): Element {
   return { tag, content: bytes.subarray(start, end), whole: bytes.subarray(at, end) };
 }
 
-/** An element without a length, which ends with two zeros after its elements. */
+/** Parses an indefinite-length element, whose children are terminated by two zero bytes. */
 function endless(bytes: Uint8Array, at: number, depth: number): Element {
   if (depth >= maxNested) throw new DerError('its elements are nested too deeply');
   let end = at + 2;
@@ -61,7 +61,7 @@ function endless(bytes: Uint8Array, at: number, depth: number): Element {
   return { tag: bytes[at]!, content: bytes.subarray(at + 2, end), whole: bytes.subarray(at, end + 2) };
 }
 
-/** The elements in the content of another. Throws DerError. */
+/** The children of a constructed element. Throws DerError. */
 export function elementsOf(parent: Element | undefined): Element[] {
   if (parent === undefined) throw new DerError('an element is missing');
   const found: Element[] = [];
@@ -73,7 +73,7 @@ export function elementsOf(parent: Element | undefined): Element[] {
   return found;
 }
 
-/** The bytes of an OCTET STRING, which BER may divide. `tag` may be that of a context. */
+/** The bytes of an OCTET STRING, which BER may split into chunks. Its tag may be context-specific. */
 export function octetsOf(from: Element | undefined): Uint8Array {
   if (from === undefined) throw new DerError('an element is missing');
   return (from.tag & isConstructed) === 0 ? from.content : Buffer.concat(elementsOf(from).map(octetsOf));

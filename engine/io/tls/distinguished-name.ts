@@ -1,6 +1,6 @@
 import { DerError, type Element, element, elementsOf, oidOf, tags } from './der.ts';
 
-/** The keywords of RFC 2253. Other attributes are shown by number. */
+/** The keywords of RFC 2253. Other attributes are shown by OID. */
 const keywords: Readonly<Record<string, string>> = {
   '2.5.4.3': 'CN',
   '2.5.4.6': 'C',
@@ -15,7 +15,7 @@ const keywords: Readonly<Record<string, string>> = {
 
 const fromUtf8 = (bytes: Buffer): string => bytes.toString('utf8');
 
-/** Authorities also write UTF-8 into types that are for ASCII, and Java reads it as such. */
+/** CAs also put UTF-8 in ASCII string types, and Java decodes it as UTF-8. */
 const texts: Readonly<Record<number, (bytes: Buffer) => string>> = {
   [tags.utf8]: fromUtf8,
   [tags.printable]: fromUtf8,
@@ -37,7 +37,7 @@ export function nameText(name: Element): string {
   return names.reverse().join(',');
 }
 
-/** The subject in the certificate's own bytes. */
+/** The raw DER element of the subject. */
 export function subjectElement(certificate: Uint8Array): Element {
   const [body] = elementsOf(element(certificate));
   const fields = elementsOf(body);

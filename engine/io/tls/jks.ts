@@ -8,7 +8,7 @@ export const jksMagic = 0xfeedfeed;
 export const jceksMagic = 0xcececece;
 
 export interface JksContent {
-  /** `chain`: certificates as DER, the key's own one first. */
+  /** `chain` holds DER certificates, leaf first. */
   readonly keys: readonly { readonly sealed: Uint8Array; readonly chain: readonly Uint8Array[] }[];
   readonly trusted: readonly Uint8Array[];
 }
@@ -44,7 +44,7 @@ class Fields {
   }
 }
 
-/** Without a password the file is not checked for changes, as in Java. Throws DerError or WrongPassword. */
+/** Without a password, the integrity check is skipped, as in Java. Throws DerError or WrongPassword. */
 export function readJks(bytes: Buffer, password: string | null): JksContent {
   const fields = new Fields(bytes);
   fields.number();
@@ -80,7 +80,7 @@ export function readJks(bytes: Buffer, password: string | null): JksContent {
   return { keys, trusted };
 }
 
-/** A key as PKCS#8. In JKS it is stored as a salt, the key mixed with a chain of digests, and a check. */
+/** Decrypts a key to PKCS#8. JKS stores a salt, the key XORed with a digest chain, and a checksum. */
 export function unsealedKey(sealed: Uint8Array, password: string): Uint8Array {
   const [algorithm, octets] = elementsOf(element(sealed));
   const [idElement, parameters] = elementsOf(algorithm);

@@ -1,4 +1,4 @@
-/** The certificates of a node's listeners, as a configuration names them. */
+/** Loads the configured certificates of a node's listeners. */
 import type { TlsMaterial } from '../../base/tls.ts';
 import type { EffectiveBrokerConfig } from '../../metadata/config/resolve.ts';
 import { listenerValues } from '../../security/protocols.ts';
@@ -8,7 +8,7 @@ import { checkSameNames } from './same-names.ts';
 import { KeyStoreError } from './store-error.ts';
 import { checkMutualTrust } from './trial-handshake.ts';
 
-/** `before`: what the listener uses now, if it runs already. Throws ConfigError or KeyStoreError. */
+/** `before` is the current material of a running listener. Throws ConfigError or KeyStoreError. */
 export async function listenerMaterial(
   config: EffectiveBrokerConfig,
   listener: string,
@@ -28,7 +28,9 @@ export async function listenerMaterial(
   return material;
 }
 
-/** Why a change of `keys` to the configuration `wanted` cannot replace the stores in use; null if it can. */
+/**
+ * Validates a dynamic update of `keys` against the stores in use. Returns the problem, or null if `wanted` is valid.
+ */
 export async function storesProblem(
   wanted: EffectiveBrokerConfig,
   keys: readonly string[],

@@ -74,7 +74,7 @@ export function decryptJceks(
   return decipher('des-ede3-cbc', derived.subarray(0, 24), derived.subarray(24), encrypted);
 }
 
-/** Decrypts by an AlgorithmIdentifier. Null: the password is wrong. Throws DerError. */
+/** Decrypts as an AlgorithmIdentifier specifies. Returns null if the password is wrong. Throws DerError. */
 export async function decrypt(
   algorithm: Element | undefined,
   encrypted: Uint8Array,
@@ -102,9 +102,7 @@ async function decryptPbes2(
   return decipher(name, key, octetsOf(iv), encrypted);
 }
 
-/**
- * Derives a key from a password by a KeyDerivationFunc. `keyBytes`: the length of the key if the function names none.
- */
+/** Derives a key as a KeyDerivationFunc specifies. `keyBytes` is the default key length. */
 export async function pbkdf2Key(
   derivation: Element | undefined,
   password: string,
@@ -152,7 +150,7 @@ export function pkcs12Bytes(
   return Buffer.concat(parts).subarray(0, wantedBytes);
 }
 
-/** Repeats the bytes up to the end of a block. */
+/** Repeats the bytes to fill whole blocks. */
 function filled(bytes: Uint8Array, blockBytes: number): Buffer {
   return Buffer.alloc(Math.ceil(bytes.length / blockBytes) * blockBytes, bytes.length === 0 ? 0 : bytes);
 }

@@ -6,10 +6,7 @@ export interface PemBlock {
   readonly text: string;
 }
 
-/**
- * The blocks of a PEM text. In a properties file the text often has spaces in place of line ends; each block gets its
- * lines back.
- */
+/** Splits PEM text into blocks, restoring the line breaks that properties files often replace with spaces. */
 export function pemBlocks(text: string): PemBlock[] {
   return Array.from(text.matchAll(block), ([whole, label = '', content = '']) => {
     // Headers of old encrypted keys need lines of their own.

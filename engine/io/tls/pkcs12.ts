@@ -97,7 +97,7 @@ async function opened(
 }
 
 function* bagsOf(safe: Element): Generator<Bag> {
-  // A bag may hold others. Their number is bounded by the size of the file.
+  // Bags may be nested. The file size bounds their number.
   const waiting = elementsOf(safe);
   for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
     const [type, content, attributes] = elementsOf(next);
@@ -116,7 +116,7 @@ function idOf(attributes: Element | undefined): string {
   return '';
 }
 
-/** Whether this password fits the MAC of the store. */
+/** Verifies the store's MAC with this password. */
 async function isAuthentic(mac: Element, content: Uint8Array, password: string): Promise<boolean> {
   const [info, salt, iterations] = elementsOf(mac);
   const [algorithm, expected] = elementsOf(info);

@@ -14,7 +14,7 @@ const pi = Buffer.from(
 const blockBytes = 8;
 const shifts = [1, 2, 3, 5] as const;
 
-/** The key's 64 words. Its effective length is its whole length. */
+/** Expands the key to 64 words. The effective key length equals the actual length. */
 function expanded(key: Uint8Array): Uint16Array {
   const bytes = new Uint8Array(128);
   bytes.set(key);

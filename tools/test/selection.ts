@@ -15,6 +15,7 @@ export const alwaysShort: ReadonlySet<string> = new Set([
   'test/crash/kill-nine.test.ts',
   'test/crash/quorum-failover.test.ts',
   'test/simulation/seeds-first.test.ts',
+  'test/clients/kafkajs.test.ts',
 ]);
 const shortRunSeconds = 300;
 const shortRunCores = 2;

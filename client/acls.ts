@@ -4,7 +4,7 @@ import { errorCode } from '../engine/protocol/errors.ts';
 import { aclAny } from '../engine/security/acl-codes.ts';
 import type { AclContent } from '../engine/security/acl-filter.ts';
 import type { Client } from './client.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 
 /** Equal for equal ACLs. */
 export function aclKey(acl: AclContent): string {
@@ -18,7 +18,7 @@ export async function describeAcls(client: Client, resourceTypeFilter: number = 
   const names = { resourceNameFilter: null, principalFilter: null, hostFilter: null };
   const response = await client.call(apiKey.DescribeAcls, { ...all, ...names }, { controller: true });
   if (response.errorCode === errorCode.SECURITY_DISABLED) return null;
-  refuseError(response.errorCode, 'permissions', response.errorMessage);
+  throwIfError(response.errorCode, 'permissions', response.errorMessage);
   return response.resources.flatMap(({ acls, ...resource }) => acls.map((acl) => ({ ...resource, ...acl })));
 }
 
@@ -26,7 +26,7 @@ export async function describeAcls(client: Client, resourceTypeFilter: number = 
 export async function createAcls(client: Client, rules: readonly AclContent[]): Promise<void> {
   const creations = rules.map(({ patternType, ...rule }) => ({ ...rule, resourcePatternType: patternType }));
   const { results } = await client.call(apiKey.CreateAcls, { creations }, { controller: true });
-  for (const each of results) refuseError(each.errorCode, 'CreateAcls', each.errorMessage);
+  for (const each of results) throwIfError(each.errorCode, 'CreateAcls', each.errorMessage);
 }
 
 /** Deletes exactly these ACLs. Throws KafkaError. */
@@ -40,5 +40,5 @@ export async function deleteAcls(client: Client, rules: readonly AclContent[]): 
     ...codes,
   }));
   const { filterResults } = await client.call(apiKey.DeleteAcls, { filters }, { controller: true });
-  for (const each of filterResults) refuseError(each.errorCode, 'DeleteAcls', each.errorMessage);
+  for (const each of filterResults) throwIfError(each.errorCode, 'DeleteAcls', each.errorMessage);
 }

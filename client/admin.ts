@@ -7,7 +7,7 @@ import type { Client } from './client.ts';
 import type { KnownCluster, KnownTopic, TopicPartition } from './cluster.ts';
 import { type DeletedRecords, deleteRecords, type PartitionOffset } from './delete-records.ts';
 import { type DescribedProducers, describeProducers, describeProducersOn } from './describe-producers.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 import { type FoundOffset, type IsolationLevel, listOffsets, type OffsetRequest } from './list-offsets.ts';
 import { type Listing, listingOf } from './listing.ts';
 
@@ -37,14 +37,14 @@ export class Admin {
     const topics = [{ name, numPartitions: partitions, replicationFactor, configs: settings }];
     const request = { topics, timeoutMs: requestWaitMs };
     const response = await this.client.call(apiKey.CreateTopics, request, { controller: true });
-    for (const each of response.topics) refuseError(each.errorCode, `topic ${name}`, each.errorMessage);
+    for (const each of response.topics) throwIfError(each.errorCode, `topic ${name}`, each.errorMessage);
   }
 
   /** Throws KafkaError. */
   async deleteTopic(name: string): Promise<void> {
     const request = { topics: [{ name }], timeoutMs: requestWaitMs };
     const { responses } = await this.client.call(apiKey.DeleteTopics, request, { controller: true });
-    for (const each of responses) refuseError(each.errorCode, `topic ${name}`, each.errorMessage);
+    for (const each of responses) throwIfError(each.errorCode, `topic ${name}`, each.errorMessage);
     this.cluster.forgetTopic(name);
   }
 
@@ -126,7 +126,7 @@ export class Admin {
       for (const attempts = this.cluster.attempts(); ; ) {
         const { errorCode: code, groups } = await this.client.call(apiKey.ListGroups, {}, { node });
         if (code === errorCode.COORDINATOR_LOAD_IN_PROGRESS && (await attempts.another())) continue;
-        refuseError(code, 'ListGroups');
+        throwIfError(code, 'ListGroups');
         return groups;
       }
     };
@@ -138,7 +138,7 @@ export class Admin {
     const response = await this.client.call(apiKey.DescribeGroups, { groups: [group] }, { coordinatorOf: { group } });
     const [found] = response.groups;
     if (found === undefined) throw new KafkaError(errorCode.GROUP_ID_NOT_FOUND, `group ${group}`);
-    refuseError(found.errorCode, `group ${group}`, found.errorMessage);
+    throwIfError(found.errorCode, `group ${group}`, found.errorMessage);
     return found;
   }
 }

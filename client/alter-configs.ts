@@ -1,7 +1,7 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import type { Client } from './client.ts';
 import { type ConfigResource, placeOf } from './describe-configs.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 
 export interface ConfigChanges {
   readonly set?: ReadonlyMap<string, string>;
@@ -28,5 +28,5 @@ export async function alterConfigs(
     { resources, validateOnly },
     placeOf(resource),
   );
-  for (const each of responses) refuseError(each.errorCode, `configs of ${resource.name}`, each.errorMessage);
+  for (const each of responses) throwIfError(each.errorCode, `configs of ${resource.name}`, each.errorMessage);
 }

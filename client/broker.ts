@@ -12,7 +12,7 @@ import { Writer } from '../engine/protocol/writer.ts';
 import type { Address } from './addresses.ts';
 import { type ApiKey, apiName, type RequestOf, type ResponseOf } from './api.ts';
 import { ClientConnection, type ConnectionOptions } from './connection.ts';
-import { KafkaError, NoResponse, refuseError } from './errors.ts';
+import { KafkaError, NoResponse, throwIfError } from './errors.ts';
 import { sendInVersion } from './older-versions.ts';
 
 interface VersionRange {
@@ -92,7 +92,7 @@ async function askVersions(connection: ClientConnection, forwardedAddress?: Uint
 }
 
 function accepted(connection: ClientConnection, response: ApiVersionsResponse): ApiVersionsResponse {
-  refuseError(response.errorCode, `${connection.peer}, ApiVersions`);
+  throwIfError(response.errorCode, `${connection.peer}, ApiVersions`);
   return response;
 }
 

@@ -10,7 +10,7 @@ import { type Address, addressText, parseAddresses } from './addresses.ts';
 import { Attempts } from './attempts.ts';
 import type { KnownBroker } from './broker.ts';
 import { ClientConnections } from './connections.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 import { type ClientSettings, type ConnectSettings, defaultSettings } from './settings.ts';
 import { monotonicMs } from './timers.ts';
 
@@ -169,7 +169,7 @@ export class KnownCluster implements AsyncDisposable {
     const broker = await this.anyNode();
     const topics = names === null ? null : names.map((name) => ({ name, topicId: zeroUuid }));
     const response = await broker.call(apiKey.Metadata, { topics, allowAutoTopicCreation: creates });
-    refuseError(response.errorCode, 'Metadata');
+    throwIfError(response.errorCode, 'Metadata');
     this.takeBrokers(response);
     for (const topic of response.topics) this.takeTopic(topic);
     return response;
@@ -219,7 +219,7 @@ export class KnownCluster implements AsyncDisposable {
     const request = { keyType: coordinatorKeyType[kind], coordinatorKeys: [key] };
     const [found] = (await broker.call(apiKey.FindCoordinator, request)).coordinators;
     if (found === undefined) throw new KafkaError(errorCode.COORDINATOR_NOT_AVAILABLE, `${kind} ${key}`);
-    refuseError(found.errorCode, `${kind} ${key}`, found.errorMessage);
+    throwIfError(found.errorCode, `${kind} ${key}`, found.errorMessage);
     this.nodes.set(found.nodeId, { host: found.host, port: found.port });
     this.coordinators.set(`${kind} ${key}`, found.nodeId);
     return found.nodeId;
@@ -261,7 +261,7 @@ export class KnownCluster implements AsyncDisposable {
   private async describeControllers(): Promise<DescribeClusterResponse> {
     const controller = await this.anyNode();
     const response = await controller.call(apiKey.DescribeCluster, { endpointType: controllerEndpoints });
-    refuseError(response.errorCode, 'DescribeCluster', response.errorMessage);
+    throwIfError(response.errorCode, 'DescribeCluster', response.errorMessage);
     return response;
   }
 

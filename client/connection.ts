@@ -102,7 +102,7 @@ export class ClientConnection implements AsyncDisposable {
     return new Promise((resolve, reject) => {
       let connection: ClientConnection | undefined;
       const onread = {
-        buffer: () => connection?.frames.landing(sharedReadBuffer.length) ?? sharedReadBuffer,
+        buffer: () => connection?.frames.receiveBuffer(sharedReadBuffer.length) ?? sharedReadBuffer,
         callback: (length: number, buffer: Uint8Array): boolean => {
           if (buffer === sharedReadBuffer) connection!.take(buffer.subarray(0, length));
           else connection!.frames.landed(length);

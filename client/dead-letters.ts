@@ -18,7 +18,7 @@ import { ReplayNotes } from './dead-letter-notes.ts';
 import { Duplicates, LetterSources } from './dead-letter-sources.ts';
 import { ReplayTargets } from './dead-letter-targets.ts';
 import { describeConfigs, resourceType } from './describe-configs.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 
 export interface DeadLetter extends StoredLetter {
   /** When it was last sent back. */
@@ -70,7 +70,7 @@ export async function deadLetterTopics(client: Client): Promise<DeadLetterTopics
   for (const { resourceName, errorCode: code, errorMessage, configs } of results) {
     if (code === errorCode.TOPIC_AUTHORIZATION_FAILED) denied.push(resourceName);
     else if (code !== errorCode.UNKNOWN_TOPIC_OR_PARTITION)
-      refuseError(code, `configs of ${resourceName}`, errorMessage);
+      throwIfError(code, `configs of ${resourceName}`, errorMessage);
     if (configs.some(isEnabling)) enabled.add(resourceName);
   }
   const sum = async ({ name: topic, partitions }: KnownTopic, at: 'earliest' | 'latest'): Promise<number> => {
@@ -118,7 +118,7 @@ export async function readDeadLetter(
   const letter = await letterAt(client, topic, place);
   const found = await sources.recordOf(letter);
   if (found.record === null && found.problem === 'denied') {
-    refuseError(errorCode.TOPIC_AUTHORIZATION_FAILED, `topic ${letter.target}`);
+    throwIfError(errorCode.TOPIC_AUTHORIZATION_FAILED, `topic ${letter.target}`);
   }
   const replayedMs = await (await readReplays(client, topic, sources)).replayedMs(letter);
   const error = await new ReplayTargets(client, name).replayError(letter);

@@ -1,7 +1,7 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import type { DescribeConfigsResourceResult } from '../engine/protocol/generated/describe-configs-response.js';
 import type { Client, Target } from './client.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 
 /** Types of resources that have configs, as requests number them. */
 export const resourceType = { topic: 2, broker: 4, brokerLogger: 8, clientMetrics: 16, group: 32 } as const;
@@ -53,7 +53,7 @@ export async function describeConfigs(
     includeDocumentation,
   };
   const { results } = await client.call(apiKey.DescribeConfigs, request, target ?? placeOf(first));
-  for (const each of results) refuseError(each.errorCode, `configs of ${each.resourceName}`, each.errorMessage);
+  for (const each of results) throwIfError(each.errorCode, `configs of ${each.resourceName}`, each.errorMessage);
   const found = new Map(results.map((each) => [`${each.resourceType} ${each.resourceName}`, each.configs]));
   return resources.map(({ type, name }) => found.get(`${type} ${name}`) ?? []);
 }

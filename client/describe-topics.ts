@@ -8,7 +8,7 @@ import type {
 } from '../engine/protocol/generated/describe-topic-partitions-response.js';
 import type { MetadataResponseTopic } from '../engine/protocol/generated/metadata-response.js';
 import type { Client } from './client.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 
 export interface DescribedPartition {
   readonly partition: number;
@@ -70,7 +70,7 @@ export async function describeTopicById(client: Client, topicId: string): Promis
   const { topics } = await client.call(apiKey.Metadata, { topics: [{ topicId, name: null }] });
   const [found] = topics;
   if (found === undefined || found.errorCode === errorCode.UNKNOWN_TOPIC_ID) return null;
-  refuseError(found.errorCode, `topic ${topicId}`);
+  throwIfError(found.errorCode, `topic ${topicId}`);
   return ofMetadata(found);
 }
 
@@ -78,7 +78,7 @@ export async function describeTopicById(client: Client, topicId: string): Promis
 async function readTopics(client: Client, names: readonly string[] | null): Promise<MetadataResponseTopic[]> {
   const topics = names?.map((name) => ({ name, topicId: zeroUuid })) ?? null;
   const response = await client.call(apiKey.Metadata, { topics, allowAutoTopicCreation: false });
-  refuseError(response.errorCode, 'Metadata');
+  throwIfError(response.errorCode, 'Metadata');
   return response.topics;
 }
 
@@ -91,7 +91,7 @@ async function* inPages(client: Client, names: readonly string[], pageSize: numb
     const request = { topics, cursor, responsePartitionLimit: pageSize };
     const page: DescribeTopicPartitionsResponse = await client.call(apiKey.DescribeTopicPartitions, request);
     const known = page.topics.filter((topic) => topic.errorCode !== errorCode.UNKNOWN_TOPIC_OR_PARTITION);
-    for (const { errorCode: code, name } of known) refuseError(code, `topic ${name}`);
+    for (const { errorCode: code, name } of known) throwIfError(code, `topic ${name}`);
     const described = joined([...last, ...known.map(ofPage)]);
     yield* described.slice(0, -1);
     last = described.slice(-1);

@@ -3,7 +3,7 @@ import { errorCode } from '../engine/protocol/errors.ts';
 import { byTopic } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 
 export const electionTypes = { PREFERRED: 0, UNCLEAN: 1 } as const;
 export type ElectionType = keyof typeof electionTypes;
@@ -67,7 +67,7 @@ async function elect(
       : [...byTopic(partitions)].map(([topic, own]) => ({ topic, partitions: own.map(({ partition }) => partition) }));
   const request = { electionType: electionTypes[type], topicPartitions, timeoutMs: waitMs };
   const response = await client.call(apiKey.ElectLeaders, request, { controller: true });
-  refuseError(response.errorCode, 'ElectLeaders');
+  throwIfError(response.errorCode, 'ElectLeaders');
   return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map((each) => {
       return { topic, partition: each.partitionId, code: each.errorCode, text: each.errorMessage };

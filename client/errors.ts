@@ -43,6 +43,6 @@ export class NoResponse extends ReasonedError<NoResponseReason> {
 }
 
 /** Throws a KafkaError unless `code` is 0. */
-export function refuseError(code: number, about: string, text?: string | null): void {
+export function throwIfError(code: number, about: string, text?: string | null): void {
   if (code !== 0) throw new KafkaError(code, about, text);
 }

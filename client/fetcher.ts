@@ -6,7 +6,7 @@ import { allOrError, byTopic, partitionName } from './ask-leaders.ts';
 import type { Attempts } from './attempts.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
 import type { ClientConnections } from './connections.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 import { type IsolationLevel, isolationLevels, listOffsets, type Place } from './list-offsets.ts';
 import { type ReadRecord, readRecords } from './read-records.ts';
 import { clearTimeout, setTimeout } from './timers.ts';
@@ -224,7 +224,7 @@ export class RecordFetcher implements AsyncDisposable {
     const newestVersion = sources.some(({ topicId }) => topicId === zeroUuid) ? firstVersionWithIds - 1 : undefined;
     const timeoutMs = fetchWaitMs + this.cluster.settings.requestTimeoutMs;
     const response = await broker.call(apiKey.Fetch, this.request(sources), { newestVersion, timeoutMs });
-    refuseError(response.errorCode, `Fetch from node ${leader}`);
+    throwIfError(response.errorCode, `Fetch from node ${leader}`);
     const errors = new Map<Source, unknown>();
     for (const [source, data] of responsesTo(sources, response)) {
       try {
@@ -257,7 +257,7 @@ export class RecordFetcher implements AsyncDisposable {
       source.from = outOfRange;
       return;
     }
-    refuseError(data.errorCode, `partition ${partitionName(source)} at offset ${source.from}`);
+    throwIfError(data.errorCode, `partition ${partitionName(source)} at offset ${source.from}`);
     source.attempts = null;
     if (data.records === null || data.records.length === 0) return;
     const { records, nextOffset } = readRecords(source, data.records, source.from as number, data.abortedTransactions);

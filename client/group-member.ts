@@ -7,7 +7,7 @@ import type { KnownBroker } from './broker.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
 import type { ClientConnections } from './connections.ts';
 import { assignedPartitions, assignmentBytes, subscribedTopics, subscriptionBytes } from './consumer-protocol.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
 export interface GroupSettings {
@@ -116,7 +116,7 @@ export class GroupMember implements AsyncDisposable {
       const response = await coordinator.call(apiKey.OffsetCommit, request, { newestVersion: offsetsByName });
       for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, errorCode: code } of partitions) {
-          refuseError(code, `committing ${name}-${partitionIndex} for group ${this.settings.group}`);
+          throwIfError(code, `committing ${name}-${partitionIndex} for group ${this.settings.group}`);
         }
       }
     });
@@ -132,10 +132,10 @@ export class GroupMember implements AsyncDisposable {
     return this.ask(async (coordinator) => {
       const request = { groups: [{ groupId: group, topics }], requireStable: true };
       const [response] = (await coordinator.call(apiKey.OffsetFetch, request, { newestVersion: offsetsByName })).groups;
-      refuseError(response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`);
+      throwIfError(response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`);
       return response!.topics.flatMap(({ name: topic, partitions: own }) =>
         own.flatMap(({ partitionIndex: partition, committedOffset, errorCode: code }) => {
-          refuseError(code, `offset of ${topic}-${partition} for group ${group}`);
+          throwIfError(code, `offset of ${topic}-${partition} for group ${group}`);
           return committedOffset < 0n ? [] : [{ topic, partition, offset: Number(committedOffset) }];
         }),
       );
@@ -193,7 +193,7 @@ export class GroupMember implements AsyncDisposable {
       return null;
     }
     if (this.mustStartOver(joined.errorCode)) return null;
-    refuseError(joined.errorCode, `joining group ${group}`);
+    throwIfError(joined.errorCode, `joining group ${group}`);
     this.memberId = joined.memberId;
     this.generation = joined.generationId;
     const isLeader = joined.leader === joined.memberId && !joined.skipAssignment;
@@ -206,7 +206,7 @@ export class GroupMember implements AsyncDisposable {
       assignments: isLeader ? await this.assign(joined) : [],
     });
     if (this.mustStartOver(synced.errorCode)) return null;
-    refuseError(synced.errorCode, `getting partitions of group ${group}`);
+    throwIfError(synced.errorCode, `getting partitions of group ${group}`);
     return assignedPartitions(synced.assignment);
   }
 
@@ -263,7 +263,7 @@ export class GroupMember implements AsyncDisposable {
       const coordinator = await this.coordinator();
       const response = await coordinator.call(apiKey.Heartbeat, { ...this.identity(), generationId: this.generation });
       if (this.mustStartOver(response.errorCode)) return false;
-      refuseError(response.errorCode, `group ${group}`);
+      throwIfError(response.errorCode, `group ${group}`);
       return true;
     } catch (error) {
       this.cluster.forgetCoordinator('group', group);

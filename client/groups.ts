@@ -6,7 +6,7 @@ import { byTopic } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import { assignedPartitions } from './consumer-protocol.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 import type { CommittedOffset } from './group-member.ts';
 
 export interface GroupMemberDescription {
@@ -46,7 +46,7 @@ export async function describeGroup(client: Client, group: string): Promise<Grou
     const request = { groupIds: [group] };
     const response = await client.call(apiKey.ConsumerGroupDescribe, request, { coordinatorOf: { group } });
     const found = response.groups[0]!;
-    refuseError(found.errorCode, `group ${group}`, found.errorMessage);
+    throwIfError(found.errorCode, `group ${group}`, found.errorMessage);
     const members = found.members.map((member) => ({
       ...member,
       assignment: partitionsOf(member.assignment),
@@ -107,13 +107,13 @@ export async function rebalancesOf(client: Client, group: string): Promise<reado
   const request = { groups: [group], includeRebalances: true as const };
   const response = await client.call(apiKey.DescribeGroups, request, { coordinatorOf: { group } });
   const { errorCode: code = errorCode.UNKNOWN_SERVER_ERROR, errorMessage, rebalances } = response.groups[0] ?? {};
-  if (code !== errorCode.GROUP_ID_NOT_FOUND) refuseError(code, `group ${group}`, errorMessage);
+  if (code !== errorCode.GROUP_ID_NOT_FOUND) throwIfError(code, `group ${group}`, errorMessage);
   return rebalances ?? null;
 }
 
 export async function findCoordinator(client: Client, group: string): Promise<GroupDescription['coordinator']> {
   const [found] = (await client.call(apiKey.FindCoordinator, { keyType: 0, coordinatorKeys: [group] })).coordinators;
-  refuseError(found?.errorCode ?? errorCode.COORDINATOR_NOT_AVAILABLE, `group ${group}`, found?.errorMessage);
+  throwIfError(found?.errorCode ?? errorCode.COORDINATOR_NOT_AVAILABLE, `group ${group}`, found?.errorMessage);
   return found!;
 }
 
@@ -137,11 +137,11 @@ export async function groupOffsets(client: Client, group: string): Promise<Group
   const request = { groups: [{ groupId: group, topics: null }] };
   const options = { coordinatorOf: { group }, newestVersion: offsetsByName };
   const [response] = (await client.call(apiKey.OffsetFetch, request, options)).groups;
-  refuseError(response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`);
+  throwIfError(response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`);
   const offsets = response!.topics.flatMap(({ name: topic, partitions }) =>
     partitions.flatMap(
       ({ partitionIndex: partition, committedOffset, committedLeaderEpoch: epoch, metadata, errorCode: code }) => {
-        refuseError(code, `offset of ${topic}-${partition} for group ${group}`);
+        throwIfError(code, `offset of ${topic}-${partition} for group ${group}`);
         if (committedOffset < 0n) return [];
         const leaderEpoch = epoch < 0 ? null : epoch;
         return [{ topic, partition, offset: Number(committedOffset), leaderEpoch, metadata: metadata ?? '' }];
@@ -167,7 +167,7 @@ export async function setGroupOffsets(
   const options = { coordinatorOf: { group }, newestVersion: offsetsByName, isRepeatable: true };
   const response = await client.call(apiKey.OffsetCommit, request, options);
   for (const { name, partitions } of response.topics) {
-    for (const { partitionIndex, errorCode: code } of partitions) refuseError(code, `${name}-${partitionIndex}`);
+    for (const { partitionIndex, errorCode: code } of partitions) throwIfError(code, `${name}-${partitionIndex}`);
   }
 }
 
@@ -190,7 +190,7 @@ export async function commitOffsets(
   const options = { coordinatorOf: { group }, newestVersion: offsetsByName, isRepeatable: true };
   for (const { name, partitions } of (await client.call(apiKey.OffsetCommit, request, options)).topics) {
     for (const each of partitions)
-      refuseError(each.errorCode, `offset of ${name}-${each.partitionIndex} for group ${group}`);
+      throwIfError(each.errorCode, `offset of ${name}-${each.partitionIndex} for group ${group}`);
   }
 }
 
@@ -217,7 +217,7 @@ export async function deleteGroupOffsets(
   });
   const request = { groupId: group, topics };
   const response = await client.call(apiKey.OffsetDelete, request, { coordinatorOf: { group }, isRepeatable: true });
-  refuseError(response.errorCode, `group ${group}`);
+  throwIfError(response.errorCode, `group ${group}`);
   return response.topics.flatMap(({ name: topic, partitions: own }) =>
     own.map(({ partitionIndex: partition, errorCode: code }) => ({ topic, partition, errorCode: code })),
   );

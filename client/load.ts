@@ -11,7 +11,7 @@ import type {
 } from '../engine/protocol/load-report.ts';
 import { partitionName } from './ask-leaders.ts';
 import type { Client } from './client.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 import { sleep } from './timers.ts';
 
 /** Bytes and requests are for each second. Partitions and clients without traffic are not listed. */
@@ -43,7 +43,7 @@ export async function readLoad(
 ): Promise<BrokerLoad | null> {
   const request = { topics: [], describeLoad: { includeGroups: withGroups } };
   const response = await client.call(apiKey.DescribeLogDirs, request, { node, ...(timeoutMs && { timeoutMs }) });
-  refuseError(response.errorCode, `the load of broker ${node}`);
+  throwIfError(response.errorCode, `the load of broker ${node}`);
   return response.load ?? null;
 }
 

@@ -3,7 +3,7 @@ import { errorCode } from '../engine/protocol/errors.ts';
 import { remoteMetadataTopic as topic } from '../engine/remote/metadata-records.ts';
 import type { MetadataTopic, MetadataTopicRecord, MetadataTopicShape } from '../engine/remote/metadata-topic.ts';
 import { type Client, connect } from './client.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 import type { Producer } from './producer.ts';
 import { quorumRequest } from './quorum.ts';
 import type { RecordReader } from './reader.ts';
@@ -70,10 +70,10 @@ export class MetadataTopicClient implements MetadataTopic {
 
   async committedImageOffset(): Promise<number> {
     const response = await (await this.client()).call(apiKey.DescribeQuorum, quorumRequest);
-    refuseError(response.errorCode, 'DescribeQuorum', response.errorMessage);
+    throwIfError(response.errorCode, 'DescribeQuorum', response.errorMessage);
     const { errorCode: code, errorMessage, highWatermark } = response.topics[0]!.partitions[0]!;
     // A controller that was just elected does not know its high watermark yet.
-    refuseError(highWatermark < 0n && code === 0 ? errorCode.NOT_CONTROLLER : code, 'DescribeQuorum', errorMessage);
+    throwIfError(highWatermark < 0n && code === 0 ? errorCode.NOT_CONTROLLER : code, 'DescribeQuorum', errorMessage);
     return Number(highWatermark) - 1;
   }
 

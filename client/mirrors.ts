@@ -6,7 +6,7 @@ import type { MirroredLog } from '../engine/protocol/generated/write-txn-markers
 import type { MirrorDescriptions, PromotionCheck, PromotionRequest } from '../engine/protocol/mirror-report.ts';
 import { ProtocolError } from '../engine/protocol/protocol-error.ts';
 import type { Client } from './client.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 
 /** Other brokers ignore the tagged field of a private API. */
 function unsupported(node: number): KafkaError {
@@ -22,7 +22,7 @@ export async function describeMirrors(client: Client, node: number, timeoutMs?: 
       // Before Kafka 2.6, the request has no tagged fields.
       throw error instanceof ProtocolError && error.reason === 'field-not-in-version' ? unsupported(node) : error;
     });
-  refuseError(response.errorCode, `the mirrors of broker ${node}`);
+  throwIfError(response.errorCode, `the mirrors of broker ${node}`);
   if (response.mirrors === undefined) throw unsupported(node);
   return response.mirrors;
 }
@@ -34,7 +34,7 @@ export async function preparePromotion(
   request: PromotionRequest,
 ): Promise<PromotionCheck> {
   const response = await client.call(apiKey.DescribeLogDirs, { topics: [], preparePromotion: request }, { node });
-  refuseError(response.errorCode, `the promotion of mirror ${request.mirror}`);
+  throwIfError(response.errorCode, `the promotion of mirror ${request.mirror}`);
   if (response.promotion === undefined) throw unsupported(node);
   return response.promotion;
 }
@@ -55,6 +55,6 @@ export async function alterMirroredLogs(
     { node, timeoutMs },
   );
   if (mirroredLogs === undefined) throw unsupported(node);
-  refuseError(mirroredLogs.errorCode, `the logs of mirror ${request.mirror} on broker ${node}`);
+  throwIfError(mirroredLogs.errorCode, `the logs of mirror ${request.mirror} on broker ${node}`);
   return mirroredLogs.partitions;
 }

@@ -4,7 +4,7 @@ import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import { aclOperation } from '../engine/security/acl-codes.ts';
 import type { Client } from './client.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 
 /** A broker without an authorizer may leave out the authorized operations. */
 const omitted = -(2 ** 31);
@@ -37,6 +37,6 @@ export function mayDescribeCluster(client: Client): Promise<boolean> {
 /** Throws KafkaError. */
 export async function mayOnCluster(client: Client, operation: keyof typeof aclOperation): Promise<boolean> {
   const cluster = await client.call(apiKey.DescribeCluster, { includeClusterAuthorizedOperations: true });
-  refuseError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
+  throwIfError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
   return allows(cluster.clusterAuthorizedOperations, operation);
 }

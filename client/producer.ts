@@ -10,7 +10,7 @@ import { partitionName } from './ask-leaders.ts';
 import type { Attempts } from './attempts.ts';
 import type { KnownCluster } from './cluster.ts';
 import type { ClientConnections } from './connections.ts';
-import { KafkaError, NoResponse, refuseError } from './errors.ts';
+import { KafkaError, NoResponse, throwIfError } from './errors.ts';
 import {
   type Batch,
   type Delivery,
@@ -301,7 +301,7 @@ export class Producer implements AsyncDisposable {
     const broker = await this.cluster.anyNode();
     const request = { transactionalId: null, transactionTimeoutMs: 60_000, producerId: -1n, producerEpoch: -1 };
     const response = await broker.call(apiKey.InitProducerId, request);
-    refuseError(response.errorCode, 'a producer id');
+    throwIfError(response.errorCode, 'a producer id');
     return { producerId: response.producerId, producerEpoch: response.producerEpoch };
   }
 

@@ -2,7 +2,7 @@ import { zeroUuid } from '../engine/base/brands.ts';
 import { metadataLogLimits } from '../engine/base/metadata-limits.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import type { ResponseOf } from './api.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 
 type Response = ResponseOf<typeof apiKey.DescribeQuorum>;
 
@@ -27,9 +27,9 @@ export async function describeMembers(
   ask: (key: typeof apiKey.DescribeQuorum, request: typeof quorumRequest) => Promise<Response>,
 ): Promise<QuorumMember[]> {
   const response = await ask(apiKey.DescribeQuorum, quorumRequest);
-  refuseError(response.errorCode, 'DescribeQuorum', response.errorMessage);
+  throwIfError(response.errorCode, 'DescribeQuorum', response.errorMessage);
   const partition = response.topics[0]!.partitions[0]!;
-  refuseError(partition.errorCode, 'DescribeQuorum', partition.errorMessage);
+  throwIfError(partition.errorCode, 'DescribeQuorum', partition.errorMessage);
   const { leaderId, highWatermark, currentVoters, observers } = partition;
   // On the clock of the active controller. Version 0 has no times.
   const now = currentVoters.find(({ replicaId }) => replicaId === leaderId)?.lastFetchTimestamp ?? -1n;

@@ -1,7 +1,7 @@
 /** Quotas of users, client ids and addresses (KIP-546). */
 import { apiKey } from '../engine/protocol/api-table.ts';
 import type { Client } from './client.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 
 export const quotaNames: readonly string[] = [
   'producer_byte_rate',
@@ -26,7 +26,7 @@ export async function allQuotas(client: Client): Promise<EntityLimits[]> {
     { components: [], strict: false },
     { controller: true },
   );
-  refuseError(response.errorCode, 'quotas', response.errorMessage);
+  throwIfError(response.errorCode, 'quotas', response.errorMessage);
   return (response.entries ?? []).map(({ entity, values }) => ({
     entity: Object.fromEntries(entity.map(({ entityType, entityName }) => [entityType, entityName])),
     limits: Object.fromEntries(values.map(({ key, value }) => [key, value])),
@@ -44,5 +44,5 @@ export async function changeQuotas(
     ops: Object.entries(limits).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
   }));
   const response = await client.call(apiKey.AlterClientQuotas, { entries, validateOnly }, { controller: true });
-  for (const each of response.entries) refuseError(each.errorCode, 'quotas', each.errorMessage);
+  for (const each of response.entries) throwIfError(each.errorCode, 'quotas', each.errorMessage);
 }

@@ -5,7 +5,7 @@ import { errorCode } from '../engine/protocol/errors.ts';
 import { partitionName } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 import { isolationLevels } from './list-offsets.ts';
 import { type DecodedRecords, type ReadRecord, readRecords } from './read-records.ts';
 import { sleep } from './timers.ts';
@@ -30,12 +30,12 @@ export async function fetchStored(
   };
   const response = await client.call(apiKey.Fetch, request, { leaderOf: from, newestVersion: lastVersionWithNames });
   const about = `partition ${partitionName(from)} at offset ${offset}`;
-  refuseError(response.errorCode, about);
+  throwIfError(response.errorCode, about);
   const data = response.responses[0]?.partitions[0];
   // A broker that throttles a client responds without partitions.
   if (data === undefined) return { records: [], nextOffset: offset };
   if (data.errorCode === errorCode.OFFSET_OUT_OF_RANGE) return null;
-  refuseError(data.errorCode, about);
+  throwIfError(data.errorCode, about);
   return readRecords(from, data.records ?? new Uint8Array(0), offset, data.abortedTransactions ?? []);
 }
 

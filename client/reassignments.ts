@@ -3,7 +3,7 @@ import { errorMessage } from '../engine/protocol/errors.ts';
 import { byTopic, partitionName } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 
 /** How long the controller may take. */
 const waitMs = 30_000;
@@ -22,7 +22,7 @@ export async function listReassignments(
   options: { readonly timeoutMs?: number } = {},
 ): Promise<Map<string, OngoingReassignment>> {
   const response = await client.call(apiKey.ListPartitionReassignments, {}, { ...options, controller: true });
-  refuseError(response.errorCode, 'ListPartitionReassignments', response.errorMessage);
+  throwIfError(response.errorCode, 'ListPartitionReassignments', response.errorMessage);
   const all = response.topics.flatMap(({ name: topic, partitions }) =>
     partitions.map((each) => {
       const { partitionIndex: partition, replicas, addingReplicas: adding, removingReplicas: removing } = each;
@@ -54,7 +54,7 @@ export async function alterReassignments(
   });
   const request = { topics, timeoutMs: waitMs, allowReplicationFactorChange: allowsOtherFactor };
   const response = await client.call(apiKey.AlterPartitionReassignments, request, { controller: true });
-  refuseError(response.errorCode, 'AlterPartitionReassignments', response.errorMessage);
+  throwIfError(response.errorCode, 'AlterPartitionReassignments', response.errorMessage);
   return response.responses.flatMap(({ name: topic, partitions: own }) =>
     own.flatMap(({ partitionIndex: partition, errorCode: code, errorMessage: text }) =>
       code === 0 ? [] : { topic, partition, text: text ?? errorMessage(code) },

@@ -2,7 +2,7 @@ import { apiKey } from '../engine/protocol/api-table.ts';
 import type { DescribeClusterResponse } from '../engine/protocol/generated/describe-cluster-response.js';
 import { ProtocolError } from '../engine/protocol/protocol-error.ts';
 import type { Client } from './client.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 
 /** Includes the brokers that are down, except before Kafka 4.0, which cannot list them. Throws KafkaError. */
 export async function registeredBrokers(client: Client): Promise<DescribeClusterResponse> {
@@ -10,6 +10,6 @@ export async function registeredBrokers(client: Client): Promise<DescribeCluster
     if (!(error instanceof ProtocolError) || error.reason !== 'field-not-in-version') throw error;
     return client.call(apiKey.DescribeCluster, {});
   });
-  refuseError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
+  throwIfError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
   return cluster;
 }

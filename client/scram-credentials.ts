@@ -5,7 +5,7 @@ import { errorCode } from '../engine/protocol/errors.ts';
 import { type ScramMechanism, scramIterations, scramMechanisms } from '../engine/security/sasl/mechanisms.ts';
 import { saltPassword } from '../engine/security/sasl/scram-keys.ts';
 import type { Client, Target } from './client.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 
 export interface ScramUserDescription {
   readonly name: string;
@@ -21,10 +21,10 @@ export async function describeCredentials(
 ): Promise<ScramUserDescription[]> {
   const users = user === undefined ? null : [{ name: user }];
   const response = await client.call(apiKey.DescribeUserScramCredentials, { users }, target);
-  refuseError(response.errorCode, 'DescribeUserScramCredentials', response.errorMessage);
+  throwIfError(response.errorCode, 'DescribeUserScramCredentials', response.errorMessage);
   return response.results.flatMap((result) => {
     if (result.errorCode === errorCode.RESOURCE_NOT_FOUND) return [];
-    refuseError(result.errorCode, `user ${result.user}`, result.errorMessage);
+    throwIfError(result.errorCode, `user ${result.user}`, result.errorMessage);
     const credentials = result.credentialInfos.map(({ mechanism: number, iterations }) => {
       return { mechanism: scramMechanisms.find((each) => each.number === number), iterations };
     });
@@ -58,5 +58,5 @@ export async function alterCredentials(
   const deletions = remove.map(({ number }) => ({ name: user, mechanism: number }));
   const request = { upsertions, deletions };
   const { results } = await client.call(apiKey.AlterUserScramCredentials, request, { controller: true });
-  for (const each of results) refuseError(each.errorCode, `user ${each.user}`, each.errorMessage);
+  for (const each of results) throwIfError(each.errorCode, `user ${each.user}`, each.errorMessage);
 }

@@ -6,7 +6,7 @@ import { byTopic } from './ask-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import type { PartitionOffset } from './delete-records.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 import { findCoordinator, type GroupDescription, partitionsOf } from './groups.ts';
 
 /** A share group, in the shape of other groups. Throws KafkaError. */
@@ -14,7 +14,7 @@ export async function describeShareGroup(client: Client, group: string): Promise
   const coordinator = await findCoordinator(client, group);
   const response = await client.call(apiKey.ShareGroupDescribe, { groupIds: [group] }, { coordinatorOf: { group } });
   const [found] = response.groups;
-  refuseError(found?.errorCode ?? errorCode.GROUP_ID_NOT_FOUND, `group ${group}`, found?.errorMessage);
+  throwIfError(found?.errorCode ?? errorCode.GROUP_ID_NOT_FOUND, `group ${group}`, found?.errorMessage);
   const { groupState: state, assignorName: assignor, groupEpoch: epoch, assignmentEpoch: targetEpoch } = found!;
   const members = found!.members.map(({ memberId, clientId, clientHost, memberEpoch, assignment }) => ({
     memberId,
@@ -42,7 +42,7 @@ export async function shareGroupOffsets(client: Client, group: string): Promise<
   const request = { groups: [{ groupId: group, topics: null }] };
   const [response] = (await client.call(apiKey.DescribeShareGroupOffsets, request, { coordinatorOf: { group } }))
     .groups;
-  refuseError(
+  throwIfError(
     response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR,
     `offsets of group ${group}`,
     response?.errorMessage,
@@ -76,10 +76,10 @@ export async function setShareGroupOffsets(
   }));
   const options = { coordinatorOf: { group }, isRepeatable: true };
   const response = await client.call(apiKey.AlterShareGroupOffsets, { groupId: group, topics }, options);
-  refuseError(response.errorCode, `group ${group}`, response.errorMessage);
+  throwIfError(response.errorCode, `group ${group}`, response.errorMessage);
   for (const { topicName, partitions } of response.responses) {
     for (const each of partitions)
-      refuseError(each.errorCode, `${topicName}-${each.partitionIndex}`, each.errorMessage);
+      throwIfError(each.errorCode, `${topicName}-${each.partitionIndex}`, each.errorMessage);
   }
 }
 
@@ -91,7 +91,7 @@ export async function deleteShareGroupOffsets(
 ): Promise<Map<string, KafkaError>> {
   const request = { groupId: group, topics: topics.map((topicName) => ({ topicName })) };
   const response = await client.call(apiKey.DeleteShareGroupOffsets, request, { coordinatorOf: { group } });
-  refuseError(response.errorCode, `group ${group}`, response.errorMessage);
+  throwIfError(response.errorCode, `group ${group}`, response.errorMessage);
   const refused = response.responses.filter(({ errorCode: code }) => code !== errorCode.NONE);
   return new Map(
     refused.map((each) => [

@@ -4,7 +4,7 @@ import { errorCode } from '../engine/protocol/errors.ts';
 import type { DescribedGroup, TaskIds } from '../engine/protocol/generated/streams-group-describe-response.js';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
-import { refuseError } from './errors.ts';
+import { throwIfError } from './errors.ts';
 
 /** Throws KafkaError. */
 export async function describeStreamsGroup(
@@ -14,7 +14,7 @@ export async function describeStreamsGroup(
 ): Promise<DescribedGroup> {
   const request = { groupIds: [group], includeTopologyDescription: withDescription };
   const [found] = (await client.call(apiKey.StreamsGroupDescribe, request, { coordinatorOf: { group } })).groups;
-  refuseError(found?.errorCode ?? errorCode.GROUP_ID_NOT_FOUND, `group ${group}`, found?.errorMessage);
+  throwIfError(found?.errorCode ?? errorCode.GROUP_ID_NOT_FOUND, `group ${group}`, found?.errorMessage);
   return found!;
 }
 

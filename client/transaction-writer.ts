@@ -7,7 +7,7 @@ import { compression } from '../native-bindings/compression.ts';
 import { byTopic, partitionName } from './ask-leaders.ts';
 import type { CallOptions, Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
-import { KafkaError, refuseError } from './errors.ts';
+import { KafkaError, throwIfError } from './errors.ts';
 import type { NamedHeader } from './read-records.ts';
 import { monotonicMs, sleep, wallMs } from './timers.ts';
 
@@ -144,7 +144,7 @@ export class TransactionWriter {
     const options = { leaderOf: { topic, partition }, newestVersion: versions.produce, isRepeatable: true };
     const response = await this.client.call(apiKey.Produce, request, options);
     const result = response.responses[0]?.partitionResponses[0];
-    refuseError(result?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `partition ${name}`, result?.errorMessage);
+    throwIfError(result?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `partition ${name}`, result?.errorMessage);
     this.sequences.set(name, baseSequence + records.length);
   }
 

@@ -2,7 +2,7 @@
 import type { Client } from '../client/client.ts';
 import type { TopicPartition } from '../client/cluster.ts';
 import { electLeaders } from '../client/elect-leaders.ts';
-import { refuseError } from '../client/errors.ts';
+import { throwIfError } from '../client/errors.ts';
 import { findCoordinator } from '../client/groups.ts';
 import { alterReassignments } from '../client/reassignments.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
@@ -31,7 +31,7 @@ export async function moveLeader(client: Client, at: TopicPartition, to: number 
   const [refused] = await alterReassignments(client, [reordered], false);
   if (refused !== undefined) throw new Error(`the replicas of ${name} cannot be reordered: ${refused.text}`);
   for (const { code, text } of await electLeaders(client, 'PREFERRED', [at])) {
-    if (code !== errorCode.ELECTION_NOT_NEEDED) refuseError(code, `the election in ${name}`, text);
+    if (code !== errorCode.ELECTION_NOT_NEEDED) throwIfError(code, `the election in ${name}`, text);
   }
   return next;
 }

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { type AnyGroup, describeAnyGroup } from '../client/any-group.ts';
 import type { Client } from '../client/client.ts';
-import { KafkaError, refuseError } from '../client/errors.ts';
+import { KafkaError, throwIfError } from '../client/errors.ts';
 import { monotonicMs, sleep } from '../client/timers.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
@@ -53,14 +53,14 @@ export async function expelMember(client: Client, groupId: string, filter: Membe
   }[type];
   const request = { groupId, memberId, instanceId, memberEpoch: leaveEpoch };
   const response = await client.call(key, request, { coordinatorOf: { group: groupId } });
-  refuseError(response.errorCode, `member ${memberId} of group ${groupId}`, response.errorMessage);
+  throwIfError(response.errorCode, `member ${memberId} of group ${groupId}`, response.errorMessage);
   return memberId;
 }
 
 async function leaveClassicGroup(client: Client, groupId: string, memberId: string, groupInstanceId: string | null) {
   const request = { groupId, members: [{ memberId, groupInstanceId }] };
   const response = await client.call(apiKey.LeaveGroup, request, { coordinatorOf: { group: groupId } });
-  refuseError(response.errorCode || (response.members[0]?.errorCode ?? 0), `member ${memberId} of group ${groupId}`);
+  throwIfError(response.errorCode || (response.members[0]?.errorCode ?? 0), `member ${memberId} of group ${groupId}`);
 }
 
 /**
@@ -82,7 +82,7 @@ async function visitClassicGroup(client: Client, second: Client, groupId: string
   const request = { groupId, sessionTimeoutMs: timeoutMs, rebalanceTimeoutMs: timeoutMs, protocolType, protocols };
   const options = { coordinatorOf: { group: groupId } };
   const { errorCode: code, memberId } = await second.call(apiKey.JoinGroup, { ...request, memberId: '' }, options);
-  if (code !== errorCode.MEMBER_ID_REQUIRED) refuseError(code, `group ${groupId}`);
+  if (code !== errorCode.MEMBER_ID_REQUIRED) throwIfError(code, `group ${groupId}`);
   const joined = second.call(apiKey.JoinGroup, { ...request, memberId }, options);
   const leave = async (): Promise<void> => {
     const hasJoined = async () =>
@@ -112,7 +112,7 @@ async function visitConsumerGroup(client: Client, groupId: string): Promise<void
   const member = { groupId, memberId: randomUUID() };
   const heartbeat = async (fields: object): Promise<number> => {
     const response = await client.call(apiKey.ConsumerGroupHeartbeat, { ...member, ...fields }, options);
-    refuseError(response.errorCode, `group ${groupId}`, response.errorMessage);
+    throwIfError(response.errorCode, `group ${groupId}`, response.errorMessage);
     return response.memberEpoch;
   };
   const subscription = { subscribedTopicNames, subscribedTopicRegex: subscribedTopicRegex || null };

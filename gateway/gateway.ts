@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect } from '../client/client.ts';
-import { KafkaError, NoResponse, refuseError } from '../client/errors.ts';
+import { KafkaError, NoResponse, throwIfError } from '../client/errors.ts';
 import type { ConnectSettings } from '../client/settings.ts';
 import type { Logger } from '../engine/base/logger.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
@@ -250,7 +250,7 @@ export class Gateway implements AsyncDisposable {
         handle: async () => {
           const client = await this.#callers.client();
           const { errorCode, errorMessage, clusterId } = await client.call(apiKey.DescribeCluster, {});
-          refuseError(errorCode, 'DescribeCluster', errorMessage);
+          throwIfError(errorCode, 'DescribeCluster', errorMessage);
           const clusters = { 'kafka-cluster': clusterId, 'schema-registry-cluster': this.#options.schemas.name };
           return { id: '', scope: { path: [], clusters } };
         },

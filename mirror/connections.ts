@@ -1,7 +1,7 @@
 /** The two clusters of a mirror, as its fetchers use them. */
 import type { Client } from '../client/client.ts';
 import type { KnownCluster } from '../client/cluster.ts';
-import { NoResponse, refuseError } from '../client/errors.ts';
+import { NoResponse, throwIfError } from '../client/errors.ts';
 import { alterMirroredLogs } from '../client/mirrors.ts';
 import { readerId } from '../engine/base/fetch-reader.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
@@ -67,7 +67,7 @@ export class LocalBroker implements Destination {
     });
     const data = response.responses[0]?.partitions[0];
     if (data === undefined) throw new NoResponse('timeout', `the read of ${topic}-${partition} was throttled`);
-    refuseError(data.errorCode, `${topic}-${partition}`);
+    throwIfError(data.errorCode, `${topic}-${partition}`);
     return data.records ?? emptyBytes;
   }
 

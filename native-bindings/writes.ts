@@ -23,7 +23,7 @@ export const writeColumn = { descriptor: 0, positionBytes: 1, buffersEnd: 2, res
 export const writeColumns = 4;
 
 /** A thread that writes while its caller waits, but not for long. It takes one batch of writes at a time. */
-export interface BriefWriter {
+export interface WriterThread {
   /**
    * Makes `count` writes from `table`. False if they are not done after `longestMs`: then `finish` must be called, and
    * the table and buffers must not change before it calls back.
@@ -44,7 +44,7 @@ const native = loadPrebuilt<NativeWrites>('writes');
 export const nativeWriteNow = native?.writeNow ?? null;
 
 /** null if there is none for this system, or no thread can be started. */
-export function openBriefWriter(pieceBytes: number): BriefWriter | null {
+export function openWriterThread(pieceBytes: number): WriterThread | null {
   const writer = native?.open();
   if (native === null || writer === undefined) return null;
   return {

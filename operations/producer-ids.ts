@@ -1,7 +1,7 @@
 /** Producers outlive a lost cluster, with ids that it gave out after its last backup or while it was mirrored. */
 import { randomUUID } from 'node:crypto';
 import type { Client } from '../client/client.ts';
-import { KafkaError, refuseError } from '../client/errors.ts';
+import { KafkaError, throwIfError } from '../client/errors.ts';
 import { type RetryOptions, withRetries } from '../client/with-retries.ts';
 import { zeroUuid } from '../engine/base/brands.ts';
 import { restoreKey } from '../engine/base/restore.ts';
@@ -35,7 +35,7 @@ export async function advanceProducerIds(
   const restoredTopic = { topicId: zeroUuid, leaderEpoch: 0, nextProducerId };
   const topics = [{ name, numPartitions: 1, replicationFactor: 1, configs, restoredTopic }];
   const created = await client.call(apiKey.CreateTopics, { topics, timeoutMs: 30_000 }, { controller: true });
-  refuseError(created.topics[0]!.errorCode, `topic ${name}`, created.topics[0]!.errorMessage);
+  throwIfError(created.topics[0]!.errorCode, `topic ${name}`, created.topics[0]!.errorMessage);
   try {
     // A broker discards its block of ids when it sees the topic.
     for (const node of await client.admin.nodes()) await withRetries(() => assertKnows(client, node, name), retries);
@@ -53,5 +53,5 @@ async function assertKnows(client: Client, node: number, name: string): Promise<
     { topics: [{ name }], allowAutoTopicCreation: false },
     { node },
   );
-  refuseError(topics[0]!.errorCode, `topic ${name} on broker ${node}`);
+  throwIfError(topics[0]!.errorCode, `topic ${name} on broker ${node}`);
 }

@@ -26,7 +26,7 @@ import type { BindError } from '../engine/io/net/bind-error.ts';
 import { connect } from '../engine/io/net/connect.ts';
 import { closeOffered } from '../engine/io/net/hand-over.ts';
 import { addressOfHost } from '../engine/io/net/host-lookup.ts';
-import { adopt, type Entrance, listen, receive, takeBack } from '../engine/io/net/listener.ts';
+import { type AcceptOptions, adopt, listen, receive, takeBack } from '../engine/io/net/listener.ts';
 import { threadSockets, wakeThread } from '../engine/io/net/native-sockets.ts';
 import { handshakeFailed, ThreadTls } from '../engine/io/net/thread-tls.ts';
 import { fetchToken } from '../engine/io/oauth-token.ts';
@@ -303,7 +303,7 @@ class ShardThread {
     );
   }
 
-  private entrance(listener: string, accept: Entrance['accept']): Entrance {
+  private entrance(listener: string, accept: AcceptOptions['accept']): AcceptOptions {
     return { accept, tls: this.tls.serverOf(listener) };
   }
 

@@ -2,7 +2,7 @@
 import type { KnownBroker } from '../../client/broker.ts';
 import { KnownCluster } from '../../client/cluster.ts';
 import type { ClientConnections } from '../../client/connections.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { acknowledgeTypes } from '../../client/share/acknowledgements.ts';
 import { ShareMember } from '../../client/share/member.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
@@ -65,11 +65,11 @@ export class LoadMember {
       ...limits,
       shareAcquireMode: Number(isStrict),
     });
-    refuseError(response.errorCode, 'ShareFetch', response.errorMessage);
+    throwIfError(response.errorCode, 'ShareFetch', response.errorMessage);
     const data = response.responses[0]?.partitions[0];
     if (data === undefined) return 0;
-    refuseError(data.acknowledgeErrorCode, 'an acknowledgement', data.acknowledgeErrorMessage);
-    refuseError(data.errorCode, 'ShareFetch', data.errorMessage);
+    throwIfError(data.acknowledgeErrorCode, 'an acknowledgement', data.acknowledgeErrorMessage);
+    throwIfError(data.errorCode, 'ShareFetch', data.errorMessage);
     this.locked = data.acquiredRecords;
     return this.locked.reduce((sum, { firstOffset, lastOffset }) => sum + Number(lastOffset - firstOffset) + 1, 0);
   }
@@ -78,7 +78,7 @@ export class LoadMember {
   async accept(): Promise<void> {
     if (this.locked.length === 0) return;
     const response = await this.broker.call(apiKey.ShareAcknowledge, this.nextRequest());
-    refuseError(response.errorCode || response.responses[0].partitions[0].errorCode, 'ShareAcknowledge');
+    throwIfError(response.errorCode || response.responses[0].partitions[0].errorCode, 'ShareAcknowledge');
   }
 
   async leave(): Promise<void> {

@@ -37,7 +37,7 @@ const beatEveryMs = 100;
 
 const switchOf = (files: NodeFiles): string => join(files.directory, 'stall-switch');
 
-function surroundings(files: NodeFiles): Readonly<Record<string, string>> {
+function stallEnv(files: NodeFiles): Readonly<Record<string, string>> {
   writeFileSync(switchOf(files), '0');
   return {
     LD_PRELOAD: compileLibrary('stall/stall.c'),
@@ -58,7 +58,7 @@ export async function runStall(options: Options, progress: Progress): Promise<Me
   await using ends = new AsyncDisposableStack();
   const sides: Side[] = [];
   for (const { name } of sidesOf(options)) {
-    const broker = await startBroker(name, options, properties, { logDirectories: 2, env: surroundings });
+    const broker = await startBroker(name, options, properties, { logDirectories: 2, env: stallEnv });
     ends.defer(async () => void (await broker.target.stop()));
     sides.push({ name, broker, topics: await topicsByDirectory(broker) });
   }

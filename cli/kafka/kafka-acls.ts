@@ -3,7 +3,7 @@ import type { Writable } from 'node:stream';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclAny } from '#engine/security/acl-codes.ts';
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoResponse, refuseError } from '../../client/errors.ts';
+import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
 import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { isConfirmed } from '../kit/confirm.ts';
@@ -55,7 +55,7 @@ async function add(client: Client, all: ReadonlyMap<Resource, readonly AclEntry[
     const { patternType: resourcePatternType, ...named } = resource;
     const creations = entries.map((entry) => ({ ...named, resourcePatternType, ...entry }));
     const { results } = await client.call(apiKey.CreateAcls, { creations }, { controller: true });
-    for (const { errorCode, errorMessage } of results) refuseError(errorCode, 'CreateAcls', errorMessage);
+    for (const { errorCode, errorMessage } of results) throwIfError(errorCode, 'CreateAcls', errorMessage);
   }
 }
 
@@ -90,7 +90,7 @@ async function remove(
     }
     const filters = entries.length === 0 ? [filterOf(resource)] : entries.map((entry) => filterOf(resource, entry));
     const { filterResults } = await client.call(apiKey.DeleteAcls, { filters }, { controller: true });
-    for (const { errorCode, errorMessage } of filterResults) refuseError(errorCode, 'DeleteAcls', errorMessage);
+    for (const { errorCode, errorMessage } of filterResults) throwIfError(errorCode, 'DeleteAcls', errorMessage);
   }
 }
 
@@ -102,7 +102,7 @@ async function list(client: Client, options: ParsedOptions, stdout: Writable): P
   const found = new Map<string, readonly AclEntry[]>();
   for (const filter of filters) {
     const response = await client.call(apiKey.DescribeAcls, filter);
-    refuseError(response.errorCode, 'DescribeAcls', response.errorMessage);
+    throwIfError(response.errorCode, 'DescribeAcls', response.errorMessage);
     for (const { acls, ...resource } of response.resources) found.set(resourceText(resource), acls);
   }
   const users = options.values('principal').map(principalOf);

@@ -6,7 +6,7 @@ import { randomUuid } from '#engine/protocol/uuid.ts';
 import { alterConfigs, type ConfigChanges } from '../../client/alter-configs.ts';
 import type { Client } from '../../client/client.ts';
 import { type ConfigResource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { KafkaError, NoResponse, refuseError } from '../../client/errors.ts';
+import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError, SettingsError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
@@ -102,7 +102,7 @@ function readChanges(given: ParsedOptions): ConfigChanges {
 /** By name. Throws KafkaError. */
 async function subscriptions(client: Client): Promise<string[]> {
   const response = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.clientMetrics] });
-  refuseError(response.errorCode, 'ListConfigResources');
+  throwIfError(response.errorCode, 'ListConfigResources');
   return response.configResources.map(({ resourceName }) => resourceName).sort();
 }
 

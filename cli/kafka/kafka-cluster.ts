@@ -1,7 +1,7 @@
 /** `bin/kafka-cluster.sh`: the id of a cluster, its nodes, and the end of their registrations. */
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { Client } from '../../client/client.ts';
-import { KafkaError, refuseError } from '../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../client/errors.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { apiVersionsText } from '../kit/api-versions-text.ts';
 import { type Argument, type Arguments, type Program, parseProgram, type Subcommand } from '../kit/argument-parser.ts';
@@ -98,7 +98,7 @@ async function unregister(client: Client, kind: 'Broker' | 'Controller', node: n
     if (kind === 'Controller') await unregisterController(client, node);
     else {
       const response = await client.call(apiKey.UnregisterBroker, { brokerId: node }, { controller: true });
-      refuseError(response.errorCode, `broker ${node}`, response.errorMessage);
+      throwIfError(response.errorCode, `broker ${node}`, response.errorMessage);
     }
     return `${kind} ${node} is no longer registered.`;
   } catch (error) {

@@ -3,7 +3,7 @@ import { fromBase64, toBase64 } from '#engine/base/base64.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribedDelegationToken } from '#engine/protocol/generated/describe-delegation-token-response.js';
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoResponse, refuseError } from '../../client/errors.ts';
+import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
@@ -102,7 +102,7 @@ const perform: Readonly<Record<Action, (client: Client, options: ParsedOptions, 
       ownerPrincipalName: owner?.principalName ?? null,
     };
     const made = await client.call(apiKey.CreateDelegationToken, request);
-    refuseError(made.errorCode, 'CreateDelegationToken');
+    throwIfError(made.errorCode, 'CreateDelegationToken');
     say(`Created delegation token with tokenId : ${made.tokenId}`);
     const row = { ...made, issueTimestamp: made.issueTimestampMs, expiryTimestamp: made.expiryTimestampMs };
     showTokens([{ ...row, maxTimestamp: made.maxTimestampMs, renewers: renewers as never }], say);
@@ -113,7 +113,7 @@ const perform: Readonly<Record<Action, (client: Client, options: ParsedOptions, 
     say(`Calling renew token operation with hmac :${options.value('hmac')} , renew-time-period :${period}`);
     const request = { hmac: hmacOf(options), renewPeriodMs: BigInt(period) };
     const { errorCode, expiryTimestampMs } = await client.call(apiKey.RenewDelegationToken, request);
-    refuseError(errorCode, 'RenewDelegationToken');
+    throwIfError(errorCode, 'RenewDelegationToken');
     say(`Completed renew operation. New expiry date : ${dateText(expiryTimestampMs)}`);
   },
 
@@ -122,7 +122,7 @@ const perform: Readonly<Record<Action, (client: Client, options: ParsedOptions, 
     say(`Calling expire token operation with hmac :${options.value('hmac')} , expire-time-period :${period}`);
     const request = { hmac: hmacOf(options), expiryTimePeriodMs: BigInt(period) };
     const { errorCode, expiryTimestampMs } = await client.call(apiKey.ExpireDelegationToken, request);
-    refuseError(errorCode, 'ExpireDelegationToken');
+    throwIfError(errorCode, 'ExpireDelegationToken');
     say(`Completed expire operation. New expiry date : ${dateText(expiryTimestampMs)}`);
   },
 
@@ -131,7 +131,7 @@ const perform: Readonly<Record<Action, (client: Client, options: ParsedOptions, 
     if (owners === null) say('Calling describe token operation for current user.');
     else say(`Calling describe token operation for owners: ${shown(options.values('owner-principal'))}`);
     const { errorCode, tokens } = await client.call(apiKey.DescribeDelegationToken, { owners });
-    refuseError(errorCode, 'DescribeDelegationToken');
+    throwIfError(errorCode, 'DescribeDelegationToken');
     showTokens(tokens, say, `Total number of tokens : ${tokens.length}`);
   },
 };

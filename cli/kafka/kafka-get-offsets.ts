@@ -3,7 +3,7 @@
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { isError, partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import type { OffsetRequest, Place } from '../../client/list-offsets.ts';
 import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
@@ -93,7 +93,7 @@ async function choosePartitions(
   at: Place,
 ): Promise<OffsetRequest[]> {
   const response = await client.call(apiKey.Metadata, { topics: null, allowAutoTopicCreation: false });
-  refuseError(response.errorCode, 'Metadata');
+  throwIfError(response.errorCode, 'Metadata');
   const chosen = response.topics.flatMap(({ name, isInternal, partitions }) => {
     if (name === null || (skipsInternal && isInternal)) return [];
     const own = partitions.map(({ partitionIndex }) => partitionIndex).filter((partition) => filter(name, partition));

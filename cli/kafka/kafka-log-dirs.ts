@@ -2,7 +2,7 @@
 
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { Client } from '../../client/client.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
@@ -55,7 +55,7 @@ function parseId(text: string): number {
 /** All topics where none is named. Throws KafkaError. */
 async function describe(client: Client, broker: number, topics: ReadonlySet<string>) {
   const response = await client.call(apiKey.DescribeLogDirs, { topics: null }, { node: broker });
-  refuseError(response.errorCode, `log directories of broker ${broker}`);
+  throwIfError(response.errorCode, `log directories of broker ${broker}`);
   const logDirs = response.results.map(({ logDir, errorCode, topics: found }) => {
     const chosen = found.filter(({ name }) => topics.size === 0 || topics.has(name)).sort(by(({ name }) => name));
     const partitions = chosen.flatMap(({ name, partitions: own }) =>

@@ -1,5 +1,5 @@
 import type { Client } from '../../client/client.ts';
-import { KafkaError, NoResponse, refuseError } from '../../client/errors.ts';
+import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
 import { type ApiRow, apiKey, apiRow, apiTable } from '../../engine/protocol/api-table.ts';
 import { thrownText } from './exception-text.ts';
 import { kafkaVersion } from './option-program.ts';
@@ -27,7 +27,7 @@ export async function apiVersionsText(client: Client, node: Node): Promise<strin
   try {
     const request = { clientSoftwareName: 'millrace', clientSoftwareVersion: kafkaVersion };
     const response = await client.call(apiKey.ApiVersions, request, { node: node.id });
-    refuseError(response.errorCode, 'ApiVersions');
+    throwIfError(response.errorCode, 'ApiVersions');
     return `${name} -> (\n\t${apiLines(response.apiKeys).join(',\n\t')}\n)`;
   } catch (error) {
     if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client } from '../../client/client.ts';
-import { KafkaError, refuseError } from '../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../client/errors.ts';
 import { listenerName, parseEndpoints } from '../../engine/metadata/config/listeners.ts';
 import { ConfigError } from '../../engine/metadata/config/types.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
@@ -33,7 +33,7 @@ export async function addController(
   if (!isDryRun) {
     const request = { clusterId: null, timeoutMs, voterId: id, voterDirectoryId: directoryId, listeners };
     const response = await client.call(apiKey.AddRaftVoter, request, { controller: true, timeoutMs });
-    refuseError(response.errorCode, 'AddRaftVoter', response.errorMessage);
+    throwIfError(response.errorCode, 'AddRaftVoter', response.errorMessage);
   }
   const endpoints = listeners.map(({ name, host, port }) => endpointText(name, host, port)).join(', ');
   const done = isDryRun ? 'DRY RUN of adding' : 'Added';
@@ -127,7 +127,7 @@ async function removeVoter(client: Client, { id, directoryId, unregisters }: Rem
       new KafkaError(response.errorCode, '', response.errorMessage),
     );
   }
-  refuseError(response.errorCode, 'RemoveRaftVoter', response.errorMessage);
+  throwIfError(response.errorCode, 'RemoveRaftVoter', response.errorMessage);
 }
 
 async function unregisterRemoved(client: Client, id: number): Promise<void> {
@@ -147,5 +147,5 @@ function halfDone(what: string, id: number, { text }: KafkaError): CommandError 
 /** Throws KafkaError. */
 export async function unregisterController(client: Client, controllerId: number): Promise<void> {
   const response = await client.call(apiKey.UnregisterController, { controllerId }, { controller: true });
-  refuseError(response.errorCode, `controller ${controllerId}`, response.errorMessage);
+  throwIfError(response.errorCode, `controller ${controllerId}`, response.errorMessage);
 }

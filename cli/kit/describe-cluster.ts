@@ -1,5 +1,5 @@
 import type { Client } from '../../client/client.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { DescribeClusterResponse } from '../../engine/protocol/generated/describe-cluster-response.js';
 import type { Servers } from './connect.ts';
@@ -15,6 +15,6 @@ export async function describeCluster(
 ): Promise<DescribeClusterResponse> {
   const type = bootstrapControllers === undefined ? endpointType.brokers : endpointType.controllers;
   const response = await client.call(apiKey.DescribeCluster, { endpointType: type, includeFencedBrokers });
-  refuseError(response.errorCode, 'DescribeCluster', response.errorMessage);
+  throwIfError(response.errorCode, 'DescribeCluster', response.errorMessage);
   return response;
 }

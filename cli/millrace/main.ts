@@ -19,7 +19,7 @@ import { addExamples } from './commands/examples.ts';
 import { addGateway } from './commands/gateway.ts';
 import { addGroup } from './commands/group.ts';
 import { addMirror } from './commands/mirror.ts';
-import { addNodeLife } from './commands/node-life.ts';
+import { addNodeCommands } from './commands/node-life.ts';
 import { addNodes } from './commands/nodes.ts';
 import { addProduce } from './commands/produce.ts';
 import { addRemote } from './commands/remote.ts';
@@ -64,7 +64,7 @@ export function makeProgram(context: Context): Commander {
     .configureHelp({ showGlobalOptions: true });
   for (const add of [
     addNodes,
-    addNodeLife,
+    addNodeCommands,
     addBalance,
     addStatus,
     addTopic,

@@ -3,7 +3,7 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { ShareGroupHeartbeatResponse } from '../../engine/protocol/generated/share-group-heartbeat-response.js';
 import type { KnownCluster, TopicPartition } from '../cluster.ts';
-import { KafkaError, NoResponse, refuseError } from '../errors.ts';
+import { KafkaError, NoResponse, throwIfError } from '../errors.ts';
 import { sleep } from '../timers.ts';
 
 export interface SharedPartition extends TopicPartition {
@@ -94,7 +94,7 @@ export class ShareMember {
       this.assign([]);
       return 0;
     }
-    refuseError(response.errorCode, `share group ${this.group}`, response.errorMessage);
+    throwIfError(response.errorCode, `share group ${this.group}`, response.errorMessage);
     this.epoch = response.memberEpoch;
     this.mayBeMember = true;
     if (response.assignment !== null) {

@@ -3,7 +3,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import type { PartitionData } from '../../engine/protocol/generated/share-fetch-response.js';
 import { partitionName } from '../ask-leaders.ts';
 import type { KnownBroker } from '../broker.ts';
-import { KafkaError, refuseError } from '../errors.ts';
+import { KafkaError, throwIfError } from '../errors.ts';
 import { monotonicMs } from '../timers.ts';
 import { PendingAcknowledgements } from './acknowledgements.ts';
 import { type LockedRecord, lockedRecords, type RecordLock } from './locked-records.ts';
@@ -195,7 +195,7 @@ export class ShareSession {
     };
     const requestedAtMs = monotonicMs();
     const response = await broker.call(apiKey.ShareFetch, request, { timeoutMs: maxWaitMs + requestTimeoutMs });
-    refuseError(response.errorCode, `ShareFetch from node ${this.node}`, response.errorMessage);
+    throwIfError(response.errorCode, `ShareFetch from node ${this.node}`, response.errorMessage);
     this.nextEpoch();
     this.partitions = wanted;
     for (const { topicId, partitions: responses } of response.responses) {
@@ -211,7 +211,7 @@ export class ShareSession {
 
   private take(partition: SharedPartition, data: PartitionData, lock: RecordLock): void {
     try {
-      refuseError(data.errorCode, `partition ${partitionName(partition)}`, data.errorMessage);
+      throwIfError(data.errorCode, `partition ${partitionName(partition)}`, data.errorMessage);
       this.owner.received(lockedRecords(partition, data, lock), lock);
     } catch (error) {
       this.owner.refused(partition, error);
@@ -231,7 +231,7 @@ export class ShareSession {
     );
     const request = { groupId, memberId, shareSessionEpoch: epoch, isRenewAck, topics };
     const response = await broker.call(apiKey.ShareAcknowledge, request);
-    refuseError(response.errorCode, `ShareAcknowledge to node ${this.node}`, response.errorMessage);
+    throwIfError(response.errorCode, `ShareAcknowledge to node ${this.node}`, response.errorMessage);
     this.nextEpoch();
     for (const { topicId, partitions } of response.responses) {
       for (const { partitionIndex: partition, errorCode: code, errorMessage } of partitions) {

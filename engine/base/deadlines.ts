@@ -45,7 +45,7 @@ export class Deadlines {
   }
 
   /** Postpones all deadlines that are set. */
-  putOff(ms: number): void {
+  postpone(ms: number): void {
     for (const deadline of this.#heap) deadline.atMs += ms;
   }
 

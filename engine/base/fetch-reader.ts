@@ -6,7 +6,7 @@ export interface FetchReader {
   /** The follower's broker epoch, or -1 if it sends none. */
   readonly brokerEpoch: number;
   /** Set for clients that do not support fetching from followers (KIP-392). */
-  readonly onlyOfLeaders: boolean;
+  readonly requiresLeader: boolean;
   /** The client hands control records to its application, as kafka-go and kafka-python before 2.1 do. */
   readonly exposesControlRecords: boolean;
   /** The consumer is another cluster's mirror, which also gets delayed records and their marks. */
@@ -33,7 +33,7 @@ export function isSameReader(a: FetchReader, b: FetchReader): boolean {
     a.readCommitted === b.readCommitted &&
     a.replicaId === b.replicaId &&
     a.brokerEpoch === b.brokerEpoch &&
-    a.onlyOfLeaders === b.onlyOfLeaders &&
+    a.requiresLeader === b.requiresLeader &&
     a.exposesControlRecords === b.exposesControlRecords &&
     a.isMirror === b.isMirror &&
     a.rack === b.rack

@@ -5,7 +5,7 @@ export const probeIntervalMs = 1000;
  * A TCP connection that carries only keep-alive probes. The peer's kernel acknowledges them regardless of the state of
  * its process or accept queue, so silence means that the host or the network has failed.
  */
-export interface HostLine {
+export interface ProbeConnection {
   /** How long ago the host last acknowledged something, in whole milliseconds. */
   quietMs(): number;
   /** Sends one more probe now, if the line has been quiet for `probeIntervalMs`. */
@@ -21,4 +21,7 @@ export interface HostLineEvents {
   closed(): void;
 }
 
-export type OpenLine = (address: { readonly host: string; readonly port: number }, events: HostLineEvents) => HostLine;
+export type OpenLine = (
+  address: { readonly host: string; readonly port: number },
+  events: HostLineEvents,
+) => ProbeConnection;

@@ -36,7 +36,7 @@ export const diskLimits = {
   /** When reads ask the kernel whether their bytes are cached: see RealFile. */
   cache: { freshMs: 1000, coldMs: 30_000, readAheadBytes: 32 * mib },
   /** A shard waits no longer than this for its writer thread: one or two time slices of a busy CPU. */
-  briefMs: 5,
+  writerWaitMs: 5,
   /** Under bulk load, a write of this size overlaps with the shard's next turns. */
   bulkWriteBytes: 8192,
   /** Copies of small writes: see RecentWrites. Later readers use the file, so that damage to it is noticed. */

@@ -64,7 +64,7 @@ export interface TopicMachine<Call, Reply, Rec, Message = never> {
   /** Fires the expired deadlines. */
   advance(now: Moment): void;
   /** Extends every deadline by `ms` after the host has stalled. */
-  putOff(ms: number): void;
+  postpone(ms: number): void;
   /** Called when this node loses the partition's leadership. All callers must rediscover their coordinator. */
   unload(now: Moment): void;
   /** Returns the effects produced since the last call, in order. */

@@ -58,7 +58,7 @@ export interface Transport {
    * Detaches the open connection from this thread and offers it to others. All data must have been sent. Returns the
    * offer's ID, or null if the connection was not detached.
    */
-  takeOut?(): number | null;
+  detach?(): number | null;
   /** Closes the connection at once. With `reset` the peer gets a reset, and loses what it has not read yet. */
   destroy(reset?: boolean): void;
 }
@@ -69,15 +69,15 @@ export interface TransportEvents {
    * Returns the buffer for the next read. Native sockets call this when data may be available. Node's streams call it
    * right after the previous read, so an idle connection keeps a reference to the buffer.
    */
-  landing(): Uint8Array;
-  /** `length` bytes were read into the buffer that `landing` returned last. */
+  receiveBuffer(): Uint8Array;
+  /** `length` bytes were read into the buffer that `receiveBuffer` returned last. */
   received(length: number): void;
   /**
    * The TLS handshake has completed. `subject` is the client certificate's subject, as `CN=name,O=organisation`, or
    * null without a certificate. Emitted before any data, and only on TLS connections.
    */
   secured?(subject: string | null): void;
-  /** The read returned no data. `landing` is called again when data arrives. */
+  /** The read returned no data. `receiveBuffer` is called again when data arrives. */
   idle?(): void;
   /** The kernel has accepted all bytes that had to wait: `unsentBytes` is zero again. */
   drained?(): void;

@@ -12,7 +12,7 @@ import type { TrafficSample } from './traffic-sample.ts';
 export interface DispatchedConnection {
   readonly peer: Peer;
   /** The latest in-flight request that precedes the exchange. */
-  newestBefore(exchange: ExchangePort): Pick<ExchangePort, 'overlapsKey' | 'isOfReplica'> | undefined;
+  newestBefore(exchange: ExchangePort): Pick<ExchangePort, 'overlapsKey' | 'isFromReplica'> | undefined;
   proceed(): void;
 }
 
@@ -79,7 +79,7 @@ export class Dispatcher {
     }
     const before = connection.newestBefore(exchange);
     if (before !== undefined && before.overlapsKey !== apiKey) {
-      if (before.isOfReplica) connection.peer.hurry?.();
+      if (before.isFromReplica) connection.peer.completeEarly?.();
       return false;
     }
     const { api } = row;
@@ -123,6 +123,6 @@ function startTimed(row: ApiHandler, request: Request, resume: () => void, quota
   const startMs = quotas.nowMs();
   const isStarted = row.start(request, resume);
   const percentSeconds = (quotas.nowMs() - startMs) / 10;
-  if (!request.exchange.isOfReplica) quotas.use('request_percentage', request.quotaClient, percentSeconds);
+  if (!request.exchange.isFromReplica) quotas.use('request_percentage', request.quotaClient, percentSeconds);
   return isStarted;
 }

@@ -10,7 +10,7 @@ export type ResponseSteps<T> = Iterator<unknown, T, undefined>;
 export class LongResponses {
   /** Calls `next` in a later turn. */
   private readonly later: (next: () => void) => void;
-  private isMaking = false;
+  private isBuilding = false;
   private readonly waiting = new Map<Peer, () => void>();
 
   constructor(later: (next: () => void) => void) {
@@ -19,8 +19,8 @@ export class LongResponses {
 
   /** Whether `make` may be called now. If another response is being built, `begin` is called when that finishes. */
   mayBegin(peer: Peer, begin: () => void): boolean {
-    if (this.isMaking) this.waiting.set(peer, begin);
-    return !this.isMaking;
+    if (this.isBuilding) this.waiting.set(peer, begin);
+    return !this.isBuilding;
   }
 
   /**
@@ -28,13 +28,13 @@ export class LongResponses {
    * is gone, neither is called.
    */
   make<T>(request: Request, steps: ResponseSteps<T>, done: (made: T) => void, failed: (error: unknown) => void): void {
-    this.isMaking = true;
+    this.isBuilding = true;
     this.later(() => {
       if (!isDone(request, steps, done, failed)) {
         this.make(request, steps, done, failed);
         return;
       }
-      this.isMaking = false;
+      this.isBuilding = false;
       this.beginNext();
     });
   }
@@ -58,7 +58,7 @@ export class LongResponses {
   /** A waiting request may turn out not to make a long response, for example because its connection is gone. */
   private beginNext(): void {
     for (const [peer, begin] of this.waiting) {
-      if (this.isMaking) return;
+      if (this.isBuilding) return;
       this.waiting.delete(peer);
       begin();
     }

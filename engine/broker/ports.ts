@@ -115,7 +115,7 @@ export interface FetchCall {
   readonly maxBytes: number;
   readonly maxWaitMs: number;
   /** Whether the response may contain file regions (sendfile). */
-  readonly takesFiles: boolean;
+  readonly supportsSendfile: boolean;
   /** Called once. After that the caller must release the records of all ready partitions. */
   done(): void;
 }
@@ -132,5 +132,5 @@ export interface FetchPort {
 export interface StartedFetch {
   readonly cancel: () => void;
   /** Completes the delayed fetch early, as if it had timed out. */
-  readonly hurry?: (() => void) | undefined;
+  readonly completeEarly?: (() => void) | undefined;
 }

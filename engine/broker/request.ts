@@ -22,11 +22,11 @@ export interface ExchangePort {
   /** Requests of this API may start before this one has completed; -1: none. */
   overlapsKey: number;
   /** Set by Fetch: the request is from a replica, not from a consumer. */
-  isOfReplica: boolean;
+  isFromReplica: boolean;
   /** Set if the request belongs to a private API: metrics count it under this key. */
   privateApiKey?: number | undefined;
   /** Whether the response may contain file regions (sendfile). */
-  readonly takesFiles: boolean;
+  readonly supportsSendfile: boolean;
   /** The request came in another broker's Envelope. */
   readonly isForwarded?: boolean;
   /** The client is gone, so no response can be sent. */
@@ -85,7 +85,7 @@ export interface Peer {
   /**
    * Completes a delayed fetch early, because its connection is about to move or a follower has sent another request.
    */
-  hurry?: (() => void) | undefined;
+  completeEarly?: (() => void) | undefined;
   /** Ends the share sessions that the connection has opened; called when it is gone. */
   endSessions?: () => void;
 }

@@ -52,7 +52,7 @@ export class TrafficCounts {
   }
 
   countFetch(request: Request, targets: readonly FetchPartition[]): void {
-    if (request.exchange.isOfReplica) return;
+    if (request.exchange.isFromReplica) return;
     const client = this.countRequest(request);
     for (const target of targets) {
       if (target.records !== undefined) this.countBytes(client, target, 'bytesOut', target.records.lengthBytes);

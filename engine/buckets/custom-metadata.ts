@@ -1,7 +1,7 @@
 // The custom metadata of a segment as Aiven's plugin writes it: tagged fields of Kafka's protocol.
 import { StoreError } from '../base/object-store.ts';
 import type { SegmentStore, StoredSegment } from '../base/segment-store.ts';
-import { nullWhereBroken } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { UnknownTaggedField } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';
@@ -46,7 +46,7 @@ export function encodeCustomMetadata(fields: CustomFields): Uint8Array | null {
 /** Throws StoreError. */
 export function decodeCustomMetadata(bytes: Uint8Array | null): CustomFields {
   if (bytes === null || bytes.length === 0) return {};
-  const fields = nullWhereBroken(() => readFields(new Reader(bytes)));
+  const fields = nullIfMalformed(() => readFields(new Reader(bytes)));
   if (fields !== null) return fields;
   throw new StoreError('damaged', "The custom metadata of a segment is not in the format of Aiven's plugin");
 }

@@ -98,7 +98,7 @@ export class ConnectionMover {
       move.timer = clock.schedule(moveLimits.retryMs, () => this.drain(connection, move));
       connection.stopDraining();
     });
-    connection.peer.hurry?.();
+    connection.peer.completeEarly?.();
     stopShareFetch(connection.peer);
     connection.drain();
   }
@@ -112,14 +112,14 @@ export class ConnectionMover {
     const commanded = this.pending.size === 0 ? undefined : this.pending.get(connection);
     const to = commanded?.to ?? connection.peer.home?.elsewhere(clock.monotonicMs()) ?? -1;
     if (to === -1 || !connection.mayMove) return;
-    if (commanded !== undefined || counts.mayGoTo(to)) this.give(connection, to, commanded !== undefined);
+    if (commanded !== undefined || counts.mayMoveTo(to)) this.give(connection, to, commanded !== undefined);
   }
 
   private give(connection: ServedConnection, to: number, isCommanded: boolean): void {
     const { moves, clock, logger, left } = this.options;
     const { peer, lastActiveMs, turnAtMs, mutedUntilMs } = connection;
     const { remoteAddress: address } = connection.transport;
-    const taken = connection.takeOut();
+    const taken = connection.detach();
     if (taken === null) {
       peer.home = undefined;
       this.cancel(connection);
@@ -156,7 +156,7 @@ export class ConnectionMover {
     connection.lastActiveMs = moved.lastActiveMs + aheadMs;
     connection.turnAtMs = moved.turnAtMs + aheadMs;
     if (moved.received.length > 0) {
-      connection.takeIn(moved.received);
+      connection.reattach(moved.received);
       // Deferred, because the transport has no socket yet.
       moves.defer(() => connection.proceed());
     }

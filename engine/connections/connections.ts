@@ -172,7 +172,7 @@ export class Connections implements RequestHandler {
       hasArrived: false,
       asking: undefined,
       onClose: undefined,
-      hurry: undefined,
+      completeEarly: undefined,
     };
     const mutedMs = moved === undefined ? 0 : this.mover!.adopt(connection, moved);
     if (entry === 'waits') this.waiting.add(connection);
@@ -230,7 +230,7 @@ export class Connections implements RequestHandler {
       return false;
     }
     metrics.countRequest(exchange.privateApiKey ?? key, version);
-    if (key === apiKey.Fetch) metrics.countFetchOf(exchange.isOfReplica, version);
+    if (key === apiKey.Fetch) metrics.countFetchOf(exchange.isFromReplica, version);
     return true;
   }
 
@@ -256,18 +256,18 @@ export class Connections implements RequestHandler {
     end();
   }
 
-  lightened(by: number): void {
+  onWeightReduced(by: number): void {
     this.inFlight -= by;
     if (this.held.size > 0) this.options.requestTurn();
   }
 
-  unreadGrew(byBytes: number): void {
+  onUnreadResponse(byBytes: number): void {
     this.unread.grew(byBytes);
   }
 
   replyReady(connection: Connection): void {
-    if (connection.isToFlush) return;
-    connection.isToFlush = true;
+    if (connection.needsFlush) return;
+    connection.needsFlush = true;
     this.ready.push(connection);
     (this.options.ensureTurn ?? this.options.requestTurn)();
   }
@@ -315,12 +315,12 @@ export class Connections implements RequestHandler {
     this.mover?.quiet(connection as ServedConnection);
   }
 
-  sending({ apiKey: key, privateApiKey, receivedAtMs, startedAtMs, isOfReplica }: Exchange): void {
+  sending({ apiKey: key, privateApiKey, receivedAtMs, startedAtMs, isFromReplica }: Exchange): void {
     const { metrics } = this.options;
     const totalMs = this.nowTickMs - receivedAtMs;
     metrics.countTimes(privateApiKey ?? key, totalMs, startedAtMs - receivedAtMs);
     if (key === apiKey.Fetch) {
-      metrics.countTimes(isOfReplica ? fetchFollowerKey : fetchConsumerKey, totalMs, startedAtMs - receivedAtMs);
+      metrics.countTimes(isFromReplica ? fetchFollowerKey : fetchConsumerKey, totalMs, startedAtMs - receivedAtMs);
     }
   }
 

@@ -13,8 +13,8 @@ export interface ListenerSettings extends ConnectionSettings {
 /** Caches the settings of a node's listeners until the configuration changes. */
 export class ListenerSettingsCache {
   private readonly config: () => EffectiveBrokerConfig;
-  private madeFrom: EffectiveBrokerConfig | undefined;
-  private readonly made = new Map<string, ListenerSettings>();
+  private cachedConfig: EffectiveBrokerConfig | undefined;
+  private readonly cached = new Map<string, ListenerSettings>();
 
   constructor(config: () => EffectiveBrokerConfig) {
     this.config = config;
@@ -22,12 +22,12 @@ export class ListenerSettingsCache {
 
   of(listenerName: string): ListenerSettings {
     const config = this.config();
-    if (config !== this.madeFrom) this.made.clear();
-    this.madeFrom = config;
-    const known = this.made.get(listenerName);
+    if (config !== this.cachedConfig) this.cached.clear();
+    this.cachedConfig = config;
+    const known = this.cached.get(listenerName);
     if (known !== undefined) return known;
     const terms = listenerSettingsOf(config, listenerName);
-    this.made.set(listenerName, terms);
+    this.cached.set(listenerName, terms);
     return terms;
   }
 }

@@ -40,20 +40,20 @@ export class UnreadResponses {
     this.requestTurn = requestTurn;
   }
 
-  private get areTooMany(): boolean {
+  private get isOverLimit(): boolean {
     return this.bytes > limits.unreadResponseBytes;
   }
 
   grew(byBytes: number): void {
     this.bytes += byBytes;
-    if (byBytes < 0 && this.waiting.size > 0 && !this.areTooMany) this.requestTurn();
+    if (byBytes < 0 && this.waiting.size > 0 && !this.isOverLimit) this.requestTurn();
   }
 
   /**
    * Whether a request has to wait. Its connection continues when its client has read its responses, or in `release`.
    */
   holdBack(connection: Connection, key: number): boolean {
-    if (!this.areTooMany) return false;
+    if (!this.isOverLimit) return false;
     if (connection.unreadBytes > 0) return true;
     if (!describing.has(key)) return false;
     this.waiting.add(connection);
@@ -63,7 +63,7 @@ export class UnreadResponses {
   /** Resumes waiting connections while under the limit. Called every turn. */
   release(): void {
     for (const connection of this.waiting) {
-      if (this.areTooMany) return;
+      if (this.isOverLimit) return;
       this.waiting.delete(connection);
       connection.proceed();
     }
@@ -76,8 +76,8 @@ export class UnreadResponses {
 
   /** Returns the connections to close. Call about once a second. */
   overdue(connections: ReadonlySet<Connection>, nowMs: number): readonly Connection[] {
-    if (this.areTooMany) for (const connection of connections) connection.countUnread();
-    if (!this.areTooMany) {
+    if (this.isOverLimit) for (const connection of connections) connection.countUnread();
+    if (!this.isOverLimit) {
       this.holders.clear();
       return [];
     }

@@ -65,7 +65,7 @@ export class LostBrokers {
     for (const [id, broker] of image.written.brokers()) {
       if (!broker.fenced && id !== nodeId) this.suspects.suspect(broker);
     }
-    this.weighIn(0);
+    this.scheduleEvaluation(0);
   }
 
   resigned(): void {
@@ -98,15 +98,15 @@ export class LostBrokers {
 
   heard({ brokerId, epoch, silentHosts = [] }: BrokerContact): void {
     this.witnesses?.heard(brokerId, epoch, silentHosts, this.options.clock.monotonicMs());
-    if (silentHosts.length > 0) this.weighIn(0);
+    if (silentHosts.length > 0) this.scheduleEvaluation(0);
   }
 
   /** The set of hosts that this node cannot reach has changed. */
   hostsChanged(): void {
-    this.weighIn(0);
+    this.scheduleEvaluation(0);
   }
 
-  private weighIn(delayMs: number): void {
+  private scheduleEvaluation(delayMs: number): void {
     const { witnesses } = this;
     const { clock, hosts, isActive } = this.options;
     if (witnesses === null || hosts === undefined || !isActive()) return;
@@ -130,7 +130,7 @@ export class LostBrokers {
       witnesses.noteFenced(broker, nowMs);
       fence(broker, 'its host is unreachable from this controller and most brokers');
     }
-    this.weighIn(weighEveryMs);
+    this.scheduleEvaluation(weighEveryMs);
   }
 
   private msSinceFetch(id: NodeId): number {

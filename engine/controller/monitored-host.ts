@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../base/clock.ts';
-import { type HostLine, type OpenLine, probeIntervalMs } from '../base/host-line.ts';
+import { type OpenLine, type ProbeConnection, probeIntervalMs } from '../base/host-line.ts';
 import { handshakeLimits } from '../base/io-limits.ts';
 import type { Endpoint } from '../metadata/image/states.ts';
 
@@ -38,9 +38,9 @@ const renewalMs = handshakeLimits.ms - 3 * probeIntervalMs;
 export class MonitoredHost {
   private readonly options: MonitoredHostOptions;
   private state: HostState = 'unknown';
-  private line: HostLine | null = null;
+  private line: ProbeConnection | null = null;
   /** A replacement connection that is being opened. */
-  private spare: HostLine | null = null;
+  private spare: ProbeConnection | null = null;
   private openedMs = 0;
   private timer: Timer | null = null;
   private lostProbes = 0;
@@ -69,14 +69,14 @@ export class MonitoredHost {
 
   private openSpare(): void {
     if (this.spare !== null) return;
-    const line: HostLine = this.options.openLine(this.options.endpoint, {
+    const line: ProbeConnection = this.options.openLine(this.options.endpoint, {
       opened: () => this.opened(line),
       closed: () => this.closed(line),
     });
     this.spare = line;
   }
 
-  private opened(line: HostLine): void {
+  private opened(line: ProbeConnection): void {
     this.line?.close();
     this.line = line;
     this.spare = null;
@@ -86,7 +86,7 @@ export class MonitoredHost {
     if (this.state === 'silent') this.enter('reachable');
   }
 
-  private closed(line: HostLine): void {
+  private closed(line: ProbeConnection): void {
     if (line === this.spare) this.spare = null;
     else this.line = null;
     if (this.line !== null) return;
@@ -95,7 +95,7 @@ export class MonitoredHost {
     this.enter('unknown');
   }
 
-  private check(line: HostLine): void {
+  private check(line: ProbeConnection): void {
     const { clock, endpoint, silenceMs } = this.options;
     const quietMs = line.quietMs();
     const ageMs = clock.monotonicMs() - this.openedMs;

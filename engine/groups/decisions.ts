@@ -2,7 +2,7 @@ import { groupLimits } from '../base/coordinator-limits.ts';
 import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { BatchedGroup, GroupDecision } from './batched-group.ts';
-import { finishUpgrade, turnBackUpgrade } from './replace-classic.ts';
+import { finishUpgrade, revertUpgrade } from './replace-classic.ts';
 import type { AppendOutcome, GroupContext } from './types.ts';
 
 /**
@@ -129,7 +129,7 @@ function outcomeOf(context: GroupContext, served: BatchedGroup, decided: readonl
     served.topicsVersion = -1;
     served.assigning = null;
     group.undo();
-    turnBackUpgrade(context, served);
+    revertUpgrade(context, served);
   };
   return {
     committed: () => {

@@ -262,8 +262,8 @@ export class GroupMachine
     this.deadlines.fireDue(now.monotonicMs);
   }
 
-  putOff(ms: number): void {
-    this.deadlines.putOff(ms);
+  postpone(ms: number): void {
+    this.deadlines.postpone(ms);
   }
 
   topicsDeleted(topics: readonly DeletedTopic[], now: Moment): void {

@@ -28,7 +28,7 @@ export function finishUpgrade(context: GroupContext, served: BatchedGroup): void
 }
 
 /** The records could not be written. The classic group continues, and its members join again. */
-export function turnBackUpgrade(context: GroupContext, served: BatchedGroup): void {
+export function revertUpgrade(context: GroupContext, served: BatchedGroup): void {
   const { replaces } = served;
   served.replaces = null;
   if (replaces === null || replaces.state === 'Empty') return;

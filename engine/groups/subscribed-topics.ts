@@ -1,5 +1,5 @@
 import { decodeConsumerProtocolSubscription } from '../protocol/generated/consumer-protocol-subscription.js';
-import { nullWhereBroken } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 
 /** The protocol type of groups of consumers, the only one whose metadata brokers read. */
@@ -7,7 +7,7 @@ export const consumerProtocolType = 'consumer';
 
 /** The topics of consumers' subscriptions; null if one of them cannot be read. */
 export function subscribedTopics(subscriptions: readonly Uint8Array[]): ReadonlySet<string> | null {
-  return nullWhereBroken(() => {
+  return nullIfMalformed(() => {
     const topics = new Set<string>();
     for (const subscription of subscriptions) {
       const reader = new Reader(subscription);

@@ -74,7 +74,7 @@ export class ConnectionCounts {
   }
 
   /** Whether a connection may go to another shard: it must not have more than this one. */
-  mayGoTo(shard: number): boolean {
+  mayMoveTo(shard: number): boolean {
     return Atomics.load(this.words, ownStart(shard)) <= Atomics.load(this.words, this.own);
   }
 

@@ -19,9 +19,9 @@ export interface RequestHandler {
   /** The response to the exchange is being written to the socket. */
   sending(exchange: Exchange): void;
   /** The weight of the requests under way has fallen by this much. */
-  lightened(by: number): void;
+  onWeightReduced(by: number): void;
   /** The heap taken by unread responses has grown by this much; it may be negative. */
-  unreadGrew(byBytes: number): void;
+  onUnreadResponse(byBytes: number): void;
   /** `isRefused`: this side closed the connection because of what its peer did. */
   closed(connection: Connection, reason: string, isRefused: boolean): void;
   /** No request of the connection is in flight and no response is unsent, so it may be moved to another shard. */
@@ -52,7 +52,7 @@ export class Connection implements TransportEvents {
   lastActiveMs: number;
   isClosed = false;
   /** A response became ready since the last flush; the handler sets this. */
-  isToFlush = false;
+  needsFlush = false;
   private readonly handler: RequestHandler;
   private readonly buffer: IngressBuffer;
   private readingPaused = false;
@@ -104,7 +104,7 @@ export class Connection implements TransportEvents {
    */
   get heldForPeer(): unknown {
     const { buffer, waitsForMemory, inFlightCount } = this;
-    const isPeersTurn = buffer.available > 0 ? !waitsForMemory && !this.frameWaits() : inFlightCount === 0;
+    const isPeersTurn = buffer.available > 0 ? !waitsForMemory && !this.hasBlockedFrame() : inFlightCount === 0;
     return this.transport.heldMemory?.() ?? (isPeersTurn && buffer.block !== undefined ? buffer.frameCount : undefined);
   }
 
@@ -171,8 +171,8 @@ export class Connection implements TransportEvents {
     if (!this.isClosed) this.handler.throttled?.(this, forMs);
   }
 
-  landing(): Uint8Array {
-    return this.buffer.landing();
+  receiveBuffer(): Uint8Array {
+    return this.buffer.receiveBuffer();
   }
 
   idle(): void {
@@ -185,9 +185,9 @@ export class Connection implements TransportEvents {
     this.buffer.received(length);
     this.parseFrames();
     if (this.isClosed) return;
-    const hasRoom = this.buffer.planLanding(length, this.frameWaits());
+    const hasRoom = this.buffer.planReceive(length, this.hasBlockedFrame());
     this.setReading(hasRoom && !this.isHeld && this.transport.unsentBytes() <= limits.unsentBytesPerConnection);
-    if (!hasRoom && !this.frameWaits()) this.resumeWhenFreed();
+    if (!hasRoom && !this.hasBlockedFrame()) this.resumeWhenFreed();
     if (!this.isPausedForMove) return;
     this.setReading(false);
     this.notifyIfQuiet();
@@ -200,12 +200,12 @@ export class Connection implements TransportEvents {
     this.buffer.rest();
     if (this.isPausedForMove) this.setReading(false);
     else this.resumeReading();
-    if (this.isPeerDone && !this.frameWaits()) this.destroy('closed by the peer');
+    if (this.isPeerDone && !this.hasBlockedFrame()) this.destroy('closed by the peer');
   }
 
   /** Called by an exchange whose weight has fallen, even when the connection is gone. */
-  lightened(by: number): void {
-    this.handler.lightened(by);
+  onWeightReduced(by: number): void {
+    this.handler.onWeightReduced(by);
   }
 
   /** Called by an exchange that has its response. */
@@ -222,12 +222,12 @@ export class Connection implements TransportEvents {
     if (bytes === this.unreadBytes) return;
     const before = this.unreadBytes;
     this.unreadBytes = bytes;
-    this.handler.unreadGrew(bytes - before);
+    this.handler.onUnreadResponse(bytes - before);
   }
 
   /** Sends the responses that are ready, oldest first, then starts requests that waited for them. */
   flush(): void {
-    this.isToFlush = false;
+    this.needsFlush = false;
     const { inFlight, handler } = this;
     let exchange = inFlight.first;
     if (this.isClosed || exchange?.responded !== true) return;
@@ -273,8 +273,8 @@ export class Connection implements TransportEvents {
    * Takes the connection out of this thread, as an offer to others, with the received bytes of which no request was
    * started. Null: it stays. Only when it is quiet.
    */
-  takeOut(): { readonly offer: number; readonly received: Uint8Array } | null {
-    const offer = this.transport.takeOut?.() ?? null;
+  detach(): { readonly offer: number; readonly received: Uint8Array } | null {
+    const offer = this.transport.detach?.() ?? null;
     if (offer === null) return null;
     this.isClosed = true;
     const received = this.buffer.copyAvailable();
@@ -284,7 +284,7 @@ export class Connection implements TransportEvents {
   }
 
   /** Takes the bytes that another thread has received, before anything is read here. `proceed` starts their requests. */
-  takeIn(received: Uint8Array): void {
+  reattach(received: Uint8Array): void {
     this.buffer.beginWith(received);
   }
 
@@ -367,12 +367,12 @@ export class Connection implements TransportEvents {
   }
 
   /** True if a complete frame is there that could not start. */
-  private frameWaits(): boolean {
+  private hasBlockedFrame(): boolean {
     return this.buffer.available >= 4 && this.buffer.available >= 4 + this.buffer.frameSize();
   }
 
   private resumeReading(): void {
-    if (!this.readingPaused || this.isClosed || this.frameWaits() || this.waitsForMemory || this.isHeld) return;
+    if (!this.readingPaused || this.isClosed || this.hasBlockedFrame() || this.waitsForMemory || this.isHeld) return;
     if (this.transport.unsentBytes() > limits.unsentBytesPerConnection || this.isPausedForMove) return;
     this.setReading(true);
   }

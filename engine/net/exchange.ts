@@ -24,7 +24,7 @@ export class Exchange {
   /** Set if the request belongs to a private API: metrics count it under this key. */
   privateApiKey: number | undefined = undefined;
   /** Whether this is a Fetch of a replica, not of a consumer. */
-  isOfReplica = false;
+  isFromReplica = false;
   /** Set by the dispatcher: requests of this API may start before this one has completed; -1: none. */
   overlapsKey = -1;
   responded = false;
@@ -47,7 +47,7 @@ export class Exchange {
   }
 
   /** Whether the response may contain file regions. */
-  get takesFiles(): boolean {
+  get supportsSendfile(): boolean {
     return this.connection.transport.writeFile !== undefined;
   }
 
@@ -103,7 +103,7 @@ export class Exchange {
   }
 
   private weigh(weight: number): void {
-    this.connection.lightened(this.weight - weight);
+    this.connection.onWeightReduced(this.weight - weight);
     this.weight = weight;
   }
 }

@@ -10,14 +10,14 @@ import { IngressBlock, type IngressMemory } from './ingress-memory.ts';
  * the next chunk. A frame beyond the largest chunk moves to the heap, into a block that doubles as bytes arrive; so
  * does one for which the arena has no chunk.
  *
- * `planLanding`, called at the end of each read, decides where the next one goes, and `landing` takes a chunk for it.
+ * `planReceive`, called at the end of each read, decides where the next one goes, and `receiveBuffer` takes a chunk for it.
  * Native sockets call that when there is something to read, so silent connections hold no memory. Node's streams call
  * it right after a read, however much later the next one comes, and the memory must be kept until then.
  */
 export class IngressBuffer {
   private readonly memory: IngressMemory;
   /** The next read goes to `block`, or to one that is still to be allocated, and not to the shared buffer. */
-  private landsInBlock = false;
+  private receivesIntoBlock = false;
   /** The socket was told to put the next bytes into `block`. */
   private isAwaited = false;
   private earnedBytes: number = limits.firstChunkBytes;
@@ -51,17 +51,17 @@ export class IngressBuffer {
     if (frameBytes > this.largestFrameBytes) this.largestFrameBytes = frameBytes;
   }
 
-  landing(): Uint8Array {
-    this.isAwaited = this.landsInBlock && this.hasBlock();
-    if (this.isAwaited) return this.block!.bytes.subarray(this.end, this.landingEnd());
-    const { bytes, landingStart, landingBytes } = this.memory;
-    return bytes.subarray(landingStart, landingStart + landingBytes);
+  receiveBuffer(): Uint8Array {
+    this.isAwaited = this.receivesIntoBlock && this.hasBlock();
+    if (this.isAwaited) return this.block!.bytes.subarray(this.end, this.receiveEnd());
+    const { bytes, receiveStart, landingBytes } = this.memory;
+    return bytes.subarray(receiveStart, receiveStart + landingBytes);
   }
 
   private hasBlock(): boolean {
     if (this.block !== undefined) return true;
     const next = IngressBlock.inArena(this.memory, this.earnedBytes);
-    this.landsInBlock = next !== undefined;
+    this.receivesIntoBlock = next !== undefined;
     if (next === undefined) return false;
     this.block = next;
     this.start = next.start;
@@ -77,14 +77,14 @@ export class IngressBuffer {
 
   /** Frees all memory if no bytes are left and none are about to arrive. */
   rest(): void {
-    if (this.available === 0 && !this.isAwaited) this.giveBlock();
+    if (this.available === 0 && !this.isAwaited) this.releaseBlock();
   }
 
   /**
    * The end of a large frame also ends the read: later bytes would have to be copied when the block is full. Before a
    * frame has begun, it is expected to be as large as the last ones.
    */
-  private landingEnd(): number {
+  private receiveEnd(): number {
     const { end } = this.block!;
     const frameBytes = this.available < 4 ? this.largestFrameBytes : this.frameSize() + 4;
     const frameEnd = this.start + frameBytes;
@@ -93,7 +93,7 @@ export class IngressBuffer {
 
   received(length: number): void {
     this.isAwaited = false;
-    if (this.landsInBlock) {
+    if (this.receivesIntoBlock) {
       this.end += length;
       return;
     }
@@ -102,9 +102,9 @@ export class IngressBuffer {
     if (this.block === undefined || this.block.end - this.end < length || left === 0) this.moveTo(left + length, true);
     const block = this.block!;
     if (block.chunk === -1) {
-      block.bytes.set(memory.bytes.subarray(memory.landingStart, memory.landingStart + length), this.end);
+      block.bytes.set(memory.bytes.subarray(memory.receiveStart, memory.receiveStart + length), this.end);
     } else {
-      memory.bytes.copyWithin(this.end, memory.landingStart, memory.landingStart + length);
+      memory.bytes.copyWithin(this.end, memory.receiveStart, memory.receiveStart + length);
     }
     memory.countCopied(length);
     this.end += length;
@@ -114,19 +114,19 @@ export class IngressBuffer {
    * Decides where the read after one of `length` bytes goes. `blocked`: a complete frame waits and cannot start. False:
    * reading must pause (backpressure), and continues in the shared buffer.
    */
-  planLanding(length: number, blocked: boolean): boolean {
+  planReceive(length: number, blocked: boolean): boolean {
     const { memory } = this;
-    this.landsInBlock = false;
+    this.receivesIntoBlock = false;
     if (this.available === 0) {
       const size = this.block?.size ?? 0;
-      this.landsInBlock = length >= memory.landingBytes / 2;
-      if (this.landsInBlock && length * 2 >= size) this.earn(size * 4);
-      this.giveBlock();
+      this.receivesIntoBlock = length >= memory.landingBytes / 2;
+      if (this.receivesIntoBlock && length * 2 >= size) this.growChunkSize(size * 4);
+      this.releaseBlock();
       return true;
     }
     const room = this.block!.end - this.end;
     if (room >= limits.smallestLandingBytes) {
-      this.landsInBlock = true;
+      this.receivesIntoBlock = true;
       return true;
     }
     if (blocked) return false;
@@ -138,13 +138,13 @@ export class IngressBuffer {
     const little = memory.landingBytes / 4;
     if (length < little && this.available < little) return true;
     if (this.available + this.memory.landingBytes <= this.block!.size && length < memory.landingBytes) return true;
-    this.earn(this.earnedBytes * 4);
+    this.growChunkSize(this.earnedBytes * 4);
     const { largestChunkBytes } = memory;
     const wanted = Math.max(Math.min(this.earnedBytes, largestChunkBytes), this.available * 2);
     // If a chunk has room for the frame and another read, it stays in the arena; otherwise it goes to the heap.
     const fits = this.available + limits.smallestLandingBytes <= largestChunkBytes;
-    this.landsInBlock = this.moveTo(fits ? Math.min(wanted, largestChunkBytes) : wanted, false);
-    return this.landsInBlock;
+    this.receivesIntoBlock = this.moveTo(fits ? Math.min(wanted, largestChunkBytes) : wanted, false);
+    return this.receivesIntoBlock;
   }
 
   /**
@@ -173,11 +173,11 @@ export class IngressBuffer {
   }
 
   release(): void {
-    this.giveBlock();
-    this.landsInBlock = false;
+    this.releaseBlock();
+    this.receivesIntoBlock = false;
   }
 
-  private giveBlock(): void {
+  private releaseBlock(): void {
     this.block?.release();
     this.block = undefined;
     this.start = 0;
@@ -185,7 +185,7 @@ export class IngressBuffer {
   }
 
   /** A chunk was filled: the next may be larger, up to a size at which its frames are rarely copied. */
-  private earn(bytes: number): void {
+  private growChunkSize(bytes: number): void {
     const frames = this.largestFrameBytes >= limits.largeFrameBytes ? 1 : limits.framesPerChunk;
     const useful = Math.max(this.largestFrameBytes * frames, limits.firstChunkBytes);
     this.earnedBytes = Math.max(this.earnedBytes, Math.min(bytes, useful, limits.earnedChunkBytes));

@@ -10,7 +10,7 @@ export interface IngressMemory {
    * Position and size of the landing buffer that idle connections share. Its contents are only valid during a read
    * callback.
    */
-  readonly landingStart: number;
+  readonly receiveStart: number;
   readonly landingBytes: number;
   readonly largestChunkBytes: number;
   /** A chunk of at least `minBytes` with one count held for the caller, or -1 if the memory for clients is used up. */
@@ -18,7 +18,7 @@ export interface IngressMemory {
   hold(chunk: number): void;
   release(chunk: number): void;
   /** True when only one count is held. */
-  isSole(chunk: number): boolean;
+  isExclusive(chunk: number): boolean;
   startOf(chunk: number): number;
   sizeOf(chunk: number): number;
   /**
@@ -112,7 +112,7 @@ export class IngressBlock {
     if (this.heapHolds === 0 && this.grantedBytes > 0) this.memory.unreserveHeap(this.grantedBytes);
   }
 
-  isSole(): boolean {
-    return this.chunk === -1 ? this.heapHolds === 1 : this.memory.isSole(this.chunk);
+  isExclusive(): boolean {
+    return this.chunk === -1 ? this.heapHolds === 1 : this.memory.isExclusive(this.chunk);
   }
 }

@@ -3,7 +3,7 @@
  * field (KIP-482), which other brokers and clients skip. In a message it is an optional property.
  */
 import { type Shape, ShapeError } from '../base/json-shapes.ts';
-import { nullWhereBroken } from './null-where-broken.ts';
+import { nullIfMalformed } from './null-where-broken.ts';
 import { ProtocolError } from './protocol-error.ts';
 import { Reader } from './reader.ts';
 import { emptyBytes, type UnknownTaggedField } from './types.ts';
@@ -42,7 +42,7 @@ export function readExtensions(outer: Reader, struct: Required<Carrier>, codecs:
       if (!codec.isExtensible) reader.expectEnd();
       return value;
     };
-    struct[codec.name] = codec.isLenient ? nullWhereBroken(read) : read();
+    struct[codec.name] = codec.isLenient ? nullIfMalformed(read) : read();
     // The limit on elements applies to the whole message.
     outer.spend(reader.elementCount);
   }

@@ -56,7 +56,7 @@ export class FrameAssembler {
    * Returns a buffer of at least `minBytes` inside the current frame, for a zero-copy read, or null if the frame needs
    * less. Report the read with `landed`, and do not call `take` in between.
    */
-  landing(minBytes: number): Uint8Array | null {
+  receiveBuffer(minBytes: number): Uint8Array | null {
     if (this.#sizeRead < sizeBytes || this.#size - this.#heldBytes < minBytes) return null;
     this.#makeRoom(minBytes);
     return this.#held.subarray(this.#heldBytes, this.#size);

@@ -1,7 +1,7 @@
 import { ProtocolError } from './protocol-error.ts';
 
 /** Returns the result of `decode`, or null if the input is malformed. */
-export function nullWhereBroken<T>(decode: () => T): T | null {
+export function nullIfMalformed<T>(decode: () => T): T | null {
   try {
     return decode();
   } catch (error) {

@@ -21,7 +21,7 @@ export function fullDeltas(parts: DeltaParts, rows: readonly ShardRows[], imageO
   const { image } = parts;
   const resourceConfigs: ChangedResource[] = [];
   for (const { type, name, values } of image.allConfigs.values()) {
-    if (isShards(type)) resourceConfigs.push({ type, name, values: [...values] });
+    if (isSentToShards(type)) resourceConfigs.push({ type, name, values: [...values] });
   }
   const common = {
     imageOffset,
@@ -68,7 +68,7 @@ export function incrementalDeltas(parts: DeltaParts, written: WrittenRows, chang
     ({ type, name }) => type === configResourceType.broker && (name === '' || name === own),
   );
   const resourceConfigs = resources
-    .filter(({ type }) => isShards(type))
+    .filter(({ type }) => isSentToShards(type))
     .map(({ type, name }): ChangedResource => {
       const values = parts.image.configs(type, name);
       return { type, name, values: values.size === 0 ? null : [...values] };
@@ -94,7 +94,7 @@ export function incrementalDeltas(parts: DeltaParts, written: WrittenRows, chang
 }
 
 /** Whether configs of this type are sent to shards in `resourceConfigs`. */
-function isShards(type: number): boolean {
+function isSentToShards(type: number): boolean {
   return type === configResourceType.group || type === configResourceType.clientMetrics;
 }
 

@@ -1,7 +1,7 @@
 import { errorCode } from '../protocol/errors.ts';
 import type { DescribeQuorumRequest } from '../protocol/generated/describe-quorum-request.js';
 import type { DescribeQuorumResponse } from '../protocol/generated/describe-quorum-response.js';
-import { nullWhereBroken } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { Init } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';
@@ -25,7 +25,7 @@ export async function describeQuorumApi(
     import('../protocol/generated/describe-quorum-request.js'),
     import('../protocol/generated/describe-quorum-response.js'),
   ]);
-  return nullWhereBroken(() => {
+  return nullIfMalformed(() => {
     const writer = new Writer();
     const request = decodeDescribeQuorumRequest(new Reader(body), version);
     encodeDescribeQuorumResponse(writer, describe(log, request, version), version);

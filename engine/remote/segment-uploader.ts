@@ -22,7 +22,7 @@ export interface Attempt {
 }
 
 /** The leader or the segment changed during an upload. This does not count as a failure. */
-class Overtaken extends Error {}
+class UploadSuperseded extends Error {}
 
 /** A long upload checks this often whether its broker still leads. */
 const confirmEveryMs = 5000;
@@ -62,7 +62,7 @@ export class SegmentUploader {
         health.worked('copy', nameOf(view.term));
         return isDue;
       } catch (error) {
-        if (error instanceof Overtaken) return false;
+        if (error instanceof UploadSuperseded) return false;
         counts.add(view.term.topic, 'copyErrors');
         health.failed('copy', error, nameOf(view.term));
         return false;
@@ -149,7 +149,7 @@ export class SegmentUploader {
   private async abandon(segment: RemoteSegment, attempt: Attempt): Promise<never> {
     attempt.current = null;
     await this.remover.remove(segment, [segment]);
-    throw new Overtaken();
+    throw new UploadSuperseded();
   }
 
   private stateOf(segment: RemoteSegment): number | undefined {
@@ -167,7 +167,7 @@ export class SegmentUploader {
       const state = this.stateOf(current);
       if (state === segmentState.copyStarted) return current;
       attempt.current = null;
-      if (state === segmentState.copyFinished) throw new Overtaken();
+      if (state === segmentState.copyFinished) throw new UploadSuperseded();
     }
     const epochs = epochsBetween(view.epochs, startOffset, nextOffset);
     if (epochs.length === 0) throw new Error(`the records of ${sealed.path} have no leader epoch`);
@@ -210,7 +210,8 @@ export class SegmentUploader {
         // The first confirmation also proves that the open file is the segment that was described, and not a compacted
         // replacement.
         if (confirmedMs === undefined || clock.monotonicMs() - confirmedMs > confirmEveryMs) {
-          if (!(await link.call(services.confirm, confirmedMs === undefined ? ofSegment : term))) throw new Overtaken();
+          if (!(await link.call(services.confirm, confirmedMs === undefined ? ofSegment : term)))
+            throw new UploadSuperseded();
           confirmedMs = clock.monotonicMs();
         }
         leftBytes -= piece.length;
@@ -226,7 +227,7 @@ export class SegmentUploader {
         yield piece;
       }
     } catch (error) {
-      throw (await link.call(services.confirm, ofSegment)) ? error : new Overtaken();
+      throw (await link.call(services.confirm, ofSegment)) ? error : new UploadSuperseded();
     }
   }
 }

@@ -68,12 +68,12 @@ export const raiseLogStart: Service<PartitionInEpoch & { readonly offset: number
 export const recoverEpochs: Service<PartitionInEpoch & Pick<Lineage, 'epochs'>, boolean> = { name: 'recoverEpochs' };
 
 /** `disabled`: this node leads the partition, and its topic is not tiered. */
-export type Fate = 'deleted' | 'disabled' | 'kept';
+export type TieringStatus = 'deleted' | 'disabled' | 'kept';
 
 export interface Fates {
   /** The results are at least as new as this offset of the cluster's metadata. */
   readonly imageOffset: number;
-  readonly fates: readonly Fate[];
+  readonly fates: readonly TieringStatus[];
 }
 
 /** Any shard serves it for all partitions. */

@@ -6,7 +6,7 @@ import { fatesOf } from './shard-services.ts';
 import { graceMs, type TierParts } from './tier-parts.ts';
 
 /** Segments that were in the catalog when the metadata log of the controller was at `imageOffset`. */
-interface Sighting {
+interface CatalogSnapshot {
   readonly segmentIds: ReadonlySet<Uuid>;
   readonly imageOffset: number;
 }
@@ -26,7 +26,7 @@ export class Sweeper {
    * To a broker with stale metadata, a new topic looks like a deleted one. So a segment is deleted only when the image
    * of this broker has reached the offset that the controller had after the segment was seen.
    */
-  private sightings = new Map<string, Sighting>();
+  private sightings = new Map<string, CatalogSnapshot>();
   /** The offset of the image in which the topics were last looked up. */
   private imageOffset = -1;
 

@@ -71,7 +71,7 @@ export class AppendQueue {
   private readonly waiting = new Fifo<Append>();
   readonly refusedProducers: RefusedProducers;
   private schemaWait: SchemaWait | undefined;
-  private isAway = false;
+  private isOffloaded = false;
   /** By what factor the last compressed batch inflated. It predicts which batches are too large for the shard. */
   private inflationRatio = 1;
   private staged: Append[] = [];
@@ -88,11 +88,11 @@ export class AppendQueue {
 
   /** Whether no batch is being processed, waits, or is staged and not yet handed to the log. */
   get isIdle(): boolean {
-    return !this.isAway && this.waiting.length === 0 && this.staged.length === 0;
+    return !this.isOffloaded && this.waiting.length === 0 && this.staged.length === 0;
   }
 
   push(append: Append): void {
-    if (this.isAway) this.waiting.push(append);
+    if (this.isOffloaded) this.waiting.push(append);
     else this.take(append);
   }
 
@@ -136,7 +136,7 @@ export class AppendQueue {
     }
     if (status === 'ok') this.stage(append);
     else if (status === 'rejected') this.reject(append, result);
-    else this.sendAway(append, nowMs);
+    else this.offload(append, nowMs);
   }
 
   /** A check that throws has changed nothing: only its batch fails, and the shard continues. */
@@ -168,24 +168,24 @@ export class AppendQueue {
     if (bytes > 0) this.inflationRatio = bytes / batchBytes;
   }
 
-  private sendAway(append: Append, nowMs: number): void {
-    this.isAway = true;
+  private offload(append: Append, nowMs: number): void {
+    this.isOffloaded = true;
     const batch = append.bytes.subarray(append.from, append.from + append.length);
     const expectedBytes = batch.length * (result.codec === compressionCodec.none ? 1 : this.inflationRatio);
     const checked = (outcome: CompletedBatch): void => {
-      this.isAway = false;
+      this.isOffloaded = false;
       this.noteInflated(outcome.inflatedBytes ?? 0, batch.length);
-      this.comeBack(append, outcome);
+      this.onValidated(append, outcome);
       this.takeWaiting();
     };
     this.host.jobs.checkBatch(batch, this.target.validation, nowMs, checked, expectedBytes);
   }
 
   private takeWaiting(): void {
-    while (!this.isAway && this.waiting.length > 0) this.take(this.waiting.shift()!);
+    while (!this.isOffloaded && this.waiting.length > 0) this.take(this.waiting.shift()!);
   }
 
-  private comeBack(append: Append, outcome: CompletedBatch): void {
+  private onValidated(append: Append, outcome: CompletedBatch): void {
     if (outcome.status === 'rejected') {
       this.reject(append, outcome);
       return;
@@ -279,12 +279,12 @@ export class AppendQueue {
     const { schemas } = this.target.validation;
     if (schemas === null) return false;
     this.schemaWait ??= new SchemaWait(this.host.clock);
-    this.isAway = this.schemaWait.begin(append, unknown, schemas, () => {
-      this.isAway = false;
+    this.isOffloaded = this.schemaWait.begin(append, unknown, schemas, () => {
+      this.isOffloaded = false;
       this.take(append);
       this.takeWaiting();
     });
-    return this.isAway;
+    return this.isOffloaded;
   }
 
   private refuse(append: Append, code: number, detail?: ProduceDetail): void {

@@ -70,7 +70,7 @@ export class DamagedLogs {
   check(partition: Partition, log: PartitionLog, isClosedWell: boolean): LogError | null {
     const { metadata, nodeId, host } = this.options;
     const { row } = partition.identity;
-    const missing = this.whatIsMissing(row, log, isClosedWell);
+    const missing = this.describeLoss(row, log, isClosedWell);
     if (missing === null) return null;
     this.foundBytes.set(partition, log.sizeBytes);
     host.replication.countLoss('damagedLogs');
@@ -84,7 +84,7 @@ export class DamagedLogs {
     return null;
   }
 
-  private whatIsMissing(row: PartitionRow, log: PartitionLog, isClosedWell: boolean): string | null {
+  private describeLoss(row: PartitionRow, log: PartitionLog, isClosedWell: boolean): string | null {
     const { runtime } = this.options.metadata;
     const sizeBytes = runtime.sizeBytes(row);
     // A follower may have truncated records beyond the high watermark. After an unclean shutdown, a power failure may

@@ -23,7 +23,7 @@ export function evaluateEntry(
   words[at + fetchEntry.readable] = 0;
   words[at + fetchEntry.isIdle] = 0;
   const refused =
-    partition.readError(words[at + fetchEntry.currentLeaderEpoch]!, reader.onlyOfLeaders) ||
+    partition.readError(words[at + fetchEntry.currentLeaderEpoch]!, reader.requiresLeader) ||
     (readsToLogEnd(reader) ? 0 : consumerError(partition));
   if (refused !== 0) {
     failEntry(words, at, refused);

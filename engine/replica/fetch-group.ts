@@ -86,7 +86,7 @@ export class FetchGroup {
     const opened = (): void => {
       opening -= 1;
       if (opening > 0) return;
-      this.evaluate(isNewRequest && this.isOfFollower);
+      this.evaluate(isNewRequest && this.isFromFollower);
       done();
     };
     for (let index = 0; index < this.count; index++) {
@@ -106,13 +106,13 @@ export class FetchGroup {
     opened();
   }
 
-  private get isOfFollower(): boolean {
+  private get isFromFollower(): boolean {
     return this.reader.replicaId >= 0;
   }
 
   private find(row: number, topicGeneration: number): Partition | number {
-    return this.reader.onlyOfLeaders
-      ? this.source.find(row, topicGeneration, !this.isOfFollower)
+    return this.reader.requiresLeader
+      ? this.source.find(row, topicGeneration, !this.isFromFollower)
       : this.source.findReplica(row, topicGeneration);
   }
 
@@ -161,7 +161,7 @@ export class FetchGroup {
   private isIdle(at: number, partition: Partition, watch: FetchWatch): boolean {
     const { reader } = this;
     if (getWide(this.words, at + fetchEntry.fetchOffset) < readBound(partition, reader)) return false;
-    if (this.isOfFollower) return watch.isCaughtUp && partition.replication.isSettledFor(reader.replicaId);
+    if (this.isFromFollower) return watch.isCaughtUp && partition.replication.isSettledFor(reader.replicaId);
     return reader.replicaId === readerId.consumer && !mayRedirect(partition, reader);
   }
 
@@ -186,7 +186,7 @@ export class FetchGroup {
       const partition = this.partitions[index];
       if (partition === undefined || this.words[at + fetchEntry.readable] === 0) continue;
       // Producers wait for a follower's response, whose size the cluster's own configuration limits.
-      if (this.reads.takenBytes >= yieldAtBytes && !this.isOfFollower) {
+      if (this.reads.takenBytes >= yieldAtBytes && !this.isFromFollower) {
         this.memory.copyLater(this.readFrom.bind(this, index, finished));
         return;
       }

@@ -1,7 +1,7 @@
 /** The memory that records are read into: an arena, with one count held for the receiver of the response. */
 export interface FetchMemory {
   /** A chunk of at least `minBytes`, or -1. Followers do not wait for clients to free memory. */
-  allocate(minBytes: number, isOfFollower: boolean): number;
+  allocate(minBytes: number, isFromFollower: boolean): number;
   /**
    * Backpressure for consumers: a response that already holds more than this gets no further chunk. It is a fraction of
    * the free memory, so some is left however many clients are slow, and it is 0 while other requests find no memory.

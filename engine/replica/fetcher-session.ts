@@ -107,7 +107,7 @@ export class FetcherSession {
   }
 
   /** Whether the log is still at the offset that was asked for. */
-  isAsAsked({ sent, followed }: FollowedEntry): boolean {
+  isAtRequestedOffset({ sent, followed }: FollowedEntry): boolean {
     const { endOffset, lastEpoch } = followed.log.position();
     return sent?.endOffset === endOffset && sent.lastEpoch === lastEpoch;
   }

@@ -7,7 +7,7 @@ import type { RequestSender } from '../base/request-sender.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { apiKey } from '../protocol/generated/api-rows.js';
 import { decodeFetchResponse, type FetchResponse, type PartitionData } from '../protocol/generated/fetch-response.js';
-import { nullWhereBroken } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import { emptyBytes } from '../protocol/types.ts';
 import { FetcherPartitions, type Followed, type FollowedEntry, type FollowedState } from './fetcher-partitions.ts';
@@ -22,7 +22,7 @@ export interface LeaderConnection extends RequestSender {
   /** Aborts the requests in flight without waiting for their responses. */
   interrupt(): void;
   /** Makes the leader respond to a waiting request at once. Returns false if this leader does not support that. */
-  hurry?(): boolean;
+  completeEarly?(): boolean;
 }
 
 export interface FetcherSettings {
@@ -112,7 +112,7 @@ export class Fetcher {
   changed(): void {
     if (this.inFlight === 'fetch') {
       const changed = this.partitions.changed(this.options.clock.monotonicMs());
-      const mustInterrupt = this.hasUnasked(changed) && this.options.connection.hurry?.() !== true;
+      const mustInterrupt = this.hasUnrequestedChanges(changed) && this.options.connection.completeEarly?.() !== true;
       const isWorthIt = changed.length * partitionsPerInterruptingChange >= this.session.size;
       if (mustInterrupt && isWorthIt && this.mayInterrupt) this.interrupt();
     }
@@ -135,7 +135,7 @@ export class Fetcher {
     this.options.connection.interrupt();
   }
 
-  private hasUnasked(changed: readonly FollowedEntry[]): boolean {
+  private hasUnrequestedChanges(changed: readonly FollowedEntry[]): boolean {
     for (; this.checkedCount < changed.length; this.checkedCount++) {
       const entry = changed[this.checkedCount];
       if (entry.sent === undefined && this.isWanted(entry)) return true;
@@ -207,7 +207,7 @@ export class Fetcher {
     const { maxWaitMs, timeoutMs } = settings;
     this.send('fetch', apiKey.Fetch, fetchVersion, body, Math.max(timeoutMs, maxWaitMs + 1000), (result) => {
       const response =
-        result === null ? null : nullWhereBroken(() => decodeFetchResponse(new Reader(result), fetchVersion));
+        result === null ? null : nullIfMalformed(() => decodeFetchResponse(new Reader(result), fetchVersion));
       if (response === null) this.failed();
       else this.fetched(response);
     });
@@ -292,7 +292,7 @@ export class Fetcher {
       done();
     };
     // The response belongs to the requested offset, but an earlier response may have truncated the log since then.
-    if (!this.session.isAsAsked(entry)) {
+    if (!this.session.isAtRequestedOffset(entry)) {
       done();
     } else if (data.errorCode === errorCode.OFFSET_MOVED_TO_TIERED_STORAGE) {
       requestTierStart(entry, Number(data.logStartOffset));

@@ -136,7 +136,7 @@ export class FollowedPartition implements FollowedLog {
   private get isCurrent(): boolean {
     if (this.hasEnded) return false;
     const { role, leaderEpoch, isOnline } = this.partition;
-    return role === 'follower' && leaderEpoch === this.leaderEpoch && isOnline && !this.partition.isToLead;
+    return role === 'follower' && leaderEpoch === this.leaderEpoch && isOnline && !this.partition.isBecomingLeader;
   }
 
   get isOnline(): boolean {
@@ -144,7 +144,7 @@ export class FollowedPartition implements FollowedLog {
   }
 
   get isThrottled(): boolean {
-    return this.partition.throttle.isOfFollower;
+    return this.partition.throttle.isFromFollower;
   }
 
   get isPaused(): boolean {

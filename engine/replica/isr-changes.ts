@@ -11,7 +11,7 @@ import {
   type AlterPartitionResponse,
   decodeAlterPartitionResponse,
 } from '../protocol/generated/alter-partition-response.js';
-import { nullWhereBroken } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { Init } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';
@@ -97,7 +97,7 @@ export class IsrChanges {
       const response =
         result === null
           ? null
-          : nullWhereBroken(() => decodeAlterPartitionResponse(new Reader(result), alterPartitionVersion));
+          : nullIfMalformed(() => decodeAlterPartitionResponse(new Reader(result), alterPartitionVersion));
       const results = response === null || response.errorCode !== 0 ? undefined : resultsOf(response);
       let hasFailed = false;
       for (const { wish: pendingChange, change } of asked) {

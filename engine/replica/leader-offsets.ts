@@ -4,7 +4,7 @@ import { encodeListOffsetsRequest } from '../protocol/generated/list-offsets-req
 import { decodeListOffsetsResponse } from '../protocol/generated/list-offsets-response.js';
 import { encodeOffsetForLeaderEpochRequest } from '../protocol/generated/offset-for-leader-epoch-request.js';
 import { decodeOffsetForLeaderEpochResponse } from '../protocol/generated/offset-for-leader-epoch-response.js';
-import { nullWhereBroken } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import { Writer } from '../protocol/writer.ts';
 import type { FollowedEntry } from './fetcher-partitions.ts';
@@ -63,7 +63,7 @@ export function leaderOffsetsRequest(
 }
 
 function readOffsets(result: Uint8Array, version: number, byName: ReadonlyMap<string, FollowedEntry>) {
-  const response = nullWhereBroken(() => decodeListOffsetsResponse(new Reader(result), version));
+  const response = nullIfMalformed(() => decodeListOffsetsResponse(new Reader(result), version));
   if (response === null) return null;
   const offsets = new Map<FollowedEntry, LeaderOffset>();
   for (const { name, partitions } of response.topics) {
@@ -76,7 +76,7 @@ function readOffsets(result: Uint8Array, version: number, byName: ReadonlyMap<st
 }
 
 function readEpochEnds(result: Uint8Array, byName: ReadonlyMap<string, FollowedEntry>) {
-  const response = nullWhereBroken(() => decodeOffsetForLeaderEpochResponse(new Reader(result), epochEndVersion));
+  const response = nullIfMalformed(() => decodeOffsetForLeaderEpochResponse(new Reader(result), epochEndVersion));
   if (response === null) return null;
   const offsets = new Map<FollowedEntry, LeaderOffset>();
   for (const { topic, partitions } of response.topics) {

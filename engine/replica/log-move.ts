@@ -45,7 +45,7 @@ export class LogMove implements MovingLog {
   private readonly checksum: Checksum;
   private readonly wallMs: () => number;
   /** The future log may hold records that the current log does not have. */
-  private isUnsure = true;
+  private mayHaveDiverged = true;
   /** How often the current log was truncated. Records that were read before a truncation are not copied after it. */
   private truncationCount = 0;
 
@@ -75,7 +75,7 @@ export class LogMove implements MovingLog {
   }
 
   onTruncated(): void {
-    this.isUnsure = true;
+    this.mayHaveDiverged = true;
     this.isPromoting = false;
     this.truncationCount += 1;
   }
@@ -99,7 +99,7 @@ export class LogMove implements MovingLog {
     }
     future.setConfig(configWhileMoving(partition.logConfig));
     future.setHighWatermark(Math.min(partition.log.highWatermark, future.logEndOffset));
-    if (this.isUnsure) this.truncateToCurrent(done);
+    if (this.mayHaveDiverged) this.truncateToCurrent(done);
     else this.alignStarts(buffer, done);
   }
 
@@ -122,7 +122,7 @@ export class LogMove implements MovingLog {
       const isStuck = future.latestEpoch === latestEpoch && future.logEndOffset === logEndOffset;
       if (error !== null) done('target-lost', 0);
       else if (isAgreed || isStuck) {
-        if (truncationCount === this.truncationCount) this.isUnsure = false;
+        if (truncationCount === this.truncationCount) this.mayHaveDiverged = false;
         if (isAgreed) done('more', 0);
         else this.resetFutureLog(done);
       } else done('more', 0);
@@ -172,7 +172,7 @@ export class LogMove implements MovingLog {
       else if (location.status === 'found') this.read(location, buffer, truncationCount, done);
       else {
         // The log's start or end has moved since.
-        this.isUnsure = true;
+        this.mayHaveDiverged = true;
         done('more', 0);
       }
     });

@@ -31,7 +31,7 @@ export class PartitionReads {
   private readonly words: Int32Array;
   private readonly reader: FetchReader;
   private readonly memory: FetchMemory;
-  private readonly isOfFollower: boolean;
+  private readonly isFromFollower: boolean;
   /** The memory that was taken since `begin`. */
   takenBytes = 0;
   /** The file regions that are sent with sendfile, by entry. */
@@ -42,7 +42,7 @@ export class PartitionReads {
     this.words = words;
     this.reader = reader;
     this.memory = memory;
-    this.isOfFollower = reader.replicaId >= 0;
+    this.isFromFollower = reader.replicaId >= 0;
     this.sendsFiles = sendsFiles;
   }
 
@@ -72,7 +72,7 @@ export class PartitionReads {
       return;
     }
     const { log } = partition;
-    if (this.isOfFollower || this.reader.isMirror === true)
+    if (this.isFromFollower || this.reader.isMirror === true)
       partition.readFailures.fetched(this.reader.replicaId, fetchOffset);
     const bound = readBound(partition, this.reader);
     // Uncommitted records may be truncated and replaced while their pages wait in a socket, so they are not sent with
@@ -132,8 +132,8 @@ export class PartitionReads {
   /** A chunk for records, or -1. */
   private allocate(bytes: number, minOneBatch: boolean): number {
     const { memory } = this;
-    const mayTake = this.takenBytes === 0 || minOneBatch || this.isOfFollower || this.takenBytes < memory.shareBytes;
-    const chunk = mayTake ? memory.allocate(bytes, this.isOfFollower) : -1;
+    const mayTake = this.takenBytes === 0 || minOneBatch || this.isFromFollower || this.takenBytes < memory.shareBytes;
+    const chunk = mayTake ? memory.allocate(bytes, this.isFromFollower) : -1;
     if (chunk === -1) this.isStarved = true;
     else this.takenBytes += memory.sizeOf(chunk);
     return chunk;
@@ -146,7 +146,7 @@ export class PartitionReads {
     words[at + fetchEntry.length] = range.lengthBytes;
     this.pinnedRegions ??= new Map();
     this.pinnedRegions.set(at, range);
-    if (this.isOfFollower) partition.throttle.sent(range.lengthBytes);
+    if (this.isFromFollower) partition.throttle.sent(range.lengthBytes);
   }
 
   /**
@@ -231,7 +231,7 @@ export class PartitionReads {
         const { lengthBytes } = result;
         words[at + fetchEntry.length] =
           delays?.hide(target, lengthBytes, location.fetchOffset, this.reader.exposesControlRecords) ?? lengthBytes;
-        if (this.isOfFollower) partition.throttle.sent(result.lengthBytes);
+        if (this.isFromFollower) partition.throttle.sent(result.lengthBytes);
         this.addAbortedTransactions(at, partition, location, result.nextOffset, finished, again);
         return;
       }

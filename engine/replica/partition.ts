@@ -168,7 +168,7 @@ export class Partition implements AppendTarget {
   }
 
   /** This node will lead as soon as everything that it replicated is in its log. */
-  get isToLead(): boolean {
+  get isBecomingLeader(): boolean {
     return this.nextAssignment !== null;
   }
 
@@ -309,7 +309,7 @@ export class Partition implements AppendTarget {
   }
 
   append(append: Append): void {
-    if (this.gate.isOpen || (this.role !== 'leader' && !this.isToLead)) this.queue.push(append);
+    if (this.gate.isOpen || (this.role !== 'leader' && !this.isBecomingLeader)) this.queue.push(append);
     else this.gate.pass(() => this.queue.push(append));
   }
 

@@ -69,7 +69,7 @@ export class ReplicaHandoff {
     if (!partition.isOpen) return 'busy';
     if (this.isPinned(partition)) return 'pinned';
     if (partition.replication.hasWaitingRequests) return 'replicating';
-    const isInTerm = !partition.isToLead && partition.leaderEpoch === partitions.leaderEpoch(row);
+    const isInTerm = !partition.isBecomingLeader && partition.leaderEpoch === partitions.leaderEpoch(row);
     const isIdle = partition.isQuiescent && partition.log.isExportable;
     return partition.usage.isRequested && isInTerm && isIdle && partition.leadership?.isChanging !== true
       ? 'ready'

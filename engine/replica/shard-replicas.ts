@@ -74,7 +74,7 @@ export class ShardReplicas implements PartitionSource {
   private readonly damaged: DamagedLogs;
   /** Dropped partitions whose logs are being closed, and callbacks for when the last of them is. */
   private readonly closing = new Set<Partition>();
-  private whenNoneCloses: (() => void)[] = [];
+  private closeWaiters: (() => void)[] = [];
   /** Directories in which a dropped partition's log could not be closed. */
   private readonly failedClosings = new Set<number>();
   private isClosing = false;
@@ -151,7 +151,7 @@ export class ShardReplicas implements PartitionSource {
   find(row: PartitionRow, topicGeneration: number, isForClient = true): Partition | number {
     const found = this.findReplica(row, topicGeneration, isForClient);
     if (!isForClient && typeof found !== 'number') found.sleepState.fetched(this.nowMs);
-    if (typeof found === 'number' || found.role === 'leader' || found.isToLead) return found;
+    if (typeof found === 'number' || found.role === 'leader' || found.isBecomingLeader) return found;
     return errorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
@@ -355,7 +355,7 @@ export class ShardReplicas implements PartitionSource {
         afterwards(() => {
           release();
           this.closing.delete(partition);
-          if (this.closing.size === 0) for (const waiting of this.whenNoneCloses.splice(0)) waiting();
+          if (this.closing.size === 0) for (const waiting of this.closeWaiters.splice(0)) waiting();
           done();
         });
       });
@@ -408,7 +408,7 @@ export class ShardReplicas implements PartitionSource {
     // and must be waited for, too.
     if (this.closing.size > 0) {
       closed.add();
-      this.whenNoneCloses.push(closed);
+      this.closeWaiters.push(closed);
     }
     for (const partition of open) {
       // It may have been removed meanwhile.

@@ -39,7 +39,7 @@ export class ReplicationThrottle {
     return this.names(this.settings().leaderThrottled);
   }
 
-  get isOfFollower(): boolean {
+  get isFromFollower(): boolean {
     return this.names(this.settings().followerThrottled);
   }
 

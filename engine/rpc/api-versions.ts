@@ -3,7 +3,7 @@ import { errorCode } from '../protocol/errors.ts';
 import { apiKey } from '../protocol/generated/api-rows.js';
 import { encodeApiVersionsRequest } from '../protocol/generated/api-versions-request.js';
 import { type ApiVersionsResponse, decodeApiVersionsResponse } from '../protocol/generated/api-versions-response.js';
-import { nullWhereBroken } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import { Writer } from '../protocol/writer.ts';
 
@@ -31,7 +31,7 @@ export function askApiVersions(
   encodeApiVersionsRequest(writer, request, version);
   node.send(apiKey.ApiVersions, version, writer.toBytes(), timeoutMs, (result) => {
     const response =
-      result === null ? null : nullWhereBroken(() => decodeApiVersionsResponse(new Reader(result), version));
+      result === null ? null : nullIfMalformed(() => decodeApiVersionsResponse(new Reader(result), version));
     onResponse(response?.errorCode === errorCode.NONE ? response : null);
   });
 }

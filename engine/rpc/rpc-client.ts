@@ -178,7 +178,7 @@ interface ConnectionEvents {
 class Connection implements TransportEvents {
   readonly #options: RpcClientOptions;
   readonly #events: ConnectionEvents;
-  readonly #landing = new Uint8Array(rpcLimits.landingBytes);
+  readonly #receiveBuffer = new Uint8Array(rpcLimits.landingBytes);
   readonly #frames: FrameAssembler;
   #landsInFrame = false;
   /** Oldest first. Their correlation IDs are consecutive, and end before `#correlation`. */
@@ -307,16 +307,16 @@ class Connection implements TransportEvents {
   // Transport events
 
   /** A large response is received in its final buffer; everything else in the connection's own. */
-  landing(): Uint8Array {
-    const inFrame = this.#frames.landing(rpcLimits.landingBytes);
+  receiveBuffer(): Uint8Array {
+    const inFrame = this.#frames.receiveBuffer(rpcLimits.landingBytes);
     this.#landsInFrame = inFrame !== null;
-    return inFrame ?? this.#landing;
+    return inFrame ?? this.#receiveBuffer;
   }
 
   received(length: number): void {
     if (this.#isOver) return;
     if (this.#landsInFrame) this.#frames.landed(length);
-    else if (!this.#frames.take(this.#landing.subarray(0, length))) this.#fail();
+    else if (!this.#frames.take(this.#receiveBuffer.subarray(0, length))) this.#fail();
   }
 
   ended(): void {

@@ -3,7 +3,7 @@ import type { Clock } from '../base/clock.ts';
 import { limits } from '../base/limits.ts';
 import type { CallCodecs } from '../broker/services.ts';
 import type { ClusterView } from '../metadata/delta.ts';
-import { nullWhereBroken } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-where-broken.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { Init } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';
@@ -67,7 +67,7 @@ export class BrokerCalls {
       codecs.encode(writer, request, version);
       peer.client.send(codecs.apiKey, version, writer.toBytes(), requestTimeoutMs, (response) => {
         if (response === null) peer.versions.forget();
-        onResponse(response === null ? null : nullWhereBroken(() => codecs.decode(new Reader(response), version)));
+        onResponse(response === null ? null : nullIfMalformed(() => codecs.decode(new Reader(response), version)));
       });
     });
   }

@@ -13,7 +13,7 @@ export class LoopMeter {
     metrics.add('busyMs', busyMs);
     metrics.add('idleMs', idleMs);
     // The first interval covers the start of the thread.
-    pulse.tellLoad(last === undefined ? 0 : (times.cpuMs - last.cpuMs) / Math.max(1, busyMs + idleMs));
+    pulse.publishLoad(last === undefined ? 0 : (times.cpuMs - last.cpuMs) / Math.max(1, busyMs + idleMs));
     this.last = times;
   }
 }

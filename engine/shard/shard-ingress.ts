@@ -70,7 +70,7 @@ export class HeapBudget {
 /** A shard's arena as the receive memory of its connections. When it is exhausted, they stop reading (backpressure). */
 export class ShardIngress implements IngressMemory {
   readonly bytes: Uint8Array;
-  readonly landingStart: number;
+  readonly receiveStart: number;
   readonly landingBytes: number = limits.sharedLandingBytes;
   readonly largestChunkBytes: number;
   private readonly arena: Arena;
@@ -87,9 +87,9 @@ export class ShardIngress implements IngressMemory {
     this.metrics = metrics;
     this.bytes = arena.bytes;
     this.largestChunkBytes = arena.description.largestBytes;
-    const landing = arena.alloc(limits.sharedLandingBytes, arenaClass.ingress);
-    assert(landing !== -1, 'ingress: no room for the landing place');
-    this.landingStart = arena.offsetOf(landing);
+    const receiveBuffer = arena.alloc(limits.sharedLandingBytes, arenaClass.ingress);
+    assert(receiveBuffer !== -1, 'ingress: no room for the landing place');
+    this.receiveStart = arena.offsetOf(receiveBuffer);
   }
 
   allocate(minBytes: number): number {
@@ -106,7 +106,7 @@ export class ShardIngress implements IngressMemory {
     if (this.arena.release(chunk, this.self)) this.waiters.freed();
   }
 
-  isSole(chunk: number): boolean {
+  isExclusive(chunk: number): boolean {
     return this.arena.countOf(chunk) === 1;
   }
 

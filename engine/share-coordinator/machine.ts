@@ -181,8 +181,8 @@ export class ShareStateMachine
     this.deadlines.fireDue(now.monotonicMs);
   }
 
-  putOff(ms: number): void {
-    this.deadlines.putOff(ms);
+  postpone(ms: number): void {
+    this.deadlines.postpone(ms);
   }
 
   unload(now: Moment): void {

@@ -32,7 +32,7 @@ export class Pulse {
   }
 
   /** The share of one core that the thread has used lately. */
-  tellLoad(load: number): void {
+  publishLoad(load: number): void {
     this.words[this.at + pulseWord.loadPermille] = Math.round(load * 1000);
   }
 
@@ -85,7 +85,7 @@ export class PulseMonitor {
     return movedAtMs === undefined ? undefined : this.clock.monotonicMs() - movedAtMs;
   }
 
-  /** See `Pulse.tellLoad`. */
+  /** See `Pulse.publishLoad`. */
   loadOf(shard: ThreadIndex): number {
     if (this.shards[shard]!.movedAtMs === undefined) return 0;
     return Atomics.load(this.words, shard * strideWords + pulseWord.loadPermille) / 1000;

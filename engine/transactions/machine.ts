@@ -172,8 +172,8 @@ export class TransactionMachine implements Machine {
     this.deadlines.fireDue(now.monotonicMs);
   }
 
-  putOff(ms: number): void {
-    this.deadlines.putOff(ms);
+  postpone(ms: number): void {
+    this.deadlines.postpone(ms);
   }
 
   unload(now: Moment): void {

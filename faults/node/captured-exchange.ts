@@ -9,9 +9,9 @@ export class CapturedExchange implements ExchangePort {
   readonly start = 0;
   readonly end: number;
   readonly receivedAtMs: number;
-  readonly takesFiles = false;
+  readonly supportsSendfile = false;
   overlapsKey = -1;
-  isOfReplica = false;
+  isFromReplica = false;
   injectedError: ExchangePort['injectedError'];
   private readonly outer: ExchangePort;
   private readonly onResponse: (frame: Uint8Array) => void;

@@ -14,7 +14,7 @@ export class CutNetwork implements NodeNetwork {
   readonly connect = (options: SocketOptions): Transport => {
     const { events, port } = options;
     const observed: TransportEvents = {
-      landing: () => events.landing(),
+      receiveBuffer: () => events.receiveBuffer(),
       received: (length) => events.received(length),
       secured: (subject) => events.secured?.(subject),
       idle: () => events.idle?.(),

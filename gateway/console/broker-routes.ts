@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isError } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { loadRates, readLoad } from '../../client/load.ts';
 import { registeredBrokers } from '../../client/registered-brokers.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
@@ -70,7 +70,7 @@ async function brokers(client: Client): Promise<object[]> {
 
 async function disks(client: Client, node: number): Promise<object> {
   const response = await client.call(apiKey.DescribeLogDirs, { topics: null }, { node, timeoutMs });
-  refuseError(response.errorCode, `log directories of broker ${node}`);
+  throwIfError(response.errorCode, `log directories of broker ${node}`);
   const known = (bytes: bigint): number | null => (bytes < 0n ? null : Number(bytes));
   const directories = response.results.map(({ logDir: path, topics, isCordoned, ...directory }) => {
     const replicas = topics.flatMap(({ partitions }) => partitions);

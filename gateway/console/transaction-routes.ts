@@ -1,6 +1,6 @@
 import { partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { unreadableTopics } from '../../client/permitted.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { abort } from '../../operations/transactions/abort.ts';
@@ -109,7 +109,7 @@ async function transactions(client: Client): Promise<object[]> {
   const found = await Promise.all(
     (await client.admin.nodes()).map(async (node) => {
       const { errorCode, transactionStates } = await client.call(apiKey.ListTransactions, {}, { node });
-      refuseError(errorCode, `the transactions of node ${node}`);
+      throwIfError(errorCode, `the transactions of node ${node}`);
       const open = transactionStates.filter(({ transactionState }) => !ended.has(transactionState));
       const ids = open.map(({ transactionalId }) => transactionalId);
       if (ids.length === 0) return [];

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
 import type { KnownTopic } from '../../client/cluster.ts';
-import { KafkaError, NoResponse, refuseError } from '../../client/errors.ts';
+import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
 import type { ReadRecord } from '../../client/read-records.ts';
 import type { RecordReader } from '../../client/reader.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
@@ -195,7 +195,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
         refuseLate(endMs);
         await sleep(20);
       } else {
-        refuseError(code, 'the producer id of the registries');
+        throwIfError(code, 'the producer id of the registries');
         const nowMs = performance.now();
         const writer = { ...given, sequence: 0, sinceMs: nowMs, usedMs: nowMs };
         await this.#append(client, writer, [{ kind: 'noop' }]);
@@ -246,7 +246,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
       isRepeatable: true,
     });
     const { errorCode: code, baseOffset, errorMessage } = response.responses[0]!.partitionResponses[0]!;
-    refuseError(code, `topic ${topic}`, errorMessage);
+    throwIfError(code, `topic ${topic}`, errorMessage);
     writer.sequence += encoded.length;
     writer.usedMs = performance.now();
     this.#writer = writer;

@@ -1,5 +1,5 @@
 /** Fetches some partitions from one broker of the source. The next fetch overlaps with the append of the last one. */
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { readerId } from '../../engine/base/fetch-reader.ts';
 import { pause } from '../../engine/base/pause.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
@@ -158,7 +158,7 @@ export class MirrorFetcher {
     const sentMs = clock.wallMs();
     const response = await this.connection.call(apiKey.Fetch, request, usesIds ? lastFetchWithIds : lastFetchWithNames);
     const isSessionLost = sessionErrors.has(response.errorCode) && request.sessionId !== 0;
-    if (!isSessionLost) refuseError(response.errorCode, `a fetch from broker ${this.route.node} of the source`);
+    if (!isSessionLost) throwIfError(response.errorCode, `a fetch from broker ${this.route.node} of the source`);
     this.session.onResponse(isSessionLost ? 0 : response.sessionId);
     await this.appending;
     const { fetched, hasUncommitted } = this.take(response, sentMs);

@@ -1,6 +1,6 @@
 /** The metadata and configs of topics, in either cluster. An error about one topic does not hide the others. */
 import type { Client } from '../../client/client.ts';
-import { KafkaError, refuseError } from '../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../client/errors.ts';
 import { zeroUuid } from '../../engine/base/brands.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
@@ -40,7 +40,7 @@ export async function listTopics(client: Client, names: readonly string[] | null
     { topics: wanted, allowAutoTopicCreation: false },
     { timeoutMs: metadataTimeoutMs },
   );
-  refuseError(response.errorCode, 'Metadata');
+  throwIfError(response.errorCode, 'Metadata');
   return {
     clusterId: response.clusterId,
     brokerIds: response.brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b),

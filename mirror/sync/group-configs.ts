@@ -2,7 +2,7 @@
 import { alterConfigs } from '../../client/alter-configs.ts';
 import type { Client } from '../../client/client.ts';
 import { configSource, resourceType } from '../../client/describe-configs.ts';
-import { KafkaError, refuseError } from '../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../client/errors.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
@@ -92,7 +92,7 @@ async function configuredGroups(source: Client, groups: readonly ListedGroup[]):
   if (apiKeys.some((api) => api.apiKey === apiKey.ListConfigResources && api.maxVersion > 0)) {
     const response = await source.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.group] });
     if (response.errorCode !== errorCode.CLUSTER_AUTHORIZATION_FAILED) {
-      refuseError(response.errorCode, 'the configs of groups');
+      throwIfError(response.errorCode, 'the configs of groups');
       return response.configResources.map(({ resourceName }) => resourceName);
     }
   }

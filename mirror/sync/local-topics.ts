@@ -1,7 +1,7 @@
 /** The changes that a mirror makes to the topics of this cluster. Each throws KafkaError if the controller refuses it. */
 
 import type { Client } from '../../client/client.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { backOff } from '../../client/with-retries.ts';
 import { zeroUuid } from '../../engine/base/brands.ts';
 import * as shape from '../../engine/base/json-shapes.ts';
@@ -42,7 +42,7 @@ export function mirrorConfigs({ options }: SyncContext, source: ListedTopic): Ma
 /** Includes fenced brokers, so that a topic that is created during a restart gets all its replicas. */
 export async function countBrokers(local: Client): Promise<number> {
   const response = await local.call(apiKey.DescribeCluster, { includeFencedBrokers: true });
-  refuseError(response.errorCode, 'DescribeCluster', response.errorMessage);
+  throwIfError(response.errorCode, 'DescribeCluster', response.errorMessage);
   return response.brokers.length;
 }
 
@@ -102,7 +102,7 @@ export async function createTopic(
   );
   // The broker's metadata may lag behind the last run. The next run sees whose topic it is.
   if (topics[0]!.errorCode === errorCode.TOPIC_ALREADY_EXISTS) return false;
-  refuseError(topics[0]!.errorCode, `topic ${source.name}`, topics[0]!.errorMessage);
+  throwIfError(topics[0]!.errorCode, `topic ${source.name}`, topics[0]!.errorMessage);
   await addPartitions(context, source, topic.numPartitions);
   return true;
 }
@@ -128,6 +128,6 @@ export async function addPartitions(context: SyncContext, source: ListedTopic, c
     const [result] = (await context.local.call(apiKey.CreatePartitions, request, { controller: true })).results;
     // The topic has that many already.
     if (result!.errorCode === errorCode.INVALID_PARTITIONS) continue;
-    refuseError(result!.errorCode, `topic ${name}`, result!.errorMessage);
+    throwIfError(result!.errorCode, `topic ${name}`, result!.errorMessage);
   }
 }

@@ -5,7 +5,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { byTopic, isError, partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { alterReassignments, listReassignments, type RefusedReassignment } from '../../client/reassignments.ts';
 import { LeaseDenied, type WithLease } from '../lease/cluster-lease.ts';
 import type { Lease } from '../lease/lease.ts';
@@ -185,10 +185,10 @@ export class LiveCluster implements ReassignableCluster {
       });
       const options = { controller: true, isRepeatable: true } as const;
       const response = await this.client.call(apiKey.ElectLeaders, { topicPartitions }, options);
-      refuseError(response.errorCode, 'ElectLeaders');
+      throwIfError(response.errorCode, 'ElectLeaders');
       for (const { topic, partitionResult } of response.replicaElectionResults) {
         for (const { partitionId, errorCode: code, errorMessage } of partitionResult) {
-          if (!harmlessInElections.has(code)) refuseError(code, `the leader of ${topic}-${partitionId}`, errorMessage);
+          if (!harmlessInElections.has(code)) throwIfError(code, `the leader of ${topic}-${partitionId}`, errorMessage);
         }
       }
     }

@@ -8,7 +8,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { configSource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { throttledLists as lists, throttledRates as rateKeys } from '../throttle-configs.ts';
 import { gainers, type PlannedReassignment } from './model.ts';
 import { readTopicSettings } from './survey.ts';
@@ -92,7 +92,7 @@ export class MarkedThrottle {
     const { responses } = await this.client.call(apiKey.IncrementalAlterConfigs, { resources }, { isRepeatable: true });
     for (const { errorCode: code, resourceName, errorMessage } of responses) {
       if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
-      refuseError(code, `the throttle of ${resourceName || 'the brokers'}`, errorMessage);
+      throwIfError(code, `the throttle of ${resourceName || 'the brokers'}`, errorMessage);
     }
     for (const topic of this.topics) if (!byTopic.has(topic)) this.topics.delete(topic);
     if (moves.length === 0) this.rates.clear();

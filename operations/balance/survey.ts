@@ -5,7 +5,7 @@ import { byTopic, isError, partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { resourceType } from '../../client/describe-configs.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { type BalancedBroker, type ReplicaPlacement, sumOf } from './model.ts';
 
 /** For a call to one broker, which may have died a moment ago. */
@@ -56,9 +56,9 @@ export class Surveyor {
   private async ask(node: number | undefined): Promise<ClusterSurvey> {
     const options = { ...(node !== undefined && { node }), timeoutMs: askTimeoutMs };
     const cluster = await this.client.call(apiKey.DescribeCluster, { includeFencedBrokers: true }, options);
-    refuseError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
+    throwIfError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
     const metadata = await this.client.call(apiKey.Metadata, { topics: null }, options);
-    refuseError(metadata.errorCode, 'Metadata');
+    throwIfError(metadata.errorCode, 'Metadata');
     const partitions = new Map<string, ReplicaPlacement>();
     for (const { name, partitions: own } of metadata.topics) {
       for (const { partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: inSync } of own) {
@@ -94,7 +94,7 @@ export async function readTopicSettings(
       .map((resourceName) => ({ resourceType: resourceType.topic, resourceName, configurationKeys }));
     for (const each of (await client.call(apiKey.DescribeConfigs, { resources })).results) {
       if (each.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
-      refuseError(each.errorCode, `configs of ${each.resourceName}`, each.errorMessage);
+      throwIfError(each.errorCode, `configs of ${each.resourceName}`, each.errorMessage);
       found.set(each.resourceName, new Map(each.configs.map(({ name, value }) => [name, value ?? ''])));
     }
   }
@@ -124,7 +124,7 @@ export async function readDisks(
     [...byTopic(partitions)].map(([topic, own]) => ({ topic, partitions: own.map(({ partition }) => partition) }));
   const options = { node, ...(partitions !== null && { timeoutMs: askTimeoutMs }) };
   const response = await client.call(apiKey.DescribeLogDirs, { topics }, options);
-  refuseError(response.errorCode, `log directories of broker ${node}`);
+  throwIfError(response.errorCode, `log directories of broker ${node}`);
   const online = response.results.filter((each) => each.errorCode === errorCode.NONE);
   const sizeBytes = new Map<string, number>();
   for (const { name: topic, partitions: own } of online.flatMap((each) => each.topics)) {

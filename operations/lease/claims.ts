@@ -5,7 +5,7 @@
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { Client } from '../../client/client.ts';
 import { resourceType } from '../../client/describe-configs.ts';
-import { NoResponse, refuseError } from '../../client/errors.ts';
+import { NoResponse, throwIfError } from '../../client/errors.ts';
 import { decodeHolder, encodeHolder, type LeaseHolder } from './holder.ts';
 
 const prefix = 'millrace-lease-';
@@ -47,7 +47,7 @@ export class ClusterClaims implements ClaimStore {
     return this.atBroker(async (options) => {
       // Version 0 lists only subscriptions, and Apache Kafka 4.0 has no other.
       const listed = await this.client.call(apiKey.ListConfigResources, {}, { ...options, newestVersion: 0 });
-      refuseError(listed.errorCode, 'the lease');
+      throwIfError(listed.errorCode, 'the lease');
       const resources = listed.configResources
         .filter(({ resourceName }) => resourceName.startsWith(prefix))
         .map(({ resourceName }) => ({
@@ -58,7 +58,7 @@ export class ClusterClaims implements ClaimStore {
       if (resources.length === 0) return [];
       const { results } = await this.client.call(apiKey.DescribeConfigs, { resources }, options);
       return results.flatMap(({ errorCode, errorMessage, resourceName, configs }) => {
-        refuseError(errorCode, 'the lease', errorMessage);
+        throwIfError(errorCode, 'the lease', errorMessage);
         const [metrics, match] = ['metrics', 'match'].map((key) => configs.find(({ name }) => name === key)?.value);
         if (!metrics && !match) return [];
         const renewal = Number.parseInt(match?.slice(renewalPrefix.length) ?? '', 10) || null;
@@ -91,7 +91,7 @@ export class ClusterClaims implements ClaimStore {
         { resources, validateOnly },
         options,
       );
-      for (const each of responses) refuseError(each.errorCode, 'the lease', each.errorMessage);
+      for (const each of responses) throwIfError(each.errorCode, 'the lease', each.errorMessage);
     });
   }
 

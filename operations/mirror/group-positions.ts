@@ -2,7 +2,7 @@
 import { isError, partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { commitOffsets } from '../../client/groups.ts';
 import { setShareGroupOffsets, shareGroupOffsets } from '../../client/share-groups.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
@@ -85,13 +85,13 @@ async function committedOffsets(client: Client, group: string, isWanted: TopicFi
   const request = { groups: [{ groupId: group, topics: null }], requireStable };
   const options = { coordinatorOf: { group }, newestVersion: lastFetchWithNames };
   const [response] = (await client.call(apiKey.OffsetFetch, request, options)).groups;
-  refuseError(response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `group ${group}`);
+  throwIfError(response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `group ${group}`);
   const positions: PartitionPosition[] = [];
   const pendingTopics: string[] = [];
   for (const { name: topic, partitions } of response!.topics.filter(({ name }) => isWanted(name))) {
     for (const { partitionIndex: partition, committedOffset, metadata, errorCode: code } of partitions) {
       if (code === errorCode.UNSTABLE_OFFSET_COMMIT) pendingTopics.push(topic);
-      else refuseError(code, `partition ${topic}-${partition}`);
+      else throwIfError(code, `partition ${topic}-${partition}`);
       if (committedOffset < 0n) continue;
       positions.push({ topic, partition, offset: Number(committedOffset), metadata: metadata ?? '' });
     }
@@ -102,12 +102,12 @@ async function committedOffsets(client: Client, group: string, isWanted: TopicFi
 async function startOffsets(client: Client, group: string, isWanted: TopicFilter): Promise<PartitionPosition[]> {
   const request = { groups: [{ groupId: group, topics: null }] };
   const { groups } = await client.call(apiKey.DescribeShareGroupOffsets, request, { coordinatorOf: { group } });
-  refuseError(groups[0]?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `group ${group}`, groups[0]?.errorMessage);
+  throwIfError(groups[0]?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `group ${group}`, groups[0]?.errorMessage);
   const topics = groups[0]!.topics.filter(({ topicName }) => isWanted(topicName));
   return topics.flatMap(({ topicName: topic, partitions }) =>
     partitions.flatMap(({ partitionIndex: partition, startOffset, errorCode: code, errorMessage }) => {
       if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) return [];
-      refuseError(code, `partition ${topic}-${partition}`, errorMessage);
+      throwIfError(code, `partition ${topic}-${partition}`, errorMessage);
       return startOffset < 0n ? [] : { topic, partition, offset: Number(startOffset), metadata: '' };
     }),
   );

@@ -2,7 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import type { KnownTopic } from '../../client/cluster.ts';
 import { resourceType } from '../../client/describe-configs.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { mirrorNameKey } from '../../engine/base/mirror.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
@@ -43,7 +43,7 @@ export async function mirrorsOfTopics(
     const { results } = await client.call(apiKey.DescribeConfigs, { resources }, options);
     for (const { errorCode: code, errorMessage, resourceName, configs } of results) {
       if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION || code === errorCode.TOPIC_AUTHORIZATION_FAILED) continue;
-      refuseError(code, `configs of ${resourceName}`, errorMessage);
+      throwIfError(code, `configs of ${resourceName}`, errorMessage);
       if (configs[0]?.value) mirrors.set(resourceName, configs[0].value);
     }
   }
@@ -79,7 +79,7 @@ export async function deleteTopics(client: Client, topics: readonly KnownTopic[]
     const { responses } = await client.call(apiKey.DeleteTopics, request, { controller: true });
     for (const { errorCode: code, errorMessage, topicId } of responses) {
       if (code === errorCode.NONE || code === errorCode.UNKNOWN_TOPIC_ID) continue;
-      refuseError(code, `topic ${piece.find(({ id }) => id === topicId)?.name}`, errorMessage);
+      throwIfError(code, `topic ${piece.find(({ id }) => id === topicId)?.name}`, errorMessage);
     }
   }
 }

@@ -2,7 +2,7 @@
 import { isError, partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
-import { KafkaError, NoResponse, refuseError } from '../../client/errors.ts';
+import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
 import type { IsolationLevel } from '../../client/list-offsets.ts';
 import { type ReadRecord, readRecords } from '../../client/read-records.ts';
 import { backOff, withRetries } from '../../client/with-retries.ts';
@@ -139,7 +139,7 @@ async function* committedRecords(
         { leaderOf: place, newestVersion: lastFetchWithNames },
       );
       const found = response.responses[0]?.partitions[0];
-      refuseError(response.errorCode || (found?.errorCode ?? errorCode.NONE), partitionName(place));
+      throwIfError(response.errorCode || (found?.errorCode ?? errorCode.NONE), partitionName(place));
       return found;
     });
     const { records, nextOffset } = readRecords(

@@ -1,6 +1,6 @@
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
-import { type KafkaError, refuseError } from '../../client/errors.ts';
+import { type KafkaError, throwIfError } from '../../client/errors.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { CommandError } from '../command-error.ts';
@@ -52,5 +52,5 @@ async function writeMarker(client: Client, at: TopicPartition, marker: Marker): 
   const request = { markers: [{ producerId, producerEpoch, coordinatorEpoch, transactionResult: false, topics }] };
   const response = await client.call(apiKey.WriteTxnMarkers, request, { leaderOf: at });
   const result = response.markers[0]?.topics[0]?.partitions[0];
-  refuseError(result?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `partition ${at.topic}-${at.partition}`);
+  throwIfError(result?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `partition ${at.topic}-${at.partition}`);
 }

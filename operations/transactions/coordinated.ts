@@ -4,7 +4,7 @@ import type { TransactionState as DescribedTransaction } from '#engine/protocol/
 import type { ListTransactionsRequest } from '#engine/protocol/generated/list-transactions-request.js';
 import type { TransactionState as ListedTransaction } from '#engine/protocol/generated/list-transactions-response.js';
 import type { Client } from '../../client/client.ts';
-import { KafkaError, refuseError } from '../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../client/errors.ts';
 import { type Listing, listingOf } from '../../client/listing.ts';
 import type { ClientSettings } from '../../client/settings.ts';
 import { monotonicMs, sleep } from '../../client/timers.ts';
@@ -24,7 +24,7 @@ export async function listTransactions(
   const nodes = (await client.admin.nodes()).sort((a, b) => a - b);
   const responses = nodes.map(async (coordinator) => {
     const response = await client.call(apiKey.ListTransactions, filters, { node: coordinator });
-    refuseError(response.errorCode, `node ${coordinator}`);
+    throwIfError(response.errorCode, `node ${coordinator}`);
     return response.transactionStates.map((state) => ({ ...state, coordinator }));
   });
   return listingOf(client, 'TransactionalId', (await Promise.all(responses)).flat());
@@ -38,7 +38,7 @@ export async function describeTransaction(client: Client, transactionalId: strin
   const [state] = transactionStates;
   const about = `transactional id ${transactionalId}`;
   if (state === undefined) throw new KafkaError(errorCode.UNKNOWN_SERVER_ERROR, about);
-  refuseError(state.errorCode, about);
+  throwIfError(state.errorCode, about);
   return state;
 }
 
@@ -51,7 +51,7 @@ export async function coordinatorOfTransaction(client: Client, transactionalId: 
   const [found] = (await client.call(apiKey.FindCoordinator, request)).coordinators;
   const about = `transactional id ${transactionalId}`;
   if (found === undefined) throw new KafkaError(errorCode.COORDINATOR_NOT_AVAILABLE, about);
-  refuseError(found.errorCode, about, found.errorMessage);
+  throwIfError(found.errorCode, about, found.errorMessage);
   return found.nodeId;
 }
 
@@ -73,7 +73,7 @@ export async function terminateTransaction(
     const { errorCode: code } = await client.call(apiKey.InitProducerId, request, options);
     // The coordinator responds so while it ends the transaction.
     if (code !== errorCode.CONCURRENT_TRANSACTIONS || monotonicMs() + concurrentPauseMs > endMs) {
-      refuseError(code, `transactional id ${transactionalId}`);
+      throwIfError(code, `transactional id ${transactionalId}`);
       return;
     }
     await sleep(concurrentPauseMs);

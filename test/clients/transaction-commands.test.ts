@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { run } from '../../cli/kafka/kafka-transactions.ts';
 import { connect } from '../../client/client.ts';
-import { refuseError } from '../../client/errors.ts';
+import { throwIfError } from '../../client/errors.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools } from '../support/apache/apache-tools.ts';
@@ -33,7 +33,7 @@ test('kafka-transactions prints and does what that of Apache Kafka does', async 
   const committed = await openTransaction(client, 'committed', 'orders');
   const end = { transactionalId: 'committed', ...committed, committed: true };
   const coordinatorOf = { transaction: 'committed' };
-  refuseError((await client.call(apiKey.EndTxn, end, { coordinatorOf, newestVersion: 4 })).errorCode, 'EndTxn');
+  throwIfError((await client.call(apiKey.EndTxn, end, { coordinatorOf, newestVersion: 4 })).errorCode, 'EndTxn');
   for (const id of ['open-apache', 'open-native']) await openTransaction(client, id, 'orders');
   // A producer that no coordinator knows, and one whose transaction does not count this topic.
   const unknown = { producerId: 777_777n, producerEpoch: 3 };

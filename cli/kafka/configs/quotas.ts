@@ -3,7 +3,7 @@
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { EntryData } from '#engine/protocol/generated/describe-client-quotas-response.js';
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { doubleText } from '../../kit/double-text.ts';
 import { OptionError } from '../../kit/option-parser.ts';
@@ -46,7 +46,7 @@ async function readQuotas(client: Client, entities: readonly Entity[]): Promise<
     match: name || null,
   }));
   const response = await client.call(apiKey.DescribeClientQuotas, { components, strict: true });
-  refuseError(response.errorCode, 'DescribeClientQuotas', response.errorMessage);
+  throwIfError(response.errorCode, 'DescribeClientQuotas', response.errorMessage);
   return response.entries ?? [];
 }
 
@@ -71,5 +71,5 @@ export async function alterQuotas(
   const entity = entities.map(({ type, name }) => ({ entityType: protocolName(type), entityName: name || null }));
   const ops = [...added, ...remove.map((key) => ({ key, value: 0, remove: true }))];
   const response = await client.call(apiKey.AlterClientQuotas, { entries: [{ entity, ops }] }, { controller: true });
-  for (const each of response.entries) refuseError(each.errorCode, 'AlterClientQuotas', each.errorMessage);
+  for (const each of response.entries) throwIfError(each.errorCode, 'AlterClientQuotas', each.errorMessage);
 }

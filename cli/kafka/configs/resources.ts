@@ -5,7 +5,7 @@ import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/d
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import type { Client } from '../../../client/client.ts';
 import { type ConfigResource, configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Changes, Entity, EntityType } from './options.ts';
 
@@ -94,7 +94,7 @@ async function existing(client: Client, kind: Kind, type: ResourceType): Promise
   if (type === 'brokers') return (await client.admin.nodes()).sort((a, b) => a - b).map(String);
   if (type === 'broker-loggers') return [];
   const response = await client.call(apiKey.ListConfigResources, { resourceTypes: [kind.type] });
-  refuseError(response.errorCode, 'ListConfigResources');
+  throwIfError(response.errorCode, 'ListConfigResources');
   const names = response.configResources.map(({ resourceName }) => resourceName);
   return (type === 'groups' ? [...new Set([...names, ...(await groupIds(client))])] : names).sort();
 }

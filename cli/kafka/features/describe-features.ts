@@ -1,5 +1,5 @@
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { metadataVersionFeature, metadataVersionName } from '../../../engine/protocol/features.ts';
 import { kafkaVersion } from '../../kit/option-program.ts';
@@ -8,7 +8,7 @@ import { kafkaVersion } from '../../kit/option-program.ts';
 export async function featureLines(client: Client, node: number | undefined): Promise<string[]> {
   const request = { clientSoftwareName: 'millrace', clientSoftwareVersion: kafkaVersion };
   const response = await client.call(apiKey.ApiVersions, request, node === undefined ? {} : { node });
-  refuseError(response.errorCode, 'ApiVersions');
+  throwIfError(response.errorCode, 'ApiVersions');
   const epoch = response.finalizedFeaturesEpoch < 0n ? '-' : String(response.finalizedFeaturesEpoch);
   const finalized = new Map(response.finalizedFeatures.map((each) => [each.name, each.maxVersionLevel]));
   return [...response.supportedFeatures]

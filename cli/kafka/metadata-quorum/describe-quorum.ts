@@ -1,5 +1,5 @@
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { zeroUuid } from '../../../engine/base/brands.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { DescribeQuorumResponse } from '../../../engine/protocol/generated/describe-quorum-response.js';
@@ -20,10 +20,10 @@ interface Quorum extends Partition {
 async function readQuorum(client: Client): Promise<Quorum> {
   const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }];
   const response = await client.call(apiKey.DescribeQuorum, { topics }, { controller: true });
-  refuseError(response.errorCode, 'DescribeQuorum', response.errorMessage);
+  throwIfError(response.errorCode, 'DescribeQuorum', response.errorMessage);
   const partition = response.topics[0]?.partitions[0];
   if (partition === undefined) throw new CommandError('the response has no quorum information');
-  refuseError(partition.errorCode, 'DescribeQuorum', partition.errorMessage);
+  throwIfError(partition.errorCode, 'DescribeQuorum', partition.errorMessage);
   const leader = partition.currentVoters.find(({ replicaId }) => replicaId === partition.leaderId);
   if (leader === undefined) throw new CommandError('the quorum has no leader at present');
   return { ...partition, leader, nodes: response.nodes };

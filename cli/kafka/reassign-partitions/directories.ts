@@ -5,7 +5,7 @@ import { errorCode, errorMessage } from '#engine/protocol/errors.ts';
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { anyDirectory, type PlacedPartition } from './plan.ts';
 
@@ -56,7 +56,7 @@ export async function findDirectories(client: Client, replicas: readonly Replica
   await Promise.all(
     byBroker.map(async ([broker, own]) => {
       const response = await client.call(apiKey.DescribeLogDirs, { topics: requestTopics(own) }, { node: broker });
-      refuseError(response.errorCode, `log directories of broker ${broker}`);
+      throwIfError(response.errorCode, `log directories of broker ${broker}`);
       for (const { logDir, topics } of response.results) {
         for (const { name: topic, partitions } of topics) {
           for (const { partitionIndex: partition, isFutureKey } of partitions) {

@@ -1,5 +1,5 @@
 import type { Client } from '../../../client/client.ts';
-import { NoResponse, refuseError } from '../../../client/errors.ts';
+import { NoResponse, throwIfError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { FetchedReplica, PartitionReplicas } from './partition-replicas.ts';
 
@@ -41,14 +41,14 @@ export async function fetchReplicas(
   });
   const found = new Map<PartitionReplicas, FetchedReplica>();
   if (response === null) return found;
-  refuseError(response.errorCode, `broker ${node}`);
+  throwIfError(response.errorCode, `broker ${node}`);
   for (const { topic, topicId, partitions: responded } of response.responses) {
     for (const { partitionIndex, errorCode, highWatermark, records } of responded) {
       const asked = partitions.find(
         (each) => each.partition === partitionIndex && (each.topicId === topicId || each.topic === topic),
       );
       if (asked === undefined) continue;
-      refuseError(errorCode, `replica ${node} of partition ${asked.name} at offset ${asked.offset}`);
+      throwIfError(errorCode, `replica ${node} of partition ${asked.name} at offset ${asked.offset}`);
       found.set(asked, { replica: node, highWatermark: Number(highWatermark), records: records ?? new Uint8Array(0) });
     }
   }

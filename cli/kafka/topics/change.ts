@@ -3,7 +3,7 @@
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { Client } from '../../../client/client.ts';
-import { KafkaError, refuseError } from '../../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
 import { repeated } from '../../kit/repeated.ts';
@@ -39,7 +39,7 @@ export async function createTopic(client: Client, options: ParsedOptions, say: S
   const { topics } = await client.call(apiKey.CreateTopics, request, controller);
   const [response] = topics;
   if (response?.errorCode === errorCode.TOPIC_ALREADY_EXISTS && options.has('if-not-exists')) return;
-  for (const each of topics) refuseError(each.errorCode, `topic ${name}`, each.errorMessage);
+  for (const each of topics) throwIfError(each.errorCode, `topic ${name}`, each.errorMessage);
   say(`Created topic ${name}.`);
 }
 

@@ -1,7 +1,7 @@
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { MetadataResponseTopic } from '#engine/protocol/generated/metadata-response.js';
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { namePattern } from '../../kit/name-pattern.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
@@ -16,7 +16,7 @@ export async function matchingTopics(client: Client, options: ParsedOptions): Pr
   const asked = options.value('topic');
   const pattern = asked === undefined ? null : namePattern(asked);
   const response = await client.call(apiKey.Metadata, { topics: null, allowAutoTopicCreation: false });
-  refuseError(response.errorCode, 'Metadata');
+  throwIfError(response.errorCode, 'Metadata');
   const skipsInternal = options.has('exclude-internal');
   const matching = response.topics.filter((topic): topic is Topic => {
     const { name, isInternal } = topic;

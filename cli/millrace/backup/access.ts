@@ -1,7 +1,7 @@
 /** What a backup has of a cluster beside topics and groups. */
 import { describeAcls } from '../../../client/acls.ts';
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { allQuotas } from '../../../client/quotas.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { AccessPart, UserCredential } from '../../../operations/backup/manifest.ts';
@@ -12,7 +12,7 @@ export const noAccess: AccessPart = { acls: null, users: [], quotas: [] };
 export async function readAccess(client: Client, warn: (text: string) => void): Promise<AccessPart> {
   const request = { users: null, includeKeys: true as const };
   const response = await client.call(apiKey.DescribeUserScramCredentials, request);
-  refuseError(response.errorCode, 'SCRAM users', response.errorMessage);
+  throwIfError(response.errorCode, 'SCRAM users', response.errorMessage);
   const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
   const users: UserCredential[] = [];
   for (const { user: name, credentialInfos } of response.results) {
@@ -33,7 +33,7 @@ export async function highestTransactionalProducer(client: Client): Promise<bigi
   let highest = -1n;
   for (const node of await client.admin.nodes()) {
     const response = await client.call(apiKey.ListTransactions, {}, { node });
-    refuseError(response.errorCode, 'ListTransactions');
+    throwIfError(response.errorCode, 'ListTransactions');
     for (const { producerId } of response.transactionStates) if (producerId > highest) highest = producerId;
   }
   return highest;

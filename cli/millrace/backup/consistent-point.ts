@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isError, type Outcome } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { KnownTopic } from '../../../client/cluster.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import type { FoundOffset } from '../../../client/list-offsets.ts';
 import { readRecords } from '../../../client/read-records.ts';
 import { isRetriable } from '../../../client/with-retries.ts';
@@ -166,7 +166,7 @@ async function committing(client: Client, nodes: readonly number[], holdMs?: num
   const responses = await Promise.all(
     nodes.map((node) => client.call(apiKey.ListTransactions, request, options(node))),
   );
-  for (const response of responses) refuseError(response.errorCode, 'ListTransactions');
+  for (const response of responses) throwIfError(response.errorCode, 'ListTransactions');
   return responses.flatMap(({ transactionStates }) => transactionStates.map(({ transactionalId }) => transactionalId));
 }
 

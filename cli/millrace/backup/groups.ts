@@ -1,6 +1,6 @@
 /** The groups of a backup: their kinds, configuration and offsets. */
 import { resourceType } from '../../../client/describe-configs.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
@@ -43,11 +43,11 @@ export class GroupReader {
     await inParallel(names, requestsAtOnce, async (group) => {
       const request = { groups: [{ groupId: group, topics: null }] };
       const { groups } = await client.call(apiKey.DescribeShareGroupOffsets, request, { coordinatorOf: { group } });
-      for (const response of groups) refuseError(response.errorCode, `share group ${group}`, response.errorMessage);
+      for (const response of groups) throwIfError(response.errorCode, `share group ${group}`, response.errorMessage);
       for (const { topicName: topic, topicId, partitions } of groups.flatMap(({ topics }) => topics)) {
         for (const { partitionIndex: partition, startOffset, leaderEpoch, errorCode: code } of partitions) {
           if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
-          refuseError(code, `share group ${group} in partition ${topic}-${partition}`);
+          throwIfError(code, `share group ${group} in partition ${topic}-${partition}`);
           const state = { offset: Number(startOffset), leaderEpoch, metadata: '', timeMs: Date.now(), logOffset: -1 };
           if (startOffset >= 0) this.shared.push({ group, topic, topicId, partition, ...state, history: [] });
         }
@@ -119,7 +119,7 @@ export class GroupReader {
       offsets.get(group)!.push({ ...each, offset: Math.min(each.offset, end), history });
     }
     const response = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.group] });
-    refuseError(response.errorCode, 'the configuration of groups');
+    throwIfError(response.errorCode, 'the configuration of groups');
     const configured = response.configResources
       .map(({ resourceName }) => resourceName)
       .filter((name) => isOfAll || offsets.has(name));

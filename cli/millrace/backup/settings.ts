@@ -1,7 +1,7 @@
 /** The configuration of topics and groups. */
 import type { Client } from '../../../client/client.ts';
 import { configSource, resourceType } from '../../../client/describe-configs.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { isTrue } from '../../../engine/metadata/config/types.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
@@ -30,7 +30,7 @@ export async function readSettings(client: Client, owner: 'topic' | 'group', nam
       .map((resourceName) => ({ resourceType: resourceType[owner], resourceName, configurationKeys: null }));
     for (const each of (await client.call(apiKey.DescribeConfigs, { resources })).results) {
       if (each.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
-      refuseError(each.errorCode, `configuration of ${owner} ${each.resourceName}`, each.errorMessage);
+      throwIfError(each.errorCode, `configuration of ${owner} ${each.resourceName}`, each.errorMessage);
       const setting = (key: string): string => each.configs.find(({ name }) => name === key)?.value ?? '';
       const limit = (key: string): number => (setting('cleanup.policy').includes('delete') ? Number(setting(key)) : -1);
       const own = each.configs.flatMap(({ name, value, configSource: source }) =>

@@ -1,7 +1,7 @@
 /** Reads one partition as its leader has stored it: with markers, aborted records and delayed records that wait. */
 import type { Client } from '../../../client/client.ts';
 import type { KnownTopic } from '../../../client/cluster.ts';
-import { KafkaError, refuseError } from '../../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../../client/errors.ts';
 import { withRetries } from '../../../client/with-retries.ts';
 import { readerId } from '../../../engine/base/fetch-reader.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
@@ -99,7 +99,7 @@ export class StoredLog {
       const response = await this.reading.client.call(apiKey.OffsetForLeaderEpoch, request, { node, timeoutMs: 5000 });
       const end = response.topics[0]?.partitions[0];
       if (end === undefined) return null;
-      refuseError(end.errorCode, `partition ${this.name}`);
+      throwIfError(end.errorCode, `partition ${this.name}`);
       return end.leaderEpoch === epoch && end.endOffset >= endOffset;
     });
   }
@@ -122,7 +122,7 @@ export class StoredLog {
         newestVersion: fetchVersion,
         timeoutMs: 20_000,
       });
-      refuseError(response.errorCode, `partition ${this.name}`);
+      throwIfError(response.errorCode, `partition ${this.name}`);
       const data = response.responses[0]?.partitions[0];
       // A broker that throttles a client responds without partitions.
       if (data === undefined) return null;
@@ -130,7 +130,7 @@ export class StoredLog {
         const [start] = await client.admin.offsets([{ topic: topic.name, partition, at: 'earliest' }]);
         throw start!.offset > offset ? new StartMoved(start!.offset) : new LogTruncated();
       }
-      refuseError(data.errorCode, `partition ${this.name} at offset ${offset}`);
+      throwIfError(data.errorCode, `partition ${this.name} at offset ${offset}`);
       if (data.divergingEpoch.epoch >= 0) throw new LogTruncated();
       this.highWatermark = Math.max(this.highWatermark, Number(data.highWatermark));
       if (data.records?.length) return data.records;

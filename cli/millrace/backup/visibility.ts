@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { describeAcls } from '../../../client/acls.ts';
 import type { Client } from '../../../client/client.ts';
-import { KafkaError, refuseError } from '../../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../../client/errors.ts';
 import { deniedTopics, deniedTransactionalIds } from '../../../client/listing.ts';
 import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
 import { isBrokersTopic } from '../../../engine/metadata/image/states.ts';
@@ -73,7 +73,7 @@ async function hostedTopics(client: Client): Promise<string[]> {
   const names = new Set<string>();
   for (const node of await client.admin.nodes()) {
     const response = await client.call(apiKey.DescribeLogDirs, { topics: null }, { node });
-    refuseError(response.errorCode, 'DescribeLogDirs');
+    throwIfError(response.errorCode, 'DescribeLogDirs');
     for (const { topics } of response.results) for (const { name } of topics) names.add(name);
   }
   return [...names].filter((name) => !isBrokersTopic(name));

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { didYouMean } from '../../../engine/base/similar-word.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { DescribeConfigsResourceResult } from '../../../engine/protocol/generated/describe-configs-response.js';
@@ -64,7 +64,7 @@ async function change(client: Client, resource: Resource, { set = [], unset = []
   const { kind, name: resourceName } = resource;
   const resources = [{ resourceType: resourceTypes[kind], resourceName, configs }];
   const response = await client.call(apiKey.IncrementalAlterConfigs, { resources }, target(resource));
-  for (const each of response.responses) refuseError(each.errorCode, `${kind} ${resourceName}`, each.errorMessage);
+  for (const each of response.responses) throwIfError(each.errorCode, `${kind} ${resourceName}`, each.errorMessage);
 }
 
 async function describe(client: Client, resource: Resource): Promise<DescribeConfigsResourceResult[]> {
@@ -72,7 +72,7 @@ async function describe(client: Client, resource: Resource): Promise<DescribeCon
   const resources = [{ resourceType: resourceTypes[kind], resourceName, configurationKeys: null }];
   const { results } = await client.call(apiKey.DescribeConfigs, { resources }, target(resource));
   return results.flatMap(({ errorCode, errorMessage, configs }) => {
-    refuseError(errorCode, `${kind} ${resourceName}`, errorMessage);
+    throwIfError(errorCode, `${kind} ${resourceName}`, errorMessage);
     return configs;
   });
 }

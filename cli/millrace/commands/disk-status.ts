@@ -1,5 +1,5 @@
 import type { Client } from '../../../client/client.ts';
-import { NoResponse, refuseError } from '../../../client/errors.ts';
+import { NoResponse, throwIfError } from '../../../client/errors.ts';
 import { directoryCondition } from '../../../engine/base/directory-health.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { sizeText } from '../../../operations/size-text.ts';
@@ -21,7 +21,7 @@ export async function unwritableDirectories(client: Client): Promise<Obstacle[]>
 
 async function directoriesOf(client: Client, node: number): Promise<Obstacle[]> {
   const response = await client.call(apiKey.DescribeLogDirs, { topics: [] }, { node, timeoutMs });
-  refuseError(response.errorCode, 'DescribeLogDirs');
+  throwIfError(response.errorCode, 'DescribeLogDirs');
   return response.results.flatMap(({ logDir, usableBytes, health }) => {
     if (health == null) return [];
     const subject = `The log directory ${logDir} of broker ${node}`;

@@ -36,7 +36,7 @@ function underLease(context: Context, command: Command, steps: (work: NodeWork) 
 }
 
 /** The steps are loaded when they are needed: they bring the code that formats directories. */
-export function addNodeLife(program: Command, context: Context): void {
+export function addNodeCommands(program: Command, context: Context): void {
   const node = program.command('node').description('safely add, decommission, replace and restart nodes');
   const say = (line: string): void => context.say(line);
   const withWork = (command: Command, steps: (work: NodeWork) => Promise<void>) => underLease(context, command, steps);

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { describeMembers, lostVoters, type QuorumMember } from '../../../client/quorum.ts';
 import { countUnderReplicated } from '../../../client/under-replicated.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
@@ -64,7 +64,7 @@ export function addStatus(program: Command, context: Context): void {
 
 async function describeNodes(client: Client, members: readonly QuorumMember[]): Promise<Row[]> {
   const cluster = await client.call(apiKey.DescribeCluster, {});
-  refuseError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
+  throwIfError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
   const voters = new Map(members.filter(({ role }) => role !== 'observer').map(({ id, role }) => [id, role]));
   for (const { id, isReplaced } of lostVoters(members)) if (isReplaced) voters.set(id, 'observer');
   const brokers = new Map(cluster.brokers.map((broker) => [broker.brokerId, broker]));

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Client } from '../../../client/client.ts';
 import type { KnownTopic } from '../../../client/cluster.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { countUnderReplicated } from '../../../client/under-replicated.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { type Context, collect, keyAndValue, type Row, wholeNumber } from '../context.ts';
@@ -87,7 +87,7 @@ function addPartitionsCommand(topic: Command, context: Context): void {
       await context.withClient(command, async (client) => {
         const request = { topics: [{ name, count, assignments: null }], timeoutMs: requestWaitMs, validateOnly: false };
         const { results } = await client.call(apiKey.CreatePartitions, request, { controller: true });
-        for (const each of results) refuseError(each.errorCode, `topic ${name}`, each.errorMessage);
+        for (const each of results) throwIfError(each.errorCode, `topic ${name}`, each.errorMessage);
       });
       context.say(`${name} has ${count} partitions`);
     });

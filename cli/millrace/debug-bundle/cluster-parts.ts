@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import type { Client } from '../../../client/client.ts';
 import { type ConfigResource, configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
 import { describeAllTopics } from '../../../client/describe-topics.ts';
-import { KafkaError, refuseError } from '../../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../../client/errors.ts';
 import { describeGroup, groupOffsets, rebalancesOf } from '../../../client/groups.ts';
 import { listingGaps } from '../../../client/listing.ts';
 import { measureLoad } from '../../../client/load.ts';
@@ -52,7 +52,7 @@ async function noteGaps(bundle: Bundle, client: Client): Promise<void> {
 }
 
 function accepted<Response extends { readonly errorCode: number }>(response: Response): Response {
-  refuseError(response.errorCode, 'the request');
+  throwIfError(response.errorCode, 'the request');
   return response;
 }
 

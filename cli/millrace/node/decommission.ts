@@ -1,7 +1,7 @@
 /** `millrace node drain`: reassigns a node's partitions, and can then decommission the node. */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { KafkaError, refuseError } from '../../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../../client/errors.ts';
 import type { RunSettings } from '../../../operations/balance/once.ts';
 import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
 import { countText } from '../../../operations/count-text.ts';
@@ -111,7 +111,7 @@ async function unregister(work: NodeWork, id: number, isBroker: boolean, isVoter
       if (!(await work.survey()).brokers.some((each) => each.id === id)) return null;
       const response = await work.client.call(apiKey.UnregisterBroker, { brokerId: id }, { controller: true });
       if (response.errorCode !== errorCode.BROKER_ID_NOT_REGISTERED) {
-        refuseError(response.errorCode, `broker ${id}`, response.errorMessage);
+        throwIfError(response.errorCode, `broker ${id}`, response.errorMessage);
       }
       return 'the change has not reached the brokers yet';
     });

@@ -2,7 +2,7 @@
 
 import { aclKey, createAcls, describeAcls } from '../../../client/acls.ts';
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { allQuotas, changeQuotas, type EntityLimits } from '../../../client/quotas.ts';
 import { describeCredentials } from '../../../client/scram-credentials.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
@@ -67,5 +67,5 @@ async function setCredentials(client: Client, users: readonly UserCredential[]):
     restoredKeys: { iterations, storedKey: bytes(storedKey), serverKey: bytes(serverKey) },
   }));
   const { results } = await client.call(apiKey.AlterUserScramCredentials, { upsertions }, { controller: true });
-  for (const each of results) refuseError(each.errorCode, `user ${each.user}`, each.errorMessage);
+  for (const each of results) throwIfError(each.errorCode, `user ${each.user}`, each.errorMessage);
 }

@@ -1,7 +1,7 @@
 /** The steps of a restore, sent to the leader of a partition. */
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { CallOptions, Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { withRetries } from '../../../client/with-retries.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
@@ -43,7 +43,7 @@ export function askLeader(
     async (isRetry) => {
       if (isRetry) await client.admin.topic(step.topic);
       const response = await sendStep(client, step, { leaderOf: step });
-      refuseError(response.errorCode, `partition ${partitionName(step)}`, response.errorMessage);
+      throwIfError(response.errorCode, `partition ${partitionName(step)}`, response.errorMessage);
       return response;
     },
     { fatalCodes: [errorCode.CORRUPT_MESSAGE] },

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Client } from '../../../client/client.ts';
 import { resourceType } from '../../../client/describe-configs.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { readTierStatus } from '../../../client/tier-status.ts';
 import { withRetries } from '../../../client/with-retries.ts';
 import { restoreKey } from '../../../engine/base/restore.ts';
@@ -60,7 +60,7 @@ async function create(client: Client, topic: PlannedTopic, configs: ReadonlyMap<
   const topics = [{ name, numPartitions: partitions.length, replicationFactor, configs: settings, restoredTopic }];
   const request = { topics, timeoutMs: requestWaitMs, validateOnly: isTrial };
   const made = (await client.call(apiKey.CreateTopics, request, { controller: true })).topics[0]!;
-  refuseError(made.errorCode, `topic ${name}`, made.errorMessage);
+  throwIfError(made.errorCode, `topic ${name}`, made.errorMessage);
   return made;
 }
 
@@ -97,6 +97,6 @@ export async function openTopics(client: Client, topics: readonly PlannedTopic[]
       }),
     }));
     const { responses } = await withRetries(() => client.call(apiKey.IncrementalAlterConfigs, { resources }));
-    for (const each of responses) refuseError(each.errorCode, `topic ${each.resourceName}`, each.errorMessage);
+    for (const each of responses) throwIfError(each.errorCode, `topic ${each.resourceName}`, each.errorMessage);
   }
 }

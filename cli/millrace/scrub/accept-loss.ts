@@ -1,5 +1,5 @@
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { type Corruption, isUnresolved, type PartitionOffsets } from '../../../engine/protocol/scrub-report.ts';
 import { CommandError } from '../../kit/command-error.ts';
@@ -47,7 +47,7 @@ async function replicasOf(client: Client, { topic, partition }: PartitionOffsets
     topics: [{ name: topic }],
     allowAutoTopicCreation: false,
   });
-  refuseError(topics[0]!.errorCode, `topic ${topic}`);
+  throwIfError(topics[0]!.errorCode, `topic ${topic}`);
   const replicas = topics[0]!.partitions.find(({ partitionIndex }) => partitionIndex === partition)?.replicaNodes;
   if (replicas === undefined) throw new CommandError(`The topic ${topic} has no partition ${partition}.`);
   const down = replicas.find((id) => !brokers.some(({ nodeId }) => nodeId === id));

@@ -1,5 +1,5 @@
 import type { Client } from '../../../client/client.ts';
-import { KafkaError, NoResponse, refuseError } from '../../../client/errors.ts';
+import { KafkaError, NoResponse, throwIfError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { AlterScrubRequest, PartitionOffsets, ScrubStatus } from '../../../engine/protocol/scrub-report.ts';
 
@@ -15,7 +15,7 @@ export async function askScrubber(
   const request = { topics: [], ...(alterScrub ? { alterScrub } : { describeScrub: true as const }) };
   const options = { node, ...(alterScrub?.acceptLoss && { timeoutMs: acceptTimeoutMs }) };
   const response = await client.call(apiKey.DescribeLogDirs, request, options);
-  refuseError(response.errorCode, `the scrubber of broker ${node}`);
+  throwIfError(response.errorCode, `the scrubber of broker ${node}`);
   return response.scrub ?? null;
 }
 

@@ -1,7 +1,7 @@
 /** `millrace scrub run` and `millrace scrub status`. */
 import { setTimeout } from 'node:timers/promises';
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { registeredBrokers } from '../../../client/registered-brokers.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { isUnresolved, type ScrubPass, type ScrubStatus } from '../../../engine/protocol/scrub-report.ts';
@@ -27,7 +27,7 @@ type Result = ScrubStatus | string;
 export async function runScrub(client: Client, options: ScrubOptions, context: Context): Promise<void> {
   const named = (options.topic ?? []).map((name) => ({ name }));
   const { topics } = await client.call(apiKey.Metadata, { topics: named, allowAutoTopicCreation: false });
-  for (const { errorCode, name } of topics) refuseError(errorCode, `topic ${name}`);
+  for (const { errorCode, name } of topics) throwIfError(errorCode, `topic ${name}`);
   report(await askBrokers(client, options, (node) => scrubBroker(client, node, options, context)), options, context);
 }
 

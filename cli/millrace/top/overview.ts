@@ -1,6 +1,6 @@
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
-import { KafkaError, NoResponse, refuseError } from '../../../client/errors.ts';
+import { KafkaError, NoResponse, throwIfError } from '../../../client/errors.ts';
 import { addUp, clientKey, type LoadRates, loadRates, readLoad } from '../../../client/load.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
@@ -45,7 +45,7 @@ export class ClusterMonitor {
   /** Throws KafkaError and NoResponse if the cluster as a whole refuses, or is silent. */
   async next(): Promise<Overview> {
     const cluster = await this.client.call(apiKey.DescribeCluster, { includeFencedBrokers: true }, { timeoutMs });
-    refuseError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
+    throwIfError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
     const nodes = cluster.brokers.toSorted((a, b) => a.brokerId - b.brokerId);
     const read = nodes.map(async ({ brokerId: node, host, port, isFenced }) => ({
       node,

@@ -29,7 +29,7 @@ export function fetchHandler(api: ApiRow, { services }: ListenerContext<BrokerSe
     start(request, resume) {
       const { exchange, version } = request;
       view.open(exchange.bytes, request.bodyStart, exchange.end, version);
-      exchange.isOfReplica = view.replicaId >= 0;
+      exchange.isFromReplica = view.replicaId >= 0;
       const isolationIsKnown = view.isolationLevel === 0 || view.isolationLevel === 1;
       const context = isolationIsKnown ? openContext(request, services) : errorCode.UNKNOWN_SERVER_ERROR;
       if (typeof context === 'number') {
@@ -42,7 +42,7 @@ export function fetchHandler(api: ApiRow, { services }: ListenerContext<BrokerSe
         services,
         context,
         // Followers limit their fetches by their own configuration.
-        exchange.isOfReplica ? view.maxBytes : maxBytes(request, services),
+        exchange.isFromReplica ? view.maxBytes : maxBytes(request, services),
         resume,
       );
     },
@@ -73,7 +73,7 @@ function serve(
   let isDone = false;
   const finish = (): void => {
     peer.onClose = undefined;
-    peer.hurry = undefined;
+    peer.completeEarly = undefined;
     // After 2^31 - 1 requests the epochs start again at 1, because 0 and -1 have other meanings.
     if (context.allPartitions === undefined) session.nextEpoch = (session.nextEpoch % 0x7fffffff) + 1;
     sessions.release(session, exchange.isGone);
@@ -93,9 +93,9 @@ function serve(
   }
   const minBytes = Math.min(view.minBytes, maxBytes);
   const maxWaitMs = failedCount > 0 ? 0 : Math.max(view.maxWaitMs, 0);
-  const { takesFiles } = exchange;
+  const { supportsSendfile } = exchange;
   const started = services.fetch.start(
-    { session, reader, minBytes, maxBytes, maxWaitMs, takesFiles, done: finish },
+    { session, reader, minBytes, maxBytes, maxWaitMs, supportsSendfile, done: finish },
     resume,
   );
   if (started === false) {
@@ -108,7 +108,7 @@ function serve(
   // Do not create a closure here: V8 would keep each one, with everything that the request references, until the next
   // major GC, and every minor GC would copy them.
   if (!isDone) peer.onClose = started.cancel;
-  if (!isDone) peer.hurry = started.hurry;
+  if (!isDone) peer.completeEarly = started.completeEarly;
   return true;
 }
 
@@ -124,9 +124,9 @@ function resolveReady(request: Request, services: BrokerServices, context: Fetch
       if (services.runtime.highWatermark(partition.row) !== partition.highWatermark) session.markChanged(partition);
     }
   }
-  const mayFetch = !exchange.isOfReplica || access.allows('ClusterAction', 'Cluster', clusterName);
+  const mayFetch = !exchange.isFromReplica || access.allows('ClusterAction', 'Cluster', clusterName);
   // A follower copies the records of all producers, so it would fall behind with the share of one.
-  if (exchange.isOfReplica && mayFetch) exchange.prioritize?.();
+  if (exchange.isFromReplica && mayFetch) exchange.prioritize?.();
   let failedCount = 0;
   for (const partition of session.ready()) {
     const code = mayFetch
@@ -146,7 +146,7 @@ function resolveTopic(request: Request, { topics }: BrokerServices, topic: Fetch
   if (topic.row >= 0 && topics.isLive(topic.row) && topics.generationOf(topic.row) === topic.generation) return 0;
   const row = byId ? topics.findById(topic.bytes, 0) : topics.findByNameString(topic.key);
   const { access } = request;
-  if (!access.isFree && !request.exchange.isOfReplica && !(byId && row < 0)) {
+  if (!access.isFree && !request.exchange.isFromReplica && !(byId && row < 0)) {
     if (!access.allows('Read', 'Topic', byId ? topics.nameOf(row) : topic.key)) return topicRefused;
   }
   if (row < 0) return byId ? errorCode.UNKNOWN_TOPIC_ID : errorCode.UNKNOWN_TOPIC_OR_PARTITION;
@@ -167,7 +167,7 @@ function resolve(services: BrokerServices, partition: FetchPartition, reader: Fe
     partition.shard = services.placement.shardOf(topics.nameHashOf(topic.row), partition.partition);
   }
   const { row } = partition;
-  const mayServe = partitions.leader(row) === nodeId || (!reader.onlyOfLeaders && partitions.hasReplica(row, nodeId));
+  const mayServe = partitions.leader(row) === nodeId || (!reader.requiresLeader && partitions.hasReplica(row, nodeId));
   if (!mayServe) return notLeaderError(services, row, partition.currentLeaderEpoch);
   partition.readOffset = partition.fetchOffset;
   return 0;

@@ -5,7 +5,7 @@ import { trim } from '../../metadata/config/types.ts';
 import { applyConfigOperation, validateBrokerConfigChange } from '../../metadata/config/validate.ts';
 import { encodeResponse, isTooLong } from '../../protocol/encode-response.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
-import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';
 import { Writer } from '../../protocol/writer.ts';
@@ -232,7 +232,7 @@ function nodeProblem(name: string, nodeId: number, isLogger: boolean): string | 
 }
 
 function decoded<T>(codec: MessageCodec, bytes: Uint8Array, version: number): T | null {
-  return nullWhereBroken(() => codec.decode(new Reader(bytes), version) as T);
+  return nullIfMalformed(() => codec.decode(new Reader(bytes), version) as T);
 }
 
 function encoded(codec: MessageCodec, message: object, version: number): Uint8Array {

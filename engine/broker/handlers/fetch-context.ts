@@ -121,7 +121,7 @@ function readerOf(request: Request, services: BrokerServices): FetchReader {
     readCommitted: isConsumer && view.isolationLevel === 1,
     replicaId,
     brokerEpoch: view.replicaEpoch,
-    onlyOfLeaders: replicaId >= 0 || (isConsumer && request.version < followersSince),
+    requiresLeader: replicaId >= 0 || (isConsumer && request.version < followersSince),
     exposesControlRecords: mayExposeControlRecords(request),
     isMirror: view.replicaId === readerId.mirror,
     rack: isAware ? rackHash(decodeRepeated(bytes, view.rackIdStart, view.rackIdStart + view.rackIdBytes)) : 0,

@@ -56,7 +56,7 @@ function writeResponse(
   recordBytes: number,
 ): readonly Sendable[] {
   const { version, exchange, replyHeaderBytes } = request;
-  const throttleMs = exchange.isOfReplica ? 0 : throttle(services.quotas, request, 'consumer_byte_rate', recordBytes);
+  const throttleMs = exchange.isFromReplica ? 0 : throttle(services.quotas, request, 'consumer_byte_rate', recordBytes);
   const writer = responses.next();
   writer.skip(replyHeaderBytes);
   responseWriter.begin(writer, version, throttleMs, 0, sessionId, countTopics(included));

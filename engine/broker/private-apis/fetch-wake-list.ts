@@ -22,7 +22,7 @@ const nothing: FetchWakeListResponse = { errorCode: 0, pages: [], rejectedJoins:
 export const handleFetchWakeList: HandlerOf<'OffsetForLeaderEpoch'> = (request, context, services, respond) => {
   const { replicaId: follower, fetchWakeList } = request;
   const done = (wakeList: FetchWakeListResponse): void => respond({ wakeList });
-  context.exchange.isOfReplica = true;
+  context.exchange.isFromReplica = true;
   if (fetchWakeList === undefined) done(nothing);
   else if (fetchWakeList.joins.length > 0) join(follower, fetchWakeList, context, services, done);
   else wait(follower, fetchWakeList, context, services, done);
@@ -45,7 +45,7 @@ function wait(
     isOver = true;
     timer.cancel();
     peer.onClose = undefined;
-    peer.hurry = undefined;
+    peer.completeEarly = undefined;
     for (const each of waits) each.cancel();
   };
   const giveUp = (): void => {
@@ -58,7 +58,7 @@ function wait(
     timer.cancel();
     timer = services.clock.schedule(delayMs, giveUp);
   };
-  peer.hurry = () => giveUpAfter(0);
+  peer.completeEarly = () => giveUpAfter(0);
   for (const [shard, request] of requests.entries()) {
     if (isOver) return;
     const asked = services.askWakeList(shard, request, (moved) => {

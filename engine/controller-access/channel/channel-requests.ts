@@ -2,7 +2,7 @@ import type { RequestContext, RespondWithBody } from '../../controller/controlle
 import { hasErrorCode } from '../../metrics/error-codes.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
-import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';
 import type { ChannelOutcome, ChannelRequest } from './controller-channel.ts';
@@ -82,7 +82,7 @@ export function clientRequest(
  * requests that Raft handles.
  */
 export function saysNotController(response: MessageCodec, version: number, body: Uint8Array): boolean {
-  const result = nullWhereBroken(() => response.decode(new Reader(body), version));
+  const result = nullIfMalformed(() => response.decode(new Reader(body), version));
   // A malformed response goes to the client as it is.
   return result !== null && hasErrorCode(result, errorCode.NOT_CONTROLLER);
 }

@@ -8,7 +8,7 @@ import {
 import { encodeEnvelopeRequest } from '../../protocol/generated/envelope-request.js';
 import { decodeEnvelopeResponse } from '../../protocol/generated/envelope-response.js';
 import { encodeRequestHeader } from '../../protocol/generated/request-header.js';
-import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
 import { ProtocolError } from '../../protocol/protocol-error.ts';
 import { Reader } from '../../protocol/reader.ts';
 import { isWritable } from '../../protocol/utf8.ts';
@@ -83,7 +83,7 @@ function principalBytes({ type, name, fromToken }: Principal): Uint8Array {
 
 /** Null: this node cannot read the principal. */
 export function principalFrom(bytes: Uint8Array): Principal | null {
-  return nullWhereBroken(() => {
+  return nullIfMalformed(() => {
     const reader = new Reader(bytes);
     if (reader.int16() !== principalVersion) return null;
     const { type, name, tokenAuthenticated } = decodeDefaultPrincipalData(reader, principalVersion);

@@ -9,7 +9,7 @@ import { type ApiRow, apiRow } from '../../protocol/api-table.ts';
 import { encodeResponse } from '../../protocol/encode-response.ts';
 import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
-import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
 import { ProtocolError } from '../../protocol/protocol-error.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';
@@ -265,7 +265,7 @@ async function errorOf(
   code: number,
 ): Promise<Uint8Array | null> {
   const [call, requests] = await Promise.all([loadCall(row.key), row.loadRequest()]);
-  return nullWhereBroken(() => {
+  return nullIfMalformed(() => {
     const writer = new Writer();
     const request = requests.decode(new Reader(body), version) as never;
     const result = call === null ? { errorCode: code } : call.refuse(request, code, null, version);

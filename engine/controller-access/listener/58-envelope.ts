@@ -131,8 +131,8 @@ class InnerExchange implements ExchangePort {
   readonly end: number;
   readonly receivedAtMs: number;
   overlapsKey = -1;
-  isOfReplica = false;
-  readonly takesFiles = false;
+  isFromReplica = false;
+  readonly supportsSendfile = false;
   readonly isForwarded = true;
   private readonly outer: ExchangePort;
   /** Gets the reply, beginning with its header. */

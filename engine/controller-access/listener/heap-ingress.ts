@@ -9,7 +9,7 @@ const noChunk = -1;
  */
 export class HeapIngress implements IngressMemory {
   readonly bytes = new Uint8Array(limits.sharedLandingBytes);
-  readonly landingStart = 0;
+  readonly receiveStart = 0;
   readonly landingBytes: number = limits.sharedLandingBytes;
   readonly largestChunkBytes = 0;
   private readonly budgetBytes: number;
@@ -41,7 +41,7 @@ export class HeapIngress implements IngressMemory {
 
   release(): void {}
 
-  isSole(): boolean {
+  isExclusive(): boolean {
     return false;
   }
 

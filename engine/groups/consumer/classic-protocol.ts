@@ -3,7 +3,7 @@ import {
   encodeConsumerProtocolAssignment,
 } from '../../protocol/generated/consumer-protocol-assignment.js';
 import { decodeConsumerProtocolSubscription } from '../../protocol/generated/consumer-protocol-subscription.js';
-import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
 import { Reader } from '../../protocol/reader.ts';
 import { Writer } from '../../protocol/writer.ts';
 import type { AssignedPartitions } from './assign/types.ts';
@@ -28,7 +28,7 @@ function versionOf(reader: Reader): number | null {
 
 /** The subscription of a consumer of the classic protocol; null if it cannot be read. */
 export function readSubscription(bytes: Uint8Array, topics: GroupTopics): ClassicSubscription | null {
-  return nullWhereBroken(() => {
+  return nullIfMalformed(() => {
     const reader = new Reader(bytes);
     const version = versionOf(reader);
     if (version === null) return null;
@@ -48,7 +48,7 @@ export function readSubscription(bytes: Uint8Array, topics: GroupTopics): Classi
 /** The partitions that a classic group's leader gave to a member; null if they cannot be read. */
 export function readAssignment(bytes: Uint8Array, topics: GroupTopics): ClassicAssignment | null {
   if (bytes.length === 0) return { partitions: [], hasUserData: false };
-  return nullWhereBroken(() => {
+  return nullIfMalformed(() => {
     const reader = new Reader(bytes);
     const version = versionOf(reader);
     if (version === null) return null;

@@ -12,7 +12,7 @@ export interface Sharer {
 }
 
 /** A member whose new target assignment is being built. */
-interface Taker {
+interface Assignee {
   readonly before: AssignedPartitions;
   readonly target: Map<string, number[]>;
 }
@@ -21,7 +21,7 @@ interface Taker {
 interface Place {
   readonly topicId: string;
   readonly partition: number;
-  readonly takers: Set<Taker>;
+  readonly takers: Set<Assignee>;
 }
 
 /**
@@ -34,8 +34,8 @@ export function assignShares(
   members: readonly Sharer[],
   assignable: AssignedPartitions,
 ): ReadonlyMap<string, AssignedPartitions> {
-  const takers = members.map(({ assignment }): Taker => ({ before: assignment, target: new Map() }));
-  const byTopic = new Map<string, Taker[]>();
+  const takers = members.map(({ assignment }): Assignee => ({ before: assignment, target: new Map() }));
+  const byTopic = new Map<string, Assignee[]>();
   for (const [index, { subscribed }] of members.entries()) {
     for (const topicId of subscribed) {
       if (!byTopic.has(topicId)) byTopic.set(topicId, []);
@@ -47,7 +47,7 @@ export function assignShares(
   return new Map(members.map(({ memberId }, index) => [memberId, takers[index]!.target]));
 }
 
-function spread(takers: readonly Taker[], topicIds: readonly string[], assignable: AssignedPartitions): void {
+function spread(takers: readonly Assignee[], topicIds: readonly string[], assignable: AssignedPartitions): void {
   const byTopic = new Map(topicIds.map((topicId) => [topicId, placesOf(topicId, assignable)]));
   const places = [...byTopic.values().flatMap((some) => some.values())];
   if (places.length === 0) return;
@@ -56,7 +56,7 @@ function spread(takers: readonly Taker[], topicIds: readonly string[], assignabl
   /** How many members still get one partition more than `min`. */
   let more = (sharing * places.length) % takers.length;
   const loads = new Map(takers.map((taker) => [taker, 0]));
-  const give = (place: Place, taker: Taker): void => {
+  const give = (place: Place, taker: Assignee): void => {
     place.takers.add(taker);
     if (loads.get(taker) === min) more -= 1;
     loads.set(taker, loads.get(taker)! + 1);
@@ -97,7 +97,7 @@ function placesOf(topicId: string, assignable: AssignedPartitions): Map<number, 
 }
 
 /** The partitions that a member had until now. It iterates over the smaller of the two sets of topics. */
-function* heldPlaces({ before }: Taker, byTopic: ReadonlyMap<string, ReadonlyMap<number, Place>>): Iterable<Place> {
+function* heldPlaces({ before }: Assignee, byTopic: ReadonlyMap<string, ReadonlyMap<number, Place>>): Iterable<Place> {
   for (const topicId of (before.size < byTopic.size ? before : byTopic).keys()) {
     for (const partition of before.get(topicId) ?? []) {
       const place = byTopic.get(topicId)?.get(partition);

@@ -83,7 +83,7 @@ export class DirectTransfers {
       if (this.bulk === undefined) this.bulk = this.gatheredWrites(0);
       if (this.bulk !== null) return this.bulk;
     }
-    if (this.gathered === undefined) this.gathered = this.gatheredWrites(diskLimits.briefMs);
+    if (this.gathered === undefined) this.gathered = this.gatheredWrites(diskLimits.writerWaitMs);
     return this.gathered?.isBusy === false ? this.gathered : null;
   }
 

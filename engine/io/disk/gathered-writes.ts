@@ -1,4 +1,4 @@
-import { type BriefWriter, openBriefWriter, writeColumn, writeColumns } from '../../../native-bindings/writes.ts';
+import { openWriterThread, type WriterThread, writeColumn, writeColumns } from '../../../native-bindings/writes.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import { systemError } from './errors.ts';
 
@@ -46,7 +46,7 @@ class Batch {
 }
 
 /** The settings and callbacks that the disk supplies. */
-export interface WriteKeeper {
+export interface WriterOptions {
   /** How long this thread waits for a batch before it continues with other work. */
   readonly waitMs: number;
   /** Reports how long a completed batch was blocked on the disk. */
@@ -60,8 +60,8 @@ export interface WriteKeeper {
  * the delay that a stalled disk causes. The handover costs more than a write to memory, so it happens once per turn.
  */
 export class GatheredWrites {
-  readonly #writer: BriefWriter;
-  readonly #keeper: WriteKeeper;
+  readonly #writer: WriterThread;
+  readonly #options: WriterOptions;
   #gathering = new Batch();
   #spare = new Batch();
   #isFlushing = false;
@@ -69,14 +69,14 @@ export class GatheredWrites {
   readonly #flushLater = (): void => this.flush();
 
   /** Null if the native writer is unavailable. */
-  static open(keeper: WriteKeeper): GatheredWrites | null {
-    const writer = openBriefWriter(diskLimits.writeBytes);
-    return writer === null ? null : new GatheredWrites(writer, keeper);
+  static open(options: WriterOptions): GatheredWrites | null {
+    const writer = openWriterThread(diskLimits.writeBytes);
+    return writer === null ? null : new GatheredWrites(writer, options);
   }
 
-  constructor(writer: BriefWriter, keeper: WriteKeeper) {
+  constructor(writer: WriterThread, options: WriterOptions) {
     this.#writer = writer;
-    this.#keeper = keeper;
+    this.#options = options;
   }
 
   /** The writer thread is still writing the last batch. Writes that are added meanwhile form the next one. */
@@ -104,17 +104,17 @@ export class GatheredWrites {
     const batch = this.#gathering;
     this.#gathering = this.#spare;
     this.#spare = batch;
-    if (this.#writer.write(batch.table, batch.count, batch.buffers, this.#keeper.waitMs)) {
-      this.#keeper.timed(this.#writer.blockedMs(), batch.bytes);
+    if (this.#writer.write(batch.table, batch.count, batch.buffers, this.#options.waitMs)) {
+      this.#options.timed(this.#writer.blockedMs(), batch.bytes);
       batch.complete();
       return;
     }
     this.#isBusy = true;
-    this.#keeper.occupy((finished) =>
+    this.#options.occupy((finished) =>
       this.#writer.finish(() => {
         finished();
         this.#isBusy = false;
-        this.#keeper.timed(this.#writer.blockedMs(), batch.bytes);
+        this.#options.timed(this.#writer.blockedMs(), batch.bytes);
         // A flush by a callback would reuse the table whose results are still being read.
         this.#isFlushing = true;
         batch.complete();

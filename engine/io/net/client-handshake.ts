@@ -3,7 +3,7 @@ import { pollIn, pollOut } from '../../../native-bindings/sockets.ts';
 import { tlsFailure, wantsRead, wantsWrite } from '../../../native-bindings/tls.ts';
 import type { PolledSocket, SocketTable } from './native-sockets.ts';
 import { type NativeContext, peerCertificate } from './native-tls.ts';
-import type { Beginning } from './native-transport.ts';
+import type { PendingConnection } from './native-transport.ts';
 
 export interface ClientHandshakeOptions {
   readonly sockets: SocketTable;
@@ -19,7 +19,7 @@ export interface ClientHandshakeOptions {
 }
 
 /** The client's side of a TLS handshake on a native socket. No request is sent before the server is verified. */
-export class ClientHandshake implements PolledSocket, Beginning {
+export class ClientHandshake implements PolledSocket, PendingConnection {
   private readonly options: ClientHandshakeOptions;
   private slot = -1;
   private hasBegun = false;

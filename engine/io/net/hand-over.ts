@@ -31,7 +31,7 @@ export function descriptorOf(socket: Socket): number | null {
 }
 
 /** Detaches a connection from this thread without disturbing it. Returns its offer, or null if it cannot move. */
-export function takeOut(socket: Socket): number | null {
+export function detach(socket: Socket): number | null {
   const fd = descriptorOf(socket);
   const offer = fd === null ? null : offerDescriptor(fd);
   if (offer !== null) socket.destroy();
@@ -48,7 +48,7 @@ export function closeOffered(offer: number): void {
  * Wraps a duplicate of `fd` in a paused socket; null if descriptors are exhausted. The kernel preserves the socket
  * options (no delay, keep alive).
  */
-export function takeIn(fd: number): Socket | null {
+export function reattach(fd: number): Socket | null {
   const own = duplicateDescriptor(fd);
   if (own === null) return null;
   const options = { fd: own, allowHalfOpen: true, pauseOnCreate: true };

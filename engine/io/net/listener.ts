@@ -6,7 +6,7 @@ import { transportLimits } from '../../base/io-limits.ts';
 import type { Listener, Transport, TransportEvents } from '../../base/transport.ts';
 import { subjectOf } from '../tls/distinguished-name.ts';
 import { BindError } from './bind-error.ts';
-import { descriptorOf, type HandOver, takeIn, takeOut } from './hand-over.ts';
+import { descriptorOf, detach, type HandOver, reattach } from './hand-over.ts';
 import { NativeHandshake } from './native-handshake.ts';
 import { type SocketTable, threadSockets } from './native-sockets.ts';
 import { threadTls } from './native-tls.ts';
@@ -18,14 +18,14 @@ import type { Secured, TlsServer } from './tls-server.ts';
 const ebadf = 9;
 
 /** How accepted connections are treated, whichever thread accepted them. */
-export interface Entrance {
+export interface AcceptOptions {
   /** Called for a new connection. Returns its event handlers, or null to close it immediately. */
   readonly accept: (transport: Transport) => TransportEvents | null;
   /** If set, connections use TLS. */
   readonly tls?: TlsServer | undefined;
 }
 
-export interface ListenOptions extends Entrance {
+export interface ListenOptions extends AcceptOptions {
   readonly host: string;
   /** 0 means a free port. */
   readonly port: number;
@@ -43,7 +43,7 @@ export interface ListenOptions extends Entrance {
  * exhausted. Node's streams need the descriptor before the stream exists, so it leaks if the thread exits in between.
  * `tlsOffer` identifies the TLS state of an already encrypted connection.
  */
-export function adopt(fd: number, remoteAddress: string, entrance: Entrance, tlsOffer?: number): boolean {
+export function adopt(fd: number, remoteAddress: string, entrance: AcceptOptions, tlsOffer?: number): boolean {
   const { accept, tls } = entrance;
   const sockets = threadSockets();
   if (tlsOffer !== undefined) return adoptEncrypted(fd, remoteAddress, accept, tlsOffer);
@@ -53,16 +53,16 @@ export function adopt(fd: number, remoteAddress: string, entrance: Entrance, tls
     const events = accept(transport);
     if (events === null) return true;
     if (tls === undefined) transport.startOn(fd, events);
-    else greet(transport, fd, events, tls, sockets);
+    else beginNativeHandshake(transport, fd, events, tls, sockets);
     return true;
   }
-  const socket = takeIn(fd);
+  const socket = reattach(fd);
   if (socket !== null) begin(socket, entrance, remoteAddress);
   return socket !== null;
 }
 
 /** The connection keeps the certificates of its handshake, even if the listener's have changed since. */
-function adoptEncrypted(fd: number, remoteAddress: string, accept: Entrance['accept'], tlsOffer: number): boolean {
+function adoptEncrypted(fd: number, remoteAddress: string, accept: AcceptOptions['accept'], tlsOffer: number): boolean {
   const sockets = threadSockets();
   const native = threadTls();
   if (sockets === null || native === null) return false;
@@ -70,17 +70,17 @@ function adoptEncrypted(fd: number, remoteAddress: string, accept: Entrance['acc
   transport.setAddresses({ remoteAddress, remotePort: 0, localAddress: '', localPort: 0 });
   const events = accept(transport);
   const take = (slot: number): number => native.tls.take(tlsOffer, slot, sockets.native.descriptor(slot));
-  if (events !== null) transport.startEncryptedOn(fd, events, native.way, take);
+  if (events !== null) transport.startEncryptedOn(fd, events, native.channel, take);
   return true;
 }
 
 /** Adopts a socket that arrived in a message, or that could not be sent in one. */
-export function receive(socket: object, remoteAddress: string, entrance: Entrance): void {
+export function receive(socket: object, remoteAddress: string, entrance: AcceptOptions): void {
   begin(socket as Socket, entrance, remoteAddress);
 }
 
 /** Reclaims a connection that this thread had offered. Returns false if descriptors are exhausted. */
-export function takeBack(offer: number, remoteAddress: string, entrance: Entrance): boolean {
+export function takeBack(offer: number, remoteAddress: string, entrance: AcceptOptions): boolean {
   const fd = takeDescriptor(offer);
   if (fd === null) return false;
   const isTaken = adopt(fd, remoteAddress, entrance);
@@ -187,7 +187,7 @@ class TcpListener implements Listener {
     const { handOver } = this.#options;
     if (handOver?.isWanted()) {
       const { remoteAddress = '' } = socket;
-      const offer = takeOut(socket);
+      const offer = detach(socket);
       if (offer !== null) {
         handOver.give(offer, remoteAddress);
         return;
@@ -200,7 +200,7 @@ class TcpListener implements Listener {
 
 function begin(
   socket: Socket,
-  { accept, tls }: Entrance,
+  { accept, tls }: AcceptOptions,
   // The address is missing if the client has already disconnected.
   remoteAddress = socket.remoteAddress ?? '',
 ): void {
@@ -217,7 +217,7 @@ function begin(
   else if (transport instanceof NativeTransport) {
     if (tls === undefined) transport.startWith(socket, events);
     else {
-      greet(transport, descriptorOf(socket), events, tls, sockets!);
+      beginNativeHandshake(transport, descriptorOf(socket), events, tls, sockets!);
       socket.destroy();
     }
   } else if (tls === undefined) beginStream(transport, socket, events);
@@ -227,27 +227,27 @@ function begin(
 /** Without native sockets, Node's streams are used. */
 function beginStream(transport: SocketTransport, socket: Socket, events: TransportEvents): void {
   transport.setEvents(events);
-  const landing = rewrap(socket, () => transport.onread());
-  if (landing === null) transport.attach(socket, false);
-  else transport.attach(landing, true);
+  const receiveBuffer = rewrap(socket, () => transport.onread());
+  if (receiveBuffer === null) transport.attach(socket, false);
+  else transport.attach(receiveBuffer, true);
 }
 
 /**
  * Starts the handshake of a native connection. The caller still owns `fd`, which is null if the connection has closed.
  */
-function greet(
+function beginNativeHandshake(
   transport: NativeTransport,
   fd: number | null,
   events: TransportEvents,
   tls: TlsServer,
   sockets: SocketTable,
 ): void {
-  const { way, ...native } = tls.native!;
+  const { channel, ...native } = tls.native!;
   const greeting = new NativeHandshake({
     ...native,
     sockets,
     secure: (slot, certificate) => {
-      transport.startAfter(slot, way);
+      transport.startAfter(slot, channel);
       events.secured?.(certificate === null ? null : subjectOf(certificate));
     },
     failed: (reason, isFault) => {

@@ -4,7 +4,7 @@ import { type NativeTls, tlsFailure, wantsRead, wantsWrite } from '../../../nati
 import { type Handshake, handshakes } from './handshakes.ts';
 import type { PolledSocket, SocketTable } from './native-sockets.ts';
 import { peerCertificate } from './native-tls.ts';
-import type { Beginning } from './native-transport.ts';
+import type { PendingConnection } from './native-transport.ts';
 
 export interface NativeHandshakeOptions {
   readonly sockets: SocketTable;
@@ -23,7 +23,7 @@ export interface NativeHandshakeOptions {
 const notStarted = -1;
 
 /** A native socket from its first byte until its TLS handshake is done. Its cryptography runs in libuv's pool. */
-export class NativeHandshake implements PolledSocket, Beginning, Handshake {
+export class NativeHandshake implements PolledSocket, PendingConnection, Handshake {
   readonly #options: NativeHandshakeOptions;
   #slot: number = notStarted;
   #isWanted = false;

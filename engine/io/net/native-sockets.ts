@@ -13,7 +13,7 @@ import { turnLimits } from '../../base/turn-limits.ts';
 import { turnTimer } from '../turn-timer.ts';
 import { BulkEvents } from './bulk-events.ts';
 
-const looksAtOnce = 3;
+const pollsPerTurn = 3;
 
 /** Whether the current turn has time for more bulk traffic. */
 export function hasTimeForSockets(): boolean {
@@ -38,9 +38,9 @@ class SocketTable {
    * Slots closed while events are being delivered. Remaining events may name these slots, so they are reused only after
    * that.
    */
-  readonly #freedMeanwhile: number[] = [];
+  readonly #freedDuringDispatch: number[] = [];
   readonly #bulkEvents = new BulkEvents((slot, flags) => this.#deliver(slot, flags), hasTimeForSockets);
-  #isTelling = false;
+  #isDispatching = false;
   #afterEvents: (() => void) | undefined;
   readonly #wakeListeners: (() => void)[] = [];
 
@@ -49,7 +49,7 @@ class SocketTable {
   }
 
   open(): boolean {
-    return this.native.open(this.#events, (count) => this.#happened(count));
+    return this.native.open(this.#events, (count) => this.#onEvents(count));
   }
 
   /** Registers a duplicate of `fd`, and returns its slot or the negative errno. The caller still owns `fd`. */
@@ -66,13 +66,13 @@ class SocketTable {
   }
 
   /** Redirects the socket's events to a new owner. */
-  passOn(slot: number, socket: PolledSocket): void {
+  setOwner(slot: number, socket: PolledSocket): void {
     this.#sockets[slot] = socket;
   }
 
   close(slot: number, reset: boolean): void {
     this.#sockets[slot] = undefined;
-    (this.#isTelling ? this.#freedMeanwhile : this.#free).push(slot);
+    (this.#isDispatching ? this.#freedDuringDispatch : this.#free).push(slot);
     this.native.close(slot, reset ? 1 : 0);
   }
 
@@ -84,7 +84,7 @@ class SocketTable {
 
   /** Runs a function after the current events. During socket events, this is cheaper than `setImmediate`. */
   readonly defer = (run: () => void): void => {
-    if (this.#isTelling && this.#afterEvents === undefined) this.#afterEvents = run;
+    if (this.#isDispatching && this.#afterEvents === undefined) this.#afterEvents = run;
     else turnTimer.defer(run);
   };
 
@@ -92,17 +92,17 @@ class SocketTable {
    * Also handles events that arrive meanwhile, so that their file and socket writes are batched. With small requests,
    * this halves the system calls.
    */
-  #happened(count: number): void {
+  #onEvents(count: number): void {
     turnTimer.begin();
-    this.#isTelling = true;
+    this.#isDispatching = true;
     try {
-      let hasSockets = this.#tell(count);
-      for (let looks = 1; hasSockets && looks < looksAtOnce && hasTimeForSockets(); looks++) {
-        hasSockets = this.#tell(this.native.lookAgain());
+      let hasSockets = this.#dispatch(count);
+      for (let polls = 1; hasSockets && polls < pollsPerTurn && hasTimeForSockets(); polls++) {
+        hasSockets = this.#dispatch(this.native.lookAgain());
       }
     } finally {
-      this.#isTelling = false;
-      while (this.#freedMeanwhile.length > 0) this.#free.push(this.#freedMeanwhile.pop()!);
+      this.#isDispatching = false;
+      while (this.#freedDuringDispatch.length > 0) this.#free.push(this.#freedDuringDispatch.pop()!);
       const run = this.#afterEvents;
       this.#afterEvents = undefined;
       run?.();
@@ -111,7 +111,7 @@ class SocketTable {
   }
 
   /** Dispatches the events. Returns false if none was for a socket. */
-  #tell(count: number): boolean {
+  #dispatch(count: number): boolean {
     const events = this.#events;
     let hasSockets = false;
     for (let index = 0; index < count; index++) {

@@ -2,28 +2,28 @@ import { loadNativeTls, type NativeTls, tlsFailure, tlsVersions } from '../../..
 import type { TlsMaterial } from '../../base/tls.ts';
 import { turnLimits } from '../../base/turn-limits.ts';
 import { threadSockets } from './native-sockets.ts';
-import type { ByteWay } from './native-transport.ts';
+import type { ByteChannel } from './native-transport.ts';
 
 /** Certificates and ciphers, prepared for native connections. */
 export interface NativeContext {
   readonly tls: NativeTls;
-  readonly way: ByteWay;
+  readonly channel: ByteChannel;
   readonly context: unknown;
 }
 
-let loaded: Pick<NativeContext, 'tls' | 'way'> | null | undefined;
+let loaded: Pick<NativeContext, 'tls' | 'channel'> | null | undefined;
 
 /** The native TLS of this thread; null if this system has none. */
-export function threadTls(): Pick<NativeContext, 'tls' | 'way'> | null {
+export function threadTls(): Pick<NativeContext, 'tls' | 'channel'> | null {
   if (loaded !== undefined) return loaded;
   const sockets = threadSockets();
   const tls = sockets === null ? null : loadNativeTls();
   loaded =
-    tls === null || sockets === null ? null : { tls, way: encrypted(tls, (slot) => sockets.native.shutDown(slot)) };
+    tls === null || sockets === null ? null : { tls, channel: encrypted(tls, (slot) => sockets.native.shutDown(slot)) };
   return loaded;
 }
 
-function encrypted(tls: NativeTls, shutDown: (slot: number) => number): ByteWay {
+function encrypted(tls: NativeTls, shutDown: (slot: number) => number): ByteChannel {
   return {
     read: (slot, into) => tls.read(slot, into),
     write: (slot, pieces, from, to, skipBytes) =>

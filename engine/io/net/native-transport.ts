@@ -20,7 +20,7 @@ import { hasTimeForSockets, type PolledSocket, type SocketTable } from './native
 type WriteDone = (failed: boolean) => void;
 
 /** Reads and writes a connection's bytes, either as plaintext or through TLS. */
-export interface ByteWay {
+export interface ByteChannel {
   read(slot: number, into: Uint8Array): number;
   write(slot: number, pieces: readonly unknown[], from: number, to: number, skipBytes: number, more: number): number;
   shutDown(slot: number): number;
@@ -35,7 +35,7 @@ export interface ByteWay {
 }
 
 /** A connection that cannot exchange bytes yet. */
-export interface Beginning {
+export interface PendingConnection {
   /** The owner is ready to read bytes. */
   wanted(): void;
   destroy(): void;
@@ -55,8 +55,8 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   readonly #table: SocketTable;
   #events!: TransportEvents;
   #slot = -1;
-  #way: ByteWay;
-  #connecting: Socket | Beginning | null = null;
+  #channel: ByteChannel;
+  #connecting: Socket | PendingConnection | null = null;
   #watched = pollIn;
   #corks = 0;
   #isReading = true;
@@ -75,7 +75,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   #unsentBytes = 0;
   /** The parts to send, from `#head` to `#end`, and how much of the first is already sent. */
   #queue: (Sendable | undefined)[] = [];
-  #dones: (WriteDone | undefined)[] = [];
+  #callbacks: (WriteDone | undefined)[] = [];
   #head = 0;
   #end = 0;
   #headSentBytes = 0;
@@ -83,7 +83,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   constructor(table: SocketTable) {
     super();
     this.#table = table;
-    this.#way = table.native;
+    this.#channel = table.native;
   }
 
   get isBulk(): boolean {
@@ -106,7 +106,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   }
 
   /** Prepares for a connection that begins with a handshake. Call `startAfter` when that is done. */
-  waitForHandshake(beginning: Beginning, events: TransportEvents): void {
+  waitForHandshake(beginning: PendingConnection, events: TransportEvents): void {
     this.#events = events;
     this.#connecting = beginning;
     // Zero-copy sends would bypass encryption.
@@ -115,11 +115,11 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   }
 
   /** Takes over the socket in this slot after its handshake. */
-  startAfter(slot: number, way: ByteWay): void {
+  startAfter(slot: number, channel: ByteChannel): void {
     this.#connecting = null;
-    this.#table.passOn(slot, this);
+    this.#table.setOwner(slot, this);
     this.#slot = slot;
-    this.#way = way;
+    this.#channel = channel;
     this.#watched = watchUnknown;
     this.#isBlocked = false;
     this.#send();
@@ -152,13 +152,13 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
    * Like `startOn`, for an already encrypted connection. `take` moves its TLS state to the slot, and returns 0 or the
    * negative errno.
    */
-  startEncryptedOn(fd: number, events: TransportEvents, way: ByteWay, take: (slot: number) => number): void {
+  startEncryptedOn(fd: number, events: TransportEvents, channel: ByteChannel, take: (slot: number) => number): void {
     this.#events = events;
     this.writeFile = undefined;
     this.#add(fd);
     const failure = this.#slot < 0 ? this.#slot : take(this.#slot);
     if (failure < 0) this.#fail('accept', failure);
-    else this.startAfter(this.#slot, way);
+    else this.startAfter(this.#slot, channel);
   }
 
   #add(fd: number | null): void {
@@ -200,7 +200,9 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   }
 
   heldMemory(): unknown {
-    const at = this.#dones.findIndex((done, index) => done !== undefined && this.#queue[index] instanceof Uint8Array);
+    const at = this.#callbacks.findIndex(
+      (done, index) => done !== undefined && this.#queue[index] instanceof Uint8Array,
+    );
     return at === -1 ? undefined : this.#queue[at];
   }
 
@@ -212,13 +214,13 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   resumeReading(): void {
     this.#isReading = true;
     this.#watch(this.#wanted());
-    if (this.#way.hasPending !== undefined) this.#readPending();
+    if (this.#channel.hasPending !== undefined) this.#readPending();
     if (this.#connecting !== null && 'wanted' in this.#connecting) this.#connecting.wanted();
   }
 
   /** Reads bytes that are already decrypted and buffered, since they trigger no poll event. */
   #readPending(): void {
-    if (!this.#isReading || this.#isClosed || this.#way.hasPending?.(this.#slot) !== 1) return;
+    if (!this.#isReading || this.#isClosed || this.#channel.hasPending?.(this.#slot) !== 1) return;
     turnTimer.defer(() => {
       if (!this.#isClosed && this.#isReading && !this.#hasEnded) this.readable();
     });
@@ -230,16 +232,16 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     this.#send();
   }
 
-  takeOut(): number | null {
+  detach(): number | null {
     if (this.#isClosed || this.#isEnding || this.#slot < 0) return null;
     assert(this.#unsentBytes === 0, 'what is unsent would be lost');
     const offer = offerDescriptor(this.#table.native.descriptor(this.#slot));
     if (offer === null) return null;
-    if ((this.#way.offer?.(this.#slot, offer) ?? 0) < 0) {
+    if ((this.#channel.offer?.(this.#slot, offer) ?? 0) < 0) {
       closeOffered(offer);
       return null;
     }
-    this.#way = this.#table.native;
+    this.#channel = this.#table.native;
     this.destroy();
     return offer;
   }
@@ -249,10 +251,10 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     this.#isClosed = true;
     this.#connecting?.destroy();
     if (this.#slot >= 0) {
-      this.#way.release?.(this.#slot);
+      this.#channel.release?.(this.#slot);
       this.#table.close(this.#slot, reset);
     }
-    this.#later();
+    this.#notifyClosed();
   }
 
   readable(): void {
@@ -262,14 +264,14 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
       return;
     }
     if (!this.#isReading) {
-      this.#stopLooking();
+      this.#suppressReadEvents();
       return;
     }
-    const way = this.#way;
+    const channel = this.#channel;
     let bytes = 0;
     for (let reads = 0; reads < transportLimits.readsAtOnce && bytes < transportLimits.readBytesAtOnce; reads++) {
-      const into = this.#events.landing();
-      const length = way.read(this.#slot, into);
+      const into = this.#events.receiveBuffer();
+      const length = channel.read(this.#slot, into);
       if (length <= 0) {
         if (length === 0) this.#ended();
         else if (length === -eagain) this.#events.idle?.();
@@ -283,7 +285,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
       if (length < into.length || this.#isClosed || !this.#isReading) return;
       if (!this.#hasPriority && !hasTimeForSockets()) break;
     }
-    if (way.hasPending !== undefined) this.#readPending();
+    if (channel.hasPending !== undefined) this.#readPending();
   }
 
   writable(): void {
@@ -301,7 +303,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     }
     this.#unsentBytes += sendableBytes(what);
     this.#queue[this.#end] = what;
-    this.#dones[this.#end++] = done;
+    this.#callbacks[this.#end++] = done;
     if (this.#corks === 0) this.#send();
   }
 
@@ -338,7 +340,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
       const leftBytes = Math.min(first.lengthBytes - skip, maxBytes);
       const sent = leftBytes === 0 ? 0 : native.sendFile(this.#slot, first.fd, first.positionBytes + skip, leftBytes);
       if (sent === 0 && leftBytes > 0) this.#fail('send', 0);
-      else this.#took(sent, leftBytes);
+      else this.#onSent(sent, leftBytes);
       return leftBytes;
     }
     let end = this.#head;
@@ -350,12 +352,12 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
       bytes += piece.length;
     }
     const more = end < this.#end ? 1 : 0;
-    this.#took(this.#way.write(this.#slot, queue, this.#head, end, skip, more), bytes);
+    this.#onSent(this.#channel.write(this.#slot, queue, this.#head, end, skip, more), bytes);
     return bytes;
   }
 
   /** The kernel accepted `sent` of `wanted` bytes, or failed. */
-  #took(sent: number, wanted: number): void {
+  #onSent(sent: number, wanted: number): void {
     if (sent < 0 && sent !== -eagain) {
       this.#fail('write', sent);
       return;
@@ -368,8 +370,8 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
       if (this.#headSentBytes + left < length) break;
       left -= length - this.#headSentBytes;
       this.#headSentBytes = 0;
-      const done = this.#dones[this.#head];
-      this.#dones[this.#head] = undefined;
+      const done = this.#callbacks[this.#head];
+      this.#callbacks[this.#head] = undefined;
       this.#queue[this.#head++] = undefined;
       done?.(false);
       if (left === 0) break;
@@ -377,7 +379,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     this.#headSentBytes += left;
     if (this.#head < 1024) return;
     this.#queue = this.#queue.slice(this.#head, this.#end);
-    this.#dones = this.#dones.slice(this.#head, this.#end);
+    this.#callbacks = this.#callbacks.slice(this.#head, this.#end);
     this.#end -= this.#head;
     this.#head = 0;
   }
@@ -396,7 +398,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   }
 
   /** Handles data or an error while reading is paused. Otherwise the poll event would fire forever. */
-  #stopLooking(): void {
+  #suppressReadEvents(): void {
     const wanted = this.#wanted();
     if (this.#watched !== wanted) this.#watch(wanted);
     else if (this.#closesWithPeer) this.destroy();
@@ -419,26 +421,26 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   #finish(): void {
     if (this.#isClosed || this.#unsentBytes > 0) return;
     if (this.#hasEnded) this.destroy();
-    else this.#way.shutDown(this.#slot);
+    else this.#channel.shutDown(this.#slot);
   }
 
   #fail(call: string, errno: number): void {
     if (this.#isClosed) return;
     const name = errno === 0 ? 'unexpected end of file' : getSystemErrorName(errno);
-    this.#error = Object.assign(new Error(`${call} ${this.#way.reason?.(errno) ?? name}`), { code: name });
+    this.#error = Object.assign(new Error(`${call} ${this.#channel.reason?.(errno) ?? name}`), { code: name });
     this.destroy();
   }
 
   /** Finishes closing asynchronously. */
-  #later(): void {
+  #notifyClosed(): void {
     setImmediate(() => {
-      const dones = this.#dones.slice(this.#head, this.#end);
+      const callbacks = this.#callbacks.slice(this.#head, this.#end);
       this.#queue = [];
-      this.#dones = [];
+      this.#callbacks = [];
       this.#head = 0;
       this.#end = 0;
       this.#unsentBytes = 0;
-      for (const done of dones) done?.(true);
+      for (const done of callbacks) done?.(true);
       this.#events.closed(this.#error);
     });
   }

@@ -3,7 +3,7 @@ import { assert } from '../../base/assert.ts';
 import { transportLimits } from '../../base/io-limits.ts';
 import type { Transport, TransportEvents } from '../../base/transport.ts';
 import { Addressed } from './addressed.ts';
-import { takeOut } from './hand-over.ts';
+import { detach } from './hand-over.ts';
 
 type WriteDone = (failed: boolean) => void;
 
@@ -43,7 +43,7 @@ export class SocketTransport extends Addressed implements Transport {
     const events = this.#events;
     assert(events !== null, 'events are set before a socket is made');
     return {
-      buffer: () => events.landing(),
+      buffer: () => events.receiveBuffer(),
       callback: (length) => {
         if (!this.#closed && !this.#socket?.destroyed) events.received(length);
         return true;
@@ -150,11 +150,11 @@ export class SocketTransport extends Addressed implements Transport {
     else this.#socket.end();
   }
 
-  takeOut(): number | null {
+  detach(): number | null {
     const socket = this.#socket;
     if (socket === null || socket.destroyed || this.#ending || !this.#lands) return null;
     assert(this.#unsentBytes === 0, 'what is unsent would be lost');
-    const offer = takeOut(socket);
+    const offer = detach(socket);
     if (offer !== null) this.#ending = true;
     return offer;
   }
@@ -240,10 +240,10 @@ export class SocketTransport extends Addressed implements Transport {
         this.#socket!.unshift(chunk.subarray(offset));
         return;
       }
-      const landing = events.landing();
-      const length = Math.min(landing.length, chunk.length - offset);
+      const receiveBuffer = events.receiveBuffer();
+      const length = Math.min(receiveBuffer.length, chunk.length - offset);
       assert(length > 0, 'a landing buffer has room');
-      landing.set(chunk.subarray(offset, offset + length));
+      receiveBuffer.set(chunk.subarray(offset, offset + length));
       offset += length;
       events.received(length);
     }

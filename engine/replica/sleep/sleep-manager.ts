@@ -151,8 +151,8 @@ export class SleepManager implements SleepStateHost {
   }
 
   private check(partition: Partition): void {
-    const { identity, sleepState, hasOtherReplicas, isOnline, isOpen, isToLead } = partition;
-    if (!hasOtherReplicas || !isOnline || !isOpen || isToLead) return;
+    const { identity, sleepState, hasOtherReplicas, isOnline, isOpen, isBecomingLeader } = partition;
+    if (!hasOtherReplicas || !isOnline || !isOpen || isBecomingLeader) return;
     sleepState.check();
     if (!sleepState.isAsleep && this.maySleep(partition)) {
       sleepState.fallAsleep();

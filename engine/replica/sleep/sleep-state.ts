@@ -130,7 +130,7 @@ export class SleepState {
   get allowsClosing(): boolean {
     const { partition, keeper } = this;
     if (!this.asleep || keeper === undefined || !partition.hasLog) return false;
-    if (partition.isToLead || !partition.isQuiescent) return false;
+    if (partition.isBecomingLeader || !partition.isQuiescent) return false;
     // A follower falls asleep when its leader does, which may be earlier. It still stays open for the idle time,
     // because closing costs a flush.
     if (partition.host.sharedMs() - this.lastNeededMs < keeper.idleMs()) return false;

@@ -77,7 +77,7 @@ export class SleepingFollowers {
    * otherwise the loss of a broker would wake every replica that was used recently.
    */
   staysAsleep(partition: Partition, { leader, isr }: PartitionLeaderAndIsr): boolean {
-    if (!partition.sleepState.isAsleep || partition.role !== 'follower' || partition.isToLead) return false;
+    if (!partition.sleepState.isAsleep || partition.role !== 'follower' || partition.isBecomingLeader) return false;
     const listener = isr.includes(this.nodeId) ? this.leaders.get(leader)?.listener : undefined;
     return listener?.state === 'listening' && !listener.isOnWakeList(partition.identity);
   }

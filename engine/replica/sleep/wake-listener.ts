@@ -6,7 +6,7 @@ import { TopicPartitionMap } from '../../base/topic-partition-map.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { encodeOffsetForLeaderEpochRequest } from '../../protocol/generated/offset-for-leader-epoch-request.js';
 import { decodeOffsetForLeaderEpochResponse } from '../../protocol/generated/offset-for-leader-epoch-response.js';
-import { nullWhereBroken } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
 import { Reader } from '../../protocol/reader.ts';
 import {
   type EmptyReplicaJoin,
@@ -154,7 +154,7 @@ export class WakeListener {
     const timeoutMs = Math.max(settings().timeoutMs, (request?.maxWaitMs ?? 0) + 1000);
     connection.send(apiKey.OffsetForLeaderEpoch, version, writer.toBytes(), timeoutMs, (body) => {
       if (round !== this.round) return;
-      const response = body === null ? null : nullWhereBroken(() => responseIn(body));
+      const response = body === null ? null : nullIfMalformed(() => responseIn(body));
       if (response === null || (response !== 'unserved' && response.errorCode !== 0)) this.failed();
       else onResponse(response);
     });

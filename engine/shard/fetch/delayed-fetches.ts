@@ -46,7 +46,7 @@ class DelayedFetch implements RoundOwner, StartedFetch {
     this.isDue = call.maxWaitMs <= 0;
   }
 
-  readonly hurry = (): void => {
+  readonly completeEarly = (): void => {
     this.isDue = true;
     this.wake();
   };
@@ -83,7 +83,7 @@ class DelayedFetch implements RoundOwner, StartedFetch {
     } else {
       this.state = 'waiting';
       this.isFirstRound = false;
-      this.timer ??= clock.schedule(this.call.maxWaitMs, this.hurry);
+      this.timer ??= clock.schedule(this.call.maxWaitMs, this.completeEarly);
       if (this.isWoken) this.wake();
     }
   }

@@ -10,7 +10,7 @@ export const fetchArgument = {
   /** Wide. */
   brokerEpoch: 10,
   rack: 12,
-  takesFiles: 13,
+  supportsSendfile: 13,
   /** See `FetchGroup.probe`. */
   isNewRequest: 14,
   readable: 7,
@@ -21,7 +21,7 @@ export const fetchArgument = {
 export function putReader(words: Int32Array, position: number, reader: FetchReader): void {
   words[position + fetchArgument.reader] =
     (reader.readCommitted ? 1 : 0) |
-    (reader.onlyOfLeaders ? 2 : 0) |
+    (reader.requiresLeader ? 2 : 0) |
     (reader.exposesControlRecords ? 4 : 0) |
     (reader.isMirror ? 8 : 0);
   words[position + fetchArgument.replicaId] = reader.replicaId;
@@ -33,7 +33,7 @@ export function readerIn(words: Int32Array, position: number): FetchReader {
   const bits = words[position + fetchArgument.reader]!;
   return {
     readCommitted: (bits & 1) !== 0,
-    onlyOfLeaders: (bits & 2) !== 0,
+    requiresLeader: (bits & 2) !== 0,
     exposesControlRecords: (bits & 4) !== 0,
     isMirror: (bits & 8) !== 0,
     replicaId: words[position + fetchArgument.replicaId]!,

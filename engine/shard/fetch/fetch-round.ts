@@ -141,8 +141,8 @@ export class FetchRound {
     if (this.fetch.isCancelled) return 'complete';
     switch (this.state) {
       case 'probing':
-        if (this.hasEnough()) return isTight(this) ? this.askSizes('sizing') : this.readWithinBudgets();
-        return mayExceed(this) ? this.askSizes('weighing') : 'notEnough';
+        if (this.hasEnough()) return isTight(this) ? this.requestSizes('sizing') : this.readWithinBudgets();
+        return mayExceed(this) ? this.requestSizes('weighing') : 'notEnough';
       case 'weighing':
         // A first batch that is larger than its partition's limit counts in full.
         return allocateBudgets(this) >= this.call.minBytes || this.hasEnough() ? this.readWithinBudgets() : 'notEnough';
@@ -182,7 +182,7 @@ export class FetchRound {
     return false;
   }
 
-  private askSizes(state: 'weighing' | 'sizing'): FetchStep {
+  private requestSizes(state: 'weighing' | 'sizing'): FetchStep {
     this.state = state;
     return this.ask('sizes', true);
   }

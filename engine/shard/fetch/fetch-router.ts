@@ -164,7 +164,7 @@ export class FetchRouter {
     words[position + descriptorWord.length] = part.targets.length;
     words[position + fetchArgument.subscription] = subscription.id;
     putReader(words, position, call.reader);
-    words[position + fetchArgument.takesFiles] = call.takesFiles ? 1 : 0;
+    words[position + fetchArgument.supportsSendfile] = call.supportsSendfile ? 1 : 0;
     words[position + fetchArgument.isNewRequest] = isNewRequest(part) ? 1 : 0;
     subscription.owners.add(link.thread);
     this.mesh.remember(link, words[position + descriptorWord.token], part);
@@ -191,13 +191,13 @@ export class FetchRouter {
       }
       this.releaseList(part);
     }
-    const isHandedOff = this.placement.version !== 0 && this.hasMetHandoff(round);
+    const isHandedOff = this.placement.version !== 0 && this.wasRacedByHandoff(round);
     if (isHandedOff) for (const target of round.targets) target.resetResult(0);
     round.fetch.onRoundEnded(isHandedOff ? 'handedOff' : outcome);
   }
 
   /** Whether a shard may have refused a partition only because it is another shard's by now. */
-  private hasMetHandoff({ targets, placementVersion }: FetchRound): boolean {
+  private wasRacedByHandoff({ targets, placementVersion }: FetchRound): boolean {
     const { placement } = this;
     const hasMoved = ({ row, shard }: FetchPartition): boolean =>
       placement.settledOwnerOf(placement.slotOfRow(row)) !== shard || placement.version !== placementVersion;
@@ -264,7 +264,7 @@ export class FetchRouter {
     const { source, memory } = this;
     const words = this.lists.take(targets.length);
     const part = new FetchPart(round, targets, words, 0);
-    const files = call.takesFiles ? 'thisThread' : 'none';
+    const files = call.supportsSendfile ? 'thisThread' : 'none';
     part.local = new FetchGroup(
       words,
       0,

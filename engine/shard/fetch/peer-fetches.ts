@@ -61,7 +61,7 @@ export class PeerFetches {
     const token = words[position + descriptorWord.token];
     const base = link.arena.offsetOf(words[position + descriptorWord.chunk]) >> 2;
     const count = words[position + descriptorWord.length];
-    const files = words[position + fetchArgument.takesFiles] === 1 ? 'otherThread' : 'none';
+    const files = words[position + fetchArgument.supportsSendfile] === 1 ? 'otherThread' : 'none';
     const reader = readerIn(words, position);
     const watches = this.watchesOf(link, words[position + fetchArgument.subscription], reader.replicaId);
     const group = new FetchGroup(link.arenaWords, base, count, reader, watches, this.source, this.memory, files);

@@ -48,22 +48,22 @@ export class ShardFetchMemory implements FetchMemory {
     return this.shortage.isNow ? 0 : this.arena.availableBytes(arenaClass.fetch) * limits.responseShareOfMemory;
   }
 
-  allocate(minBytes: number, isOfFollower: boolean): number {
+  allocate(minBytes: number, isFromFollower: boolean): number {
     return minBytes > this.largestChunkBytes
       ? this.allocateOnHeap(minBytes)
-      : this.allocateChunk(minBytes, isOfFollower);
+      : this.allocateChunk(minBytes, isFromFollower);
   }
 
   /** Allocates the list of partitions that another thread is asked for. */
-  allocateList(bytes: number, isOfFollower: boolean): number {
+  allocateList(bytes: number, isFromFollower: boolean): number {
     const chunk = this.arena.alloc(bytes, arenaClass.lists);
-    return chunk === -1 ? this.allocateChunk(bytes, isOfFollower) : chunk;
+    return chunk === -1 ? this.allocateChunk(bytes, isFromFollower) : chunk;
   }
 
   /** Allocates a chunk of the arena. Followers do not wait for clients to free memory. */
-  private allocateChunk(minBytes: number, isOfFollower: boolean): number {
+  private allocateChunk(minBytes: number, isFromFollower: boolean): number {
     const chunk = this.arena.alloc(minBytes, arenaClass.fetch);
-    return chunk === -1 && isOfFollower ? this.arena.alloc(minBytes, arenaClass.replication) : chunk;
+    return chunk === -1 && isFromFollower ? this.arena.alloc(minBytes, arenaClass.replication) : chunk;
   }
 
   sizeOf(chunk: number): number {

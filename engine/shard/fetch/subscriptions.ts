@@ -38,7 +38,7 @@ export class Subscription implements SessionSubscription {
     this.localWatches.lastFetchMs = nowMs;
     if (nowMs - this.lastHeartbeatMs < heartbeatMs) return;
     this.lastHeartbeatMs = nowMs;
-    this.tellOwners(kind.fetchHeartbeat);
+    this.notifyOwners(kind.fetchHeartbeat);
   }
 
   /** The watches on that shard are lost. */
@@ -55,11 +55,11 @@ export class Subscription implements SessionSubscription {
 
   close(): void {
     this.localWatches.close();
-    this.tellOwners(kind.fetchUnsubscribe);
+    this.notifyOwners(kind.fetchUnsubscribe);
     this.onClosed();
   }
 
-  private tellOwners(what: number): void {
+  private notifyOwners(what: number): void {
     for (const thread of this.owners) this.mesh.sendSmall(this.mesh.link(thread), what, this.id);
   }
 }

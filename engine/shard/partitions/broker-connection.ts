@@ -25,7 +25,7 @@ export interface BrokerConnectionOptions {
 export interface ConnectionUse {
   /** The next request is sent only when the last response is no longer needed, so all responses share one buffer. */
   readonly sharesBuffer: boolean;
-  canBeHurried?(): boolean;
+  canInterruptFetch?(): boolean;
 }
 
 /** Room for what surrounds the records in a response. */
@@ -85,8 +85,8 @@ export class BrokerConnection implements LeaderConnection {
   }
 
   /** Any request that follows a follower's waiting fetch ends the wait. This one is the cheapest. */
-  hurry(): boolean {
-    if (this.client === undefined || this.use.canBeHurried?.() !== true) return false;
+  completeEarly(): boolean {
+    if (this.client === undefined || this.use.canInterruptFetch?.() !== true) return false;
     if (!this.isHurried) this.client.send(keys.ApiVersions, 0, emptyBytes, this.timeoutMs, () => {});
     this.isHurried = true;
     return true;

@@ -19,7 +19,7 @@ export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
   /** How many fetchers this thread has for each leader, if none of them gets too many partitions. */
   fetchersPerLeader(): number;
   /** Whether the broker responds to a waiting fetch at once when another request follows it. */
-  canBeHurried(leader: NodeId): boolean;
+  canInterruptFetch(leader: NodeId): boolean;
 }
 
 interface Following {
@@ -51,7 +51,7 @@ export class ReplicaFetchers implements Followers {
   /** Includes every partition that lags. */
   private readonly lagging = new Set<PartitionRow>();
   private readonly onLag = ({ identity }: Partition): void => void this.lagging.add(identity.row);
-  private isPokePlanned = false;
+  private isWakeScheduled = false;
   private isClosed = false;
 
   constructor(options: ReplicaFetchersOptions) {
@@ -103,7 +103,7 @@ export class ReplicaFetchers implements Followers {
       const fetcherKey = `${group}/${place}/${Math.max(0, partition.logDirectory)}`;
       following.fetcherKey = fetcherKey;
       this.fetcherOf(fetcherKey, leader).add({ row, topicId, topic, partition: number, leaderEpoch, log });
-      this.poke(fetcherKey);
+      this.scheduleWake(fetcherKey);
     });
   }
 
@@ -134,7 +134,7 @@ export class ReplicaFetchers implements Followers {
         }
       }
     }
-    for (const key of before) if (!this.kept.has(key)) this.poke(key);
+    for (const key of before) if (!this.kept.has(key)) this.scheduleWake(key);
   }
 
   refusesTruncation(row: PartitionRow): boolean {
@@ -151,7 +151,7 @@ export class ReplicaFetchers implements Followers {
     this.places.giveBack(group, place);
     if (key === undefined) return;
     this.fetchers.get(key)?.remove(row);
-    this.poke(key);
+    this.scheduleWake(key);
   }
 
   close(): void {
@@ -162,19 +162,19 @@ export class ReplicaFetchers implements Followers {
   }
 
   /** Runs once for all changes of an image. */
-  private poke(key: string): void {
+  private scheduleWake(key: string): void {
     this.changed.add(key);
-    if (this.isPokePlanned) return;
-    this.isPokePlanned = true;
+    if (this.isWakeScheduled) return;
+    this.isWakeScheduled = true;
     this.options.clock.schedule(0, () => {
-      this.isPokePlanned = false;
+      this.isWakeScheduled = false;
       const keys = [...this.changed];
       this.changed.clear();
-      for (const each of keys) this.pokeOne(each);
+      for (const each of keys) this.wakeFetcher(each);
     });
   }
 
-  private pokeOne(key: string): void {
+  private wakeFetcher(key: string): void {
     const fetcher = this.fetchers.get(key);
     if (fetcher === undefined) return;
     if (fetcher.size > 0 || this.kept.has(key)) {
@@ -199,7 +199,7 @@ export class ReplicaFetchers implements Followers {
       quota,
       connection: new BrokerConnection(this.options, leader, {
         sharesBuffer: true,
-        canBeHurried: () => this.options.canBeHurried(leader),
+        canInterruptFetch: () => this.options.canInterruptFetch(leader),
       }),
     });
     this.fetchers.set(key, made);

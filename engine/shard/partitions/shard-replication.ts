@@ -137,7 +137,7 @@ export class ShardReplication {
           1,
           Math.ceil(config.number('num.replica.fetchers') / parts.shard.replicas.metadata.placement.homeShards),
         ),
-      canBeHurried: (id) => parts.shard.replicas.sleepManager?.followers.isListeningTo(id) === true,
+      canInterruptFetch: (id) => parts.shard.replicas.sleepManager?.followers.isListeningTo(id) === true,
     });
     this.sleep = {
       slices: () => parts.shard.slices,

@@ -57,7 +57,7 @@ class PeerResults {
    * The wait of one batch is over, perhaps the last one. False: the result goes into the response, which has not been
    * sent yet.
    */
-  protected tellEnd(tag: number, code: number, isLast: boolean): boolean {
+  protected sendWaitEnded(tag: number, code: number, isLast: boolean): boolean {
     const { sender, link, wait } = this;
     if (wait === noWait) {
       if (isLast) link.pendingWaitsLeft += 1;
@@ -84,7 +84,7 @@ export class OneResult extends PeerResults implements AppendSink {
     detail: ProduceDetail | undefined,
     wasWritten: boolean,
   ): void {
-    if (wasWritten && this.tellEnd(tag, code, true)) return;
+    if (wasWritten && this.sendWaitEnded(tag, code, true)) return;
     this.respond(noWait, code, baseOffset, timeMs, detail === undefined ? undefined : new Map([[0, detail]]));
   }
 
@@ -140,7 +140,7 @@ export class ManyResults extends PeerResults implements AppendSink {
       this.written(tag, baseOffset, timeMs, code);
       return;
     }
-    if (wasWritten && this.tellEnd(tag, code, isLast)) return;
+    if (wasWritten && this.sendWaitEnded(tag, code, isLast)) return;
     this.put(tag, code, baseOffset, timeMs);
     if (isLast) this.respond(noWait);
   }

@@ -168,7 +168,7 @@ export class ShardTier {
     return Array.from({ length }, (_, partition) => topics.partitionRow(topicRow, partition));
   }
 
-  private fateOf({ topicId, partition }: TieredPartition): services.Fate {
+  private fateOf({ topicId, partition }: TieredPartition): services.TieringStatus {
     const { replicas, config } = this.parts;
     const { topics, partitions } = replicas.metadata;
     const topicRow = topics.findByIdUuid(topicId);

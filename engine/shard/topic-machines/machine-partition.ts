@@ -273,7 +273,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     const lateMs = this.options.clock.monotonicMs() - dueMs;
     this.take((now) => {
       // The shard was stalled for this long, so requests that arrived meanwhile have not been read yet.
-      if (lateMs > limits.heldUpMs) this.machine.putOff(lateMs + limits.heldUpMs);
+      if (lateMs > limits.heldUpMs) this.machine.postpone(lateMs + limits.heldUpMs);
       this.machine.advance(now);
     });
   }

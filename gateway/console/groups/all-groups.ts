@@ -2,7 +2,7 @@ import { streamsMembers } from '../../../client/any-group.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { assignedPartitions } from '../../../client/consumer-protocol.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import type { CommittedOffset } from '../../../client/group-member.ts';
 import { partitionsOf } from '../../../client/groups.ts';
 import { type ShareOffset, shareOffsetsIn } from '../../../client/share-groups.ts';
@@ -42,7 +42,7 @@ export async function allGroups(client: Client, withMembers = true): Promise<Kno
 
 async function groupsOn(client: Client, node: number, withMembers: boolean): Promise<KnownGroup[]> {
   const { groups, errorCode } = await client.call(apiKey.ListGroups, {}, { node });
-  refuseError(errorCode, 'ListGroups');
+  throwIfError(errorCode, 'ListGroups');
   const byType = Map.groupBy(groups, typeOf);
   const ofType = (...types: ReturnType<typeof typeOf>[]) => types.flatMap((type) => byType.get(type) ?? []);
   const asked = (Object.keys(membersOf) as (keyof typeof membersOf)[]).map((type) => {

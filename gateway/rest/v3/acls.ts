@@ -1,4 +1,4 @@
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { wildcard } from '../../../engine/security/acl-codes.ts';
 import type { AclContent } from '../../../engine/security/acl-filter.ts';
@@ -42,7 +42,7 @@ export function aclRoutes(services: RestServices): Route[] {
       handle: ofCluster(services, async (request) => {
         const { patternTypeFilter, ...filter } = filterOf(request.call);
         const response = await request.client.call(apiKey.DescribeAcls, { ...filter, patternTypeFilter });
-        refuseError(response.errorCode, 'permissions', response.errorMessage);
+        throwIfError(response.errorCode, 'permissions', response.errorMessage);
         const all = response.resources.flatMap(({ acls, ...resource }) =>
           acls.map((acl) => described(request, { ...resource, ...acl })),
         );
@@ -83,7 +83,7 @@ export function aclRoutes(services: RestServices): Route[] {
           { controller: true },
         );
         const deleted = filterResults.flatMap(({ errorCode: code, errorMessage: text, matchingAcls }) => {
-          refuseError(code, 'permissions', text);
+          throwIfError(code, 'permissions', text);
           return matchingAcls.map((acl) => described(request, acl));
         });
         return { data: deleted };
@@ -121,7 +121,7 @@ async function create({ client }: ClusterCall, given: readonly Permission[]): Pr
   }));
   const creations = rules.map(({ patternType, ...rule }) => ({ ...rule, resourcePatternType: patternType }));
   const { results } = await client.call(apiKey.CreateAcls, { creations }, { controller: true });
-  for (const { errorCode: code, errorMessage: text } of results) refuseError(code, 'permission', text);
+  for (const { errorCode: code, errorMessage: text } of results) throwIfError(code, 'permission', text);
   return rules;
 }
 

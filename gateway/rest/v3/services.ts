@@ -1,6 +1,6 @@
 import type { Client } from '../../../client/client.ts';
 import type { KnownTopic } from '../../../client/cluster.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { DescribeClusterResponse } from '../../../engine/protocol/generated/describe-cluster-response.js';
 import { HttpError } from '../../http/http-error.ts';
@@ -23,7 +23,7 @@ export function ofCluster<Body>({ client: connected }: RestServices, handle: Clu
   return async (call: Call<Body>): Promise<unknown> => {
     const client = await connected();
     const cluster = await client.call(apiKey.DescribeCluster, {});
-    refuseError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
+    throwIfError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
     const wanted = call.part('cluster');
     if (wanted !== '' && wanted !== cluster.clusterId) throw new HttpError(404, `Cluster ${wanted} cannot be found.`);
     return handle({ call, client, links: new Links(call, cluster.clusterId), cluster });

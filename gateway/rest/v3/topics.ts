@@ -1,5 +1,5 @@
 import type { KnownTopic } from '../../../client/cluster.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { aclOperation, constantOf } from '../../../engine/security/acl-codes.ts';
 import { writeJson } from '../../http/json-text.ts';
@@ -98,7 +98,7 @@ export function topicRoutes(services: RestServices): Route[] {
         const topics = [{ name: request.call.part('topic'), count, assignments: null }];
         const body = { topics, timeoutMs: controllerWaitMs };
         const { results } = await request.client.call(apiKey.CreatePartitions, body, { controller: true });
-        for (const each of results) refuseError(each.errorCode, each.name, each.errorMessage);
+        for (const each of results) throwIfError(each.errorCode, each.name, each.errorMessage);
         return describedTopic(request, await topicNamed(request));
       }),
     }),
@@ -146,7 +146,7 @@ async function createTopic(request: ClusterCall<ValueOf<typeof newTopic>>): Prom
   };
   const body = { topics: [topic], timeoutMs: controllerWaitMs, validateOnly };
   const { topics } = await client.call(apiKey.CreateTopics, body, { controller: true });
-  for (const each of topics) refuseError(each.errorCode, `topic ${name}`, each.errorMessage);
+  for (const each of topics) throwIfError(each.errorCode, `topic ${name}`, each.errorMessage);
   const { numPartitions, replicationFactor } = topics[0]!;
   const described = topicResource(request, { name, isInternal: false, numPartitions, replicationFactor });
   const headers = { 'Content-Type': 'application/json', Location: links.of('topics', name) };

@@ -12,7 +12,7 @@ import { alterConfigs } from '../../../client/alter-configs.ts';
 import { anyGroupOffsets } from '../../../client/any-group.ts';
 import { Client } from '../../../client/client.ts';
 import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { commitOffsets, deleteGroup, groupOffsets } from '../../../client/groups.ts';
 import { describeMirrors, preparePromotion } from '../../../client/mirrors.ts';
 import { setShareGroupOffsets } from '../../../client/share-groups.ts';
@@ -102,7 +102,7 @@ function blockedBy(blocker: RegExp | null, request: Partial<PromotionRequest> = 
 function nextProducerId({ client }: Site): Promise<bigint> {
   return withRetries(async () => {
     const response = await client.call(apiKey.InitProducerId, { transactionalId: null, transactionTimeoutMs: 60_000 });
-    refuseError(response.errorCode, 'InitProducerId');
+    throwIfError(response.errorCode, 'InitProducerId');
     return response.producerId;
   });
 }

@@ -9,7 +9,7 @@ import { after } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { run } from '../../../cli/millrace/main.ts';
 import { connect } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
@@ -89,7 +89,7 @@ export async function createTopic(
   const settings = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
   const topic = { name, numPartitions: -1, replicationFactor: -1, assignments, configs: settings };
   const response = await client.call(apiKey.CreateTopics, { topics: [topic], timeoutMs: waitTimeoutMs });
-  refuseError(response.topics[0].errorCode, name, response.topics[0].errorMessage);
+  throwIfError(response.topics[0].errorCode, name, response.topics[0].errorMessage);
   await cluster.informed();
 }
 

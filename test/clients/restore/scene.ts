@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { readStored } from '../../../client/read-stored.ts';
 import { withRetries } from '../../../client/with-retries.ts';
 import { readerId } from '../../../engine/base/fetch-reader.ts';
@@ -36,7 +36,7 @@ export async function tryProduce(client: Client, to: TopicPartition, records: Ui
 export function produce(client: Client, to: TopicPartition, records: Uint8Array): Promise<number> {
   return withRetries(async () => {
     const { errorCode: code, baseOffset } = await tryProduce(client, to, records);
-    refuseError(code, to.topic);
+    throwIfError(code, to.topic);
     return Number(baseOffset);
   });
 }

@@ -20,7 +20,7 @@ export const handoffMutations: readonly Mutation[] = [
   {
     name: 'a fetch that meets a handoff is not repeated',
     file: 'engine/shard/fetch/fetch-router.ts',
-    from: 'this.placement.version !== 0 && this.hasMetHandoff(round)',
+    from: 'this.placement.version !== 0 && this.wasRacedByHandoff(round)',
     to: 'false',
     seeds: 50,
     withHandoffs: true,

@@ -1,4 +1,4 @@
-import { type HostLine, type HostLineEvents, probeIntervalMs } from '../../../engine/base/host-line.ts';
+import { type HostLineEvents, type ProbeConnection, probeIntervalMs } from '../../../engine/base/host-line.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ProcessLife } from '../world/process-life.ts';
 
@@ -17,7 +17,7 @@ export interface LineWorld {
 }
 
 /** A line as two kernels keep it. They go on while their processes are stopped, and end with the power. */
-export class SimulatedLine implements HostLine {
+export class SimulatedLine implements ProbeConnection {
   private readonly world: LineWorld;
   private readonly from: ProcessLife;
   private readonly to: number;

@@ -1,5 +1,5 @@
 /** The mirror thread of one life of a broker: the real fetchers, between the model of the source and the real shards. */
-import { NoResponse, refuseError } from '../../../client/errors.ts';
+import { NoResponse, throwIfError } from '../../../client/errors.ts';
 import { readerId } from '../../../engine/base/fetch-reader.ts';
 import { type MirrorDefinition, mirrorsIn } from '../../../engine/base/mirror.ts';
 import type { MirrorStore } from '../../../engine/base/mirror-store.ts';
@@ -106,7 +106,7 @@ export class MirrorPart {
         const topics = [{ topic, partitions: [{ partition, fetchOffset: BigInt(offset), partitionMaxBytes: 1 }] }];
         const request = { replicaId: readerId.comparer, maxWaitMs: 0, minBytes: 0, maxBytes: 1, topics };
         const { responses } = responded(await this.#connections.send<FetchResponse>(id, apiKey.Fetch, 12, request));
-        refuseError(responses[0].partitions[0].errorCode, topic);
+        throwIfError(responses[0].partitions[0].errorCode, topic);
         return responses[0].partitions[0].records!;
       },
     };

@@ -11,10 +11,10 @@ export class ScenarioExchange implements ExchangePort {
   readonly start = 0;
   readonly end: number;
   readonly receivedAtMs = 0;
-  readonly takesFiles = false;
+  readonly supportsSendfile = false;
   readonly isGone = false;
   overlapsKey = -1;
-  isOfReplica = false;
+  isFromReplica = false;
   readonly #onResponse: (body: Uint8Array | null) => void;
 
   constructor(bytes: Uint8Array, onResponse: (body: Uint8Array | null) => void) {

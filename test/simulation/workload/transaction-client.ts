@@ -22,7 +22,7 @@ export interface Outcome {
 }
 
 export interface TransactionClientOptions {
-  readonly surroundings: TransactionWorld;
+  readonly env: TransactionWorld;
   readonly life: ProcessLife;
   readonly random: SeededRandom;
   readonly transactionalId: string;
@@ -84,10 +84,10 @@ export class TransactionClient {
   #coordinator = -1;
 
   constructor(options: TransactionClientOptions) {
-    const { surroundings, life, random, transactionalId, clientId } = options;
+    const { env, life, random, transactionalId, clientId } = options;
     this.#options = options;
     this.#groupId = groupOf(transactionalId);
-    const { connections, leaders, group } = surroundings.ways(life, random, clientId, this.#groupId);
+    const { connections, leaders, group } = env.ways(life, random, clientId, this.#groupId);
     this.connections = connections;
     this.#leaders = leaders;
     this.#group = group;
@@ -116,7 +116,7 @@ export class TransactionClient {
   #become({ producerId, producerEpoch }: { readonly producerId: bigint; readonly producerEpoch: number }): void {
     if (producerId !== this.producerId || producerEpoch !== this.epoch) this.#sequences.clear();
     if (this.producerId >= 0n && producerId !== this.producerId) {
-      this.#options.surroundings.world.coverage.count('the epochs of a producer id are used up');
+      this.#options.env.world.coverage.count('the epochs of a producer id are used up');
     }
     this.producerId = producerId;
     this.epoch = producerEpoch;
@@ -230,9 +230,9 @@ export class TransactionClient {
 
   async #ask<Response>(key: number, version: number, message: object): Promise<Response | null> {
     if (this.#coordinator < 0) return null;
-    const { surroundings, transactionalId } = this.#options;
-    this.hasAskedDeposed = surroundings.isDeposed(transactionalId, this.#coordinator);
-    this.askedTerm = this.hasAskedDeposed ? -1 : surroundings.coordinatorTerm(transactionalId);
+    const { env, transactionalId } = this.#options;
+    this.hasAskedDeposed = env.isDeposed(transactionalId, this.#coordinator);
+    this.askedTerm = this.hasAskedDeposed ? -1 : env.coordinatorTerm(transactionalId);
     return this.connections.send<Response>(this.#coordinator, key, version, message);
   }
 

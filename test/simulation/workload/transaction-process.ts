@@ -7,7 +7,7 @@ import { TransactionClient } from './transaction-client.ts';
 import type { TransactionWorld } from './transaction-world.ts';
 
 export interface TransactionProcessOptions {
-  readonly surroundings: TransactionWorld;
+  readonly env: TransactionWorld;
   readonly ledger: Ledger;
   readonly random: SeededRandom;
   readonly life: ProcessLife;
@@ -48,14 +48,14 @@ export class TransactionProcess {
   #term = -1;
 
   constructor(options: TransactionProcessOptions) {
-    const { surroundings, life, random, transactionalId, clientId } = options;
+    const { env, life, random, transactionalId, clientId } = options;
     this.options = options;
     this.#isNew = random.oneIn(2);
-    const shortMs = Math.round(surroundings.setup.timeScale * (1_500 + random.below(3_000)));
+    const shortMs = Math.round(env.setup.timeScale * (1_500 + random.below(3_000)));
     // At the end of a run every client must be able to commit, even with slow networks and disks.
-    const timeoutMs = (): number => (surroundings.world.isCalm ? longTimeoutMs : shortMs);
+    const timeoutMs = (): number => (env.world.isCalm ? longTimeoutMs : shortMs);
     const isNew = this.#isNew;
-    this.#client = new TransactionClient({ surroundings, life, random, transactionalId, clientId, isNew, timeoutMs });
+    this.#client = new TransactionClient({ env, life, random, transactionalId, clientId, isNew, timeoutMs });
   }
 
   get isOver(): boolean {
@@ -63,9 +63,9 @@ export class TransactionProcess {
   }
 
   end(): void {
-    const { surroundings, life } = this.options;
+    const { env, life } = this.options;
     life.die();
-    surroundings.processDied(life);
+    env.processDied(life);
   }
 
   async run(): Promise<void> {
@@ -75,11 +75,11 @@ export class TransactionProcess {
   }
 
   #count(what: string): void {
-    this.options.surroundings.world.coverage.count(what);
+    this.options.env.world.coverage.count(what);
   }
 
   get #nowMs(): number {
-    return this.options.surroundings.world.scheduler.nowMs;
+    return this.options.env.world.scheduler.nowMs;
   }
 
   async #begin(): Promise<boolean> {
@@ -105,8 +105,8 @@ export class TransactionProcess {
   }
 
   get #presentTerm(): number {
-    const { surroundings, transactionalId } = this.options;
-    return surroundings.coordinatorTerm(transactionalId);
+    const { env, transactionalId } = this.options;
+    return env.coordinatorTerm(transactionalId);
   }
 
   /** Call this if its transaction cannot have timed out, or if that does not matter. */
@@ -129,7 +129,7 @@ export class TransactionProcess {
 
   /** @returns whether the producer can continue with its identity. */
   async #transact(): Promise<boolean> {
-    const { surroundings, ledger, random } = this.options;
+    const { env, ledger, random } = this.options;
     if (this.#isNew && random.oneIn(5)) return this.#abortAtOnce();
     const hasInput = !random.oneIn(4);
     const attempt = ledger.attempt(this.#begun!, hasInput ? this.#input : null);
@@ -141,13 +141,13 @@ export class TransactionProcess {
       return false;
     }
     // Some transactions take longer than their time limit.
-    await this.#client.connections.sleep(random.below(random.oneIn(12) ? surroundings.setup.timeScale * 8_000 : 60));
+    await this.#client.connections.sleep(random.below(random.oneIn(12) ? env.setup.timeScale * 8_000 : 60));
     return random.oneIn(4) ? this.#abort() : this.#commit(attempt);
   }
 
   async #write(attempt: Attempt): Promise<number | null> {
-    const { surroundings, random } = this.options;
-    const all = Array.from({ length: surroundings.setup.dataPartitions }, (_, index) => index);
+    const { env, random } = this.options;
+    const all = Array.from({ length: env.setup.dataPartitions }, (_, index) => index);
     const chosen = all.filter(() => random.oneIn(2));
     const partitions = chosen.length === 0 ? [random.below(all.length)] : chosen;
     if (!this.#isNew) {
@@ -206,8 +206,8 @@ export class TransactionProcess {
   }
 
   #refused(code: number | null, what: string): void {
-    const { surroundings, clientId, isReplaced } = this.options;
-    surroundings.world.trace.note(`${clientId} ${what}: ${code === null ? 'no response' : errorName(code)}`);
+    const { env, clientId, isReplaced } = this.options;
+    env.world.trace.note(`${clientId} ${what}: ${code === null ? 'no response' : errorName(code)}`);
     if (code === null) return;
     if (!fencing.has(code)) throw new Error(`${clientId} ${what} and is told ${errorName(code)}`);
     this.#count('a producer is fenced');

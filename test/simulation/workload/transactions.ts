@@ -35,7 +35,7 @@ interface Readers {
 
 /** Transactional producers that start, crash, pause and are replaced, and readers of their records. */
 export class Transactions {
-  readonly #surroundings: TransactionWorld;
+  readonly #env: TransactionWorld;
   readonly #random: SeededRandom;
   readonly #ledger = new Ledger();
   readonly #places: readonly Place[];
@@ -45,10 +45,10 @@ export class Transactions {
   #readers: Readers | null = null;
   #lives = firstLife;
 
-  constructor(surroundings: TransactionWorld) {
-    const { setup, world } = surroundings;
+  constructor(env: TransactionWorld) {
+    const { setup, world } = env;
     const { transactions } = setup;
-    this.#surroundings = surroundings;
+    this.#env = env;
     // Without transactions, this must not change the random numbers that others draw.
     const random = transactions === 0 ? new SeededRandom(0) : world.chance();
     this.#random = random;
@@ -59,7 +59,7 @@ export class Transactions {
   }
 
   get #starts(): number[] {
-    return new Array<number>(this.#surroundings.setup.dataPartitions).fill(0);
+    return new Array<number>(this.#env.setup.dataPartitions).fill(0);
   }
 
   start(): void {
@@ -70,19 +70,19 @@ export class Transactions {
   }
 
   async #prepare(place: Place): Promise<void> {
-    while (!(await this.#surroundings.prepare(place.transactionalId))) place.transactionalId += '+';
+    while (!(await this.#env.prepare(place.transactionalId))) place.transactionalId += '+';
     place.isPrepared = true;
     this.#begin(place);
   }
 
   #run(running: Promise<unknown>): void {
-    running.catch((error: unknown) => this.#surroundings.world.fail(error));
+    running.catch((error: unknown) => this.#env.world.fail(error));
   }
 
   #reader(isCommitted: boolean, from: readonly number[], clientId: string): LedgerReader {
     const random = new SeededRandom(this.#random.below(2 ** 32));
     const life = new ProcessLife(clientNodeId, ++this.#lives);
-    const { connections, leaders } = this.#surroundings.ways(life, random, clientId, '');
+    const { connections, leaders } = this.#env.ways(life, random, clientId, '');
     return new LedgerReader({
       connections,
       leaders,
@@ -95,8 +95,8 @@ export class Transactions {
   }
 
   #next(): void {
-    const { world } = this.#surroundings;
-    world.scheduler.after(this.#surroundings.setup.timeScale * this.#random.below(2_500), () => {
+    const { world } = this.#env;
+    world.scheduler.after(this.#env.setup.timeScale * this.#random.below(2_500), () => {
       if (world.isCalm) return;
       if (this.#random.oneIn(3)) this.#moveCoordinator();
       else this.#disturb(this.#places[this.#random.below(this.#places.length)]!);
@@ -105,17 +105,14 @@ export class Transactions {
   }
 
   #moveCoordinator(): void {
-    const { groupPartitions } = this.#surroundings.setup;
-    this.#surroundings.moveLeader(
-      this.#random.oneIn(3) ? offsetsTopic : transactionTopic,
-      this.#random.below(groupPartitions),
-    );
+    const { groupPartitions } = this.#env.setup;
+    this.#env.moveLeader(this.#random.oneIn(3) ? offsetsTopic : transactionTopic, this.#random.below(groupPartitions));
   }
 
   #disturb(place: Place): void {
     const { process, isPrepared } = place;
     if (!isPrepared) return;
-    const { trace, scheduler } = this.#surroundings.world;
+    const { trace, scheduler } = this.#env.world;
     if (process === null || process.isOver) {
       this.#begin(place);
       return;
@@ -126,7 +123,7 @@ export class Transactions {
     if (what === 2) {
       const { life } = process.options;
       life.pause();
-      scheduler.after(this.#surroundings.setup.timeScale * this.#random.below(6_000), () => life.resume());
+      scheduler.after(this.#env.setup.timeScale * this.#random.below(6_000), () => life.resume());
     }
     if (what % 2 === 1) this.#begin(place);
   }
@@ -135,7 +132,7 @@ export class Transactions {
     const { transactionalId } = place;
     const number = ++this.#lives;
     const process: TransactionProcess = new TransactionProcess({
-      surroundings: this.#surroundings,
+      env: this.#env,
       ledger: this.#ledger,
       random: new SeededRandom(this.#random.below(2 ** 32)),
       life: new ProcessLife(clientNodeId, number),
@@ -191,7 +188,7 @@ export class Transactions {
     const random = new SeededRandom(this.#random.below(2 ** 32));
     const life = new ProcessLife(clientNodeId, ++this.#lives);
     const identity = { transactionalId, clientId: 'input', isNew: true, timeoutMs: () => 1_000 };
-    const client = new TransactionClient({ surroundings: this.#surroundings, life, random, ...identity });
+    const client = new TransactionClient({ env: this.#env, life, random, ...identity });
     this.#inputs.set(transactionalId, await client.input());
   }
 

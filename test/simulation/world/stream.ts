@@ -84,7 +84,7 @@ export class StreamEnd implements Transport {
   readonly #stream: Stream;
   life: ProcessLife | null = null;
   events: TransportEvents | null = null;
-  #landing: Uint8Array | null = null;
+  #receiveBuffer: Uint8Array | null = null;
   #arrived: Uint8Array[] = [];
   #isPaused = false;
   #isClosed = false;
@@ -97,7 +97,7 @@ export class StreamEnd implements Transport {
 
   open(): void {
     if (this.#isClosed) return;
-    this.#landing = this.events!.landing();
+    this.#receiveBuffer = this.events!.receiveBuffer();
     this.#read();
   }
 
@@ -108,14 +108,14 @@ export class StreamEnd implements Transport {
   }
 
   #read(): void {
-    while (this.#landing !== null && !this.#isPaused && !this.#isClosed) {
+    while (this.#receiveBuffer !== null && !this.#isPaused && !this.#isClosed) {
       const next = this.#arrived.shift();
       if (next === undefined) return;
-      const length = Math.min(next.length, this.#landing.length);
-      this.#landing.set(next.subarray(0, length));
+      const length = Math.min(next.length, this.#receiveBuffer.length);
+      this.#receiveBuffer.set(next.subarray(0, length));
       if (length < next.length) this.#arrived.unshift(next.subarray(length));
       this.events!.received(length);
-      if (!this.#isClosed) this.#landing = this.events!.landing();
+      if (!this.#isClosed) this.#receiveBuffer = this.events!.receiveBuffer();
     }
   }
 

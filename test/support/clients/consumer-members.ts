@@ -4,7 +4,7 @@ import type { ConsumerGroupHeartbeatRequest } from '#engine/protocol/generated/c
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
 import type { Init } from '#engine/protocol/types.ts';
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 
 /** Far below every session timeout. */
 const keepAliveMs = 2000;
@@ -57,7 +57,7 @@ export class ConsumerMember {
     const { group, memberId, instanceId = null } = this.membership;
     const request = { groupId: group, memberId, memberEpoch: this.epoch, instanceId, ...more };
     const response = await this.client.call(apiKey.ConsumerGroupHeartbeat, request, { coordinatorOf: { group } });
-    refuseError(response.errorCode, `heartbeat of ${memberId}`, response.errorMessage);
+    throwIfError(response.errorCode, `heartbeat of ${memberId}`, response.errorMessage);
     this.epoch = response.memberEpoch;
     this.intervalMs = response.heartbeatIntervalMs;
     this.assigned = response.assignment?.topicPartitions ?? this.assigned;

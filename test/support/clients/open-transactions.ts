@@ -1,6 +1,6 @@
 /** Transactions that stay open, on a broker with `transaction.partition.verification.enable=false` also hanging ones. */
 import type { Client } from '../../../client/client.ts';
-import { refuseError } from '../../../client/errors.ts';
+import { throwIfError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
@@ -19,7 +19,7 @@ export async function openTransaction(client: Client, transactionalId: string, t
   const coordinatorOf = { transaction: transactionalId };
   const request = { transactionalId, transactionTimeoutMs: 600_000 };
   const { errorCode, producerId, producerEpoch } = await client.call(apiKey.InitProducerId, request, { coordinatorOf });
-  refuseError(errorCode, transactionalId);
+  throwIfError(errorCode, transactionalId);
   const added = {
     v3AndBelowTransactionalId: transactionalId,
     v3AndBelowProducerId: producerId,
@@ -28,7 +28,7 @@ export async function openTransaction(client: Client, transactionalId: string, t
   };
   const response = await client.call(apiKey.AddPartitionsToTxn, added, { coordinatorOf, newestVersion: 3 });
   for (const { resultsByPartition } of response.resultsByTopicV3AndBelow) {
-    for (const { partitionErrorCode } of resultsByPartition) refuseError(partitionErrorCode, transactionalId);
+    for (const { partitionErrorCode } of resultsByPartition) throwIfError(partitionErrorCode, transactionalId);
   }
   await writeInTransaction(client, transactionalId, topic, { producerId, producerEpoch });
   return { producerId, producerEpoch };
@@ -47,5 +47,5 @@ export async function writeInTransaction(
   const request = { transactionalId, acks: -1, timeoutMs: 30_000, topicData };
   const options = { leaderOf: { topic, partition: 0 }, newestVersion: produceVersion };
   const { responses } = await client.call(apiKey.Produce, request, options);
-  refuseError(responses[0]!.partitionResponses[0]!.errorCode, topic);
+  throwIfError(responses[0]!.partitionResponses[0]!.errorCode, topic);
 }

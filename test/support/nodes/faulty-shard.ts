@@ -23,7 +23,7 @@ export interface InjectedCommand {
 
 export const faultChannel = 'millrace-faults';
 
-const { tellLoad } = Pulse.prototype;
+const { publishLoad } = Pulse.prototype;
 
 export default function faultyShard(task: ShardTask): Promise<void> {
   const channel = new BroadcastChannel(faultChannel);
@@ -47,8 +47,8 @@ function inflict({ kind, forMs = 0, load = 0 }: Fault): void {
   } else if (kind === 'block') {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, forMs);
   } else if (kind === 'load') {
-    Pulse.prototype.tellLoad = function tellGivenLoad(this: Pulse): void {
-      tellLoad.call(this, load);
+    Pulse.prototype.publishLoad = function tellGivenLoad(this: Pulse): void {
+      publishLoad.call(this, load);
     };
   } else {
     const { start } = ProduceRouter.prototype;

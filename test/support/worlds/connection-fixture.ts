@@ -26,7 +26,7 @@ export class FakeTransport implements Transport {
   attach(connection: Connection): void {
     this.connection = connection;
     connection.transport = this;
-    this.target = connection.landing();
+    this.target = connection.receiveBuffer();
   }
 
   /** Bytes come from the peer; those behind a pause wait for its end. Returns how many were taken. */
@@ -87,7 +87,7 @@ export class FakeTransport implements Transport {
       if (length === bytes.length) this.pending.shift();
       else this.pending[0] = bytes.subarray(length);
       this.connection.received(length);
-      if (!this.isDestroyed) this.target = this.connection.landing();
+      if (!this.isDestroyed) this.target = this.connection.receiveBuffer();
     }
   }
 }
@@ -167,9 +167,9 @@ export class ConnectionFixture implements RequestHandler {
     this.ready.add(connection);
   }
 
-  lightened(): void {}
+  onWeightReduced(): void {}
 
-  unreadGrew(): void {}
+  onUnreadResponse(): void {}
 
   sending(): void {}
 

@@ -83,9 +83,9 @@ export class FakeExchange implements ExchangePort {
   readonly start: number;
   readonly end: number;
   readonly receivedAtMs = 0;
-  isOfReplica = false;
+  isFromReplica = false;
   prioritize(): void {}
-  readonly takesFiles = false;
+  readonly supportsSendfile = false;
   isGone = false;
   overlapsKey = -1;
   isReleased = false;

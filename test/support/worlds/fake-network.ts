@@ -100,7 +100,7 @@ class FakeEnd implements Transport {
   readonly #clock: Clock;
   readonly #latencyMs: () => number;
   readonly #stream: FakeStream;
-  #landing: Uint8Array | undefined;
+  #receiveBuffer: Uint8Array | undefined;
   #isPaused = false;
   /** Came, and is not read. */
   #arrived: Uint8Array[] = [];
@@ -115,7 +115,7 @@ class FakeEnd implements Transport {
 
   open(events: TransportEvents): void {
     this.events = events;
-    this.#landing = events.landing();
+    this.#receiveBuffer = events.receiveBuffer();
     this.#read();
   }
 
@@ -146,14 +146,14 @@ class FakeEnd implements Transport {
   }
 
   #read(): void {
-    while (this.#landing !== undefined && !this.#isPaused && !this.#isClosed && this.#arrived.length > 0) {
+    while (this.#receiveBuffer !== undefined && !this.#isPaused && !this.#isClosed && this.#arrived.length > 0) {
       const next = this.#arrived[0]!;
-      const length = Math.min(next.length, this.#landing.length);
-      this.#landing.set(next.subarray(0, length));
+      const length = Math.min(next.length, this.#receiveBuffer.length);
+      this.#receiveBuffer.set(next.subarray(0, length));
       if (length === next.length) this.#arrived.shift();
       else this.#arrived[0] = next.subarray(length);
       this.events!.received(length);
-      if (!this.#isClosed) this.#landing = this.events!.landing();
+      if (!this.#isClosed) this.#receiveBuffer = this.events!.receiveBuffer();
     }
   }
 

@@ -44,9 +44,9 @@ export class FakeTransport implements Transport {
   /** The peer sends; it lands as the kernel would put it. */
   receive(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.length; ) {
-      const landing = this.events.landing();
-      const part = bytes.subarray(at, at + landing.length);
-      landing.set(part);
+      const receiveBuffer = this.events.receiveBuffer();
+      const part = bytes.subarray(at, at + receiveBuffer.length);
+      receiveBuffer.set(part);
       at += part.length;
       this.events.received(part.length);
     }

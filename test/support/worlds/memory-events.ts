@@ -17,7 +17,7 @@ export class MemoryEvents implements TransportEvents {
     this.landingPlace = new Uint8Array(new SharedArrayBuffer(landingBytes));
   }
 
-  landing(): Uint8Array {
+  receiveBuffer(): Uint8Array {
     this.landings++;
     return this.landingPlace;
   }

@@ -167,7 +167,7 @@ export class FakeClient implements Transport {
   canMove = false;
   /** Completions of writes are held back while this is set: a peer that does not read. */
   holdsWrites = false;
-  private landing!: Uint8Array;
+  private receiveBuffer!: Uint8Array;
   private received: Uint8Array[] = [];
   private held: (() => void)[] = [];
   /** Of those that are held, what somebody waits for. */
@@ -181,7 +181,7 @@ export class FakeClient implements Transport {
 
   /** As Node's streams do: they are told where to put the next bytes long before these come. Native sockets ask then. */
   land(): void {
-    if (!this.isNative) this.landing = this.events.landing();
+    if (!this.isNative) this.receiveBuffer = this.events.receiveBuffer();
   }
 
   /** Sends bytes in pieces of at most `pieceBytes`. */
@@ -194,16 +194,16 @@ export class FakeClient implements Transport {
   sendWhileRead(bytes: Uint8Array, pieceBytes: number): number {
     let at = 0;
     while (at < bytes.length && !this.isDestroyed && !this.isPaused) {
-      if (this.isNative) this.landing = this.events.landing();
-      const length = Math.min(bytes.length - at, this.landing.length, pieceBytes);
-      this.landing.set(bytes.subarray(at, at + length));
+      if (this.isNative) this.receiveBuffer = this.events.receiveBuffer();
+      const length = Math.min(bytes.length - at, this.receiveBuffer.length, pieceBytes);
+      this.receiveBuffer.set(bytes.subarray(at, at + length));
       at += length;
       this.events.received(length);
       this.land();
     }
     if (this.isNative && !this.isPaused && !this.isDestroyed) {
       // It looks whether there is more.
-      this.events.landing();
+      this.events.receiveBuffer();
       this.events.idle?.();
     }
     return at;
@@ -283,7 +283,7 @@ export class FakeClient implements Transport {
     this.isPaused = false;
   }
 
-  takeOut(): number | null {
+  detach(): number | null {
     if (!this.canMove) return null;
     this.isPaused = true;
     offered.set(offerCount, this);

@@ -53,9 +53,9 @@ class PairedTransport implements Transport {
   private deliver(): void {
     while (!this.isClosed && !this.isPaused && this.arrived.length > 0) {
       const bytes = this.arrived.shift()!;
-      const landing = this.events.landing();
-      const length = Math.min(landing.length, bytes.length);
-      landing.set(bytes.subarray(0, length));
+      const receiveBuffer = this.events.receiveBuffer();
+      const length = Math.min(receiveBuffer.length, bytes.length);
+      receiveBuffer.set(bytes.subarray(0, length));
       if (length < bytes.length) this.arrived.unshift(bytes.subarray(length));
       this.events.received(length);
     }

@@ -4,11 +4,11 @@ import { constants } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { writeByNode } from '../../../engine/io/disk/transfer.ts';
-import { nativeWriteNow, openBriefWriter, writeColumn } from '../../../native-bindings/writes.ts';
+import { nativeWriteNow, openWriterThread, writeColumn } from '../../../native-bindings/writes.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
 const forEver = 600_000;
-const writer = openBriefWriter(1 << 20);
+const writer = openWriterThread(1 << 20);
 const skip = writer === null && 'not built here';
 
 test('each write of a batch has a result of its own: bytes, or the number of an error', { skip }, (t) => {

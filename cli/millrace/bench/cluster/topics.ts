@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Client } from '../../../../client/client.ts';
-import { KafkaError, refuseError } from '../../../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../../../client/errors.ts';
 import { deleteGroup } from '../../../../client/groups.ts';
 import { withRetries } from '../../../../client/with-retries.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
@@ -55,7 +55,7 @@ export class RunTopics {
         if (code === errorCode.TOPIC_AUTHORIZATION_FAILED) this.existing.delete(name);
       }
       for (const { name, errorCode: code, errorMessage } of topics) {
-        if (!isRetry || code !== errorCode.TOPIC_ALREADY_EXISTS) refuseError(code, `topic ${name}`, errorMessage);
+        if (!isRetry || code !== errorCode.TOPIC_ALREADY_EXISTS) throwIfError(code, `topic ${name}`, errorMessage);
       }
     };
     await withRetries(create, { signal });
@@ -115,7 +115,7 @@ export class RunTopics {
     const request = { topics: names.map((name) => ({ name })), timeoutMs: requestTimeoutMs };
     const { responses } = await this.client.call(apiKey.DeleteTopics, request, { controller: true });
     for (const { name, errorCode: code, errorMessage } of responses) {
-      if (code !== errorCode.UNKNOWN_TOPIC_OR_PARTITION) refuseError(code, `deleting topic ${name}`, errorMessage);
+      if (code !== errorCode.UNKNOWN_TOPIC_OR_PARTITION) throwIfError(code, `deleting topic ${name}`, errorMessage);
     }
   }
 }

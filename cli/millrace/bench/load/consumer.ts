@@ -2,7 +2,7 @@
 
 import type { KnownBroker } from '../../../../client/broker.ts';
 import type { KnownCluster } from '../../../../client/cluster.ts';
-import { KafkaError, refuseError } from '../../../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../../../client/errors.ts';
 import { backOff, defaultRetryTimeoutMs, isRetriable, withRetries } from '../../../../client/with-retries.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
@@ -131,7 +131,7 @@ export class LoadConsumer {
     const { tally } = this.context;
     const response = await this.brokerOf(session).call(apiKey.Fetch, { ...fetchLimits, maxWaitMs, ...session.next() });
     const nowMs = performance.now();
-    refuseError(response.errorCode, 'Fetch');
+    throwIfError(response.errorCode, 'Fetch');
     tally.throttled(response.throttleTimeMs);
     const advanced: ConsumerPosition[] = [];
     for (const { topic, topicId, partitions } of response.responses) {

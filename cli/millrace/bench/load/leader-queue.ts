@@ -3,7 +3,7 @@
  * its own retries, so a slow broker delays only its own records.
  */
 import type { KnownCluster } from '../../../../client/cluster.ts';
-import { KafkaError, refuseError } from '../../../../client/errors.ts';
+import { KafkaError, throwIfError } from '../../../../client/errors.ts';
 import { withRetries } from '../../../../client/with-retries.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { batchCrc } from '../../../../engine/protocol/records/batch-view.ts';
@@ -188,7 +188,7 @@ export class LeaderQueue {
       for (let batch = failed.at(-1); batch !== undefined; batch = failed.at(-1)) {
         const { topic, partition, leader } = batch.partition;
         const [code] = await this.produce(leader, [batch]);
-        if (code !== errorCode.DUPLICATE_SEQUENCE_NUMBER) refuseError(code, `producing to ${topic}-${partition}`);
+        if (code !== errorCode.DUPLICATE_SEQUENCE_NUMBER) throwIfError(code, `producing to ${topic}-${partition}`);
         tally.acknowledged(batch, performance.now());
         failed.pop();
       }

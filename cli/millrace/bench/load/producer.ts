@@ -1,6 +1,6 @@
 /** A producer of prebuilt batches, with a connection and a queue for each leader. */
 import type { KnownCluster } from '../../../../client/cluster.ts';
-import { refuseError } from '../../../../client/errors.ts';
+import { throwIfError } from '../../../../client/errors.ts';
 import { withRetries } from '../../../../client/with-retries.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import { LeaderQueue, type ProducerContext, type QueueOwner } from './leader-queue.ts';
@@ -52,7 +52,7 @@ export function initProducerId(cluster: KnownCluster): Promise<{ producerId: num
   return withRetries(async () => {
     const broker = await cluster.anyNode();
     const response = await broker.call(apiKey.InitProducerId, { transactionalId: null, transactionTimeoutMs: 60_000 });
-    refuseError(response.errorCode, 'InitProducerId');
+    throwIfError(response.errorCode, 'InitProducerId');
     return { producerId: Number(response.producerId), producerEpoch: response.producerEpoch };
   });
 }

@@ -1,7 +1,7 @@
 /** A neighbouring tenant's topic and connections. It runs on the main thread, apart from the load that is timed. */
 
 import { KnownCluster } from '../../../../client/cluster.ts';
-import { refuseError } from '../../../../client/errors.ts';
+import { throwIfError } from '../../../../client/errors.ts';
 import type { ConnectSettings } from '../../../../client/settings.ts';
 import { withRetries } from '../../../../client/with-retries.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
@@ -83,7 +83,7 @@ export class TenantClient implements AsyncDisposable {
           [{ partition, prebuilt, header }],
           settings,
         );
-        refuseError(codes[0], `producing to ${partition.topic}-${partition.partition}`);
+        throwIfError(codes[0], `producing to ${partition.topic}-${partition.partition}`);
       },
       { signal: this.cluster.signal },
     );
@@ -98,7 +98,7 @@ export class TenantClient implements AsyncDisposable {
         const response = await (await leaderOf(this.cluster, from, isRetry)).call(apiKey.Fetch, { topics });
         const data = response.responses[0]?.partitions[0];
         // The response to a throttled fetch is empty.
-        refuseError(
+        throwIfError(
           response.errorCode || (data?.errorCode ?? errorCode.REQUEST_TIMED_OUT),
           `fetching from ${topic}-${partition}`,
         );

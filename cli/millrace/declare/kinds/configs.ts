@@ -7,7 +7,7 @@ import {
   placeOf,
   resourceType,
 } from '../../../../client/describe-configs.ts';
-import { refuseError } from '../../../../client/errors.ts';
+import { throwIfError } from '../../../../client/errors.ts';
 import {
   isMirrorConfig,
   mirrorNameKey,
@@ -202,7 +202,7 @@ async function brokerNames(client: Client): Promise<string[]> {
 
 async function groupNames(client: Client): Promise<string[]> {
   const response = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.group] });
-  refuseError(response.errorCode, 'settings of groups');
+  throwIfError(response.errorCode, 'settings of groups');
   return response.configResources.map(({ resourceName }) => resourceName);
 }
 

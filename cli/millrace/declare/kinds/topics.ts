@@ -1,6 +1,6 @@
 import type { Client } from '../../../../client/client.ts';
 import type { KnownTopic } from '../../../../client/cluster.ts';
-import { refuseError } from '../../../../client/errors.ts';
+import { throwIfError } from '../../../../client/errors.ts';
 import { mirrorNameKey } from '../../../../engine/base/mirror.ts';
 import { restoreKey } from '../../../../engine/base/restore.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
@@ -145,7 +145,7 @@ function growthSteps({ client, declared }: Planning, present: readonly KnownTopi
         { topics, timeoutMs, validateOnly },
         { controller: true },
       );
-      for (const each of response.results) refuseError(each.errorCode, `topic ${each.name}`, each.errorMessage);
+      for (const each of response.results) throwIfError(each.errorCode, `topic ${each.name}`, each.errorMessage);
     },
     validates: true,
     weightOf: ({ before, count }) => count - before,
@@ -166,7 +166,7 @@ function deletionSteps(client: Client, topics: readonly KnownTopic[]): Step[] {
       const request = { topics: some.map(({ id }) => ({ name: null, topicId: id })), timeoutMs };
       const { responses } = await client.call(apiKey.DeleteTopics, request, { controller: true });
       for (const each of responses)
-        refuseError(each.errorCode, `topic ${each.name ?? each.topicId}`, each.errorMessage);
+        throwIfError(each.errorCode, `topic ${each.name ?? each.topicId}`, each.errorMessage);
     },
   });
 }

@@ -2,7 +2,7 @@
 import { partitionName } from '../../../../client/ask-leaders.ts';
 import type { Client } from '../../../../client/client.ts';
 import type { TopicPartition } from '../../../../client/cluster.ts';
-import { refuseError } from '../../../../client/errors.ts';
+import { throwIfError } from '../../../../client/errors.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { readDisks } from '../../../../operations/balance/survey.ts';
@@ -30,7 +30,7 @@ async function fetchFrom(
   });
   const request = { maxWaitMs: 0, minBytes: 0, maxBytes, topics };
   const response = await client.call(apiKey.Fetch, request, { node, newestVersion: lastVersionWithNames });
-  refuseError(response.errorCode, `a fetch from broker ${node}`);
+  throwIfError(response.errorCode, `a fetch from broker ${node}`);
   return response.responses.map(({ topic, partitions }) => ({ topic, ...partitions[0]! }));
 }
 

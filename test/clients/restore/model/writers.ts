@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Client } from '../../../../client/client.ts';
 import type { TopicPartition } from '../../../../client/cluster.ts';
-import { refuseError } from '../../../../client/errors.ts';
+import { throwIfError } from '../../../../client/errors.ts';
 import { withRetries } from '../../../../client/with-retries.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
@@ -52,7 +52,7 @@ export class Writer {
     return withRetries(async () => {
       const { responses } = await client.call(apiKey.Produce, request, { leaderOf: to, newestVersion: version });
       const { errorCode: code, baseOffset } = responses[0]!.partitionResponses[0]!;
-      refuseError(code, to.topic);
+      throwIfError(code, to.topic);
       return records.map((each, index) => ({ ...each, offset: Number(baseOffset) + index }));
     });
   }

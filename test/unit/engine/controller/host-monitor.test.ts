@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { HostLine, HostLineEvents } from '../../../../engine/base/host-line.ts';
+import type { HostLineEvents, ProbeConnection } from '../../../../engine/base/host-line.ts';
 import { handshakeLimits } from '../../../../engine/base/io-limits.ts';
 import { HostMonitor } from '../../../../engine/controller/host-monitor.ts';
 import type { BrokerState, ControllerState } from '../../../../engine/metadata/image/states.ts';
@@ -9,7 +9,7 @@ import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 /** Its probes are acknowledged each second, until `cutMs`. */
-class Line implements HostLine {
+class Line implements ProbeConnection {
   readonly events: HostLineEvents;
   isClosed = false;
   probes = 0;

@@ -9,9 +9,9 @@ function setUp(heapBudgetBytes?: number) {
   const fixture = new ConnectionFixture(heapBudgetBytes === undefined ? {} : { heapBudgetBytes });
   const buffer = new IngressBuffer(fixture.memory);
   const receive = (bytes: Uint8Array): boolean => {
-    buffer.landing().set(bytes);
+    buffer.receiveBuffer().set(bytes);
     buffer.received(bytes.length);
-    return buffer.planLanding(bytes.length, false);
+    return buffer.planReceive(bytes.length, false);
   };
   return { fixture, memory: fixture.memory, buffer, receive };
 }
@@ -23,9 +23,9 @@ test('an idle connection holds nothing and points at the shared landing buffer',
   assert.equal(buffer.available, frame.length);
   assert.equal(buffer.frameSize(), 100);
   buffer.consume(frame.length);
-  assert.equal(buffer.planLanding(frame.length, false), true);
+  assert.equal(buffer.planReceive(frame.length, false), true);
   assert.equal(fixture.heldCounts, 0);
-  assert.equal(buffer.landing().byteOffset, memory.bytes.byteOffset + memory.landingStart);
+  assert.equal(buffer.receiveBuffer().byteOffset, memory.bytes.byteOffset + memory.receiveStart);
 });
 
 test('one that fills the landing buffer reads into a chunk of its own next', () => {
@@ -33,7 +33,7 @@ test('one that fills the landing buffer reads into a chunk of its own next', () 
   const frame = requestFrame(1, 1_000_000);
   receive(frame.subarray(0, memory.landingBytes));
   assert.equal(fixture.heldCounts, 1);
-  assert.ok(buffer.landing().length > memory.landingBytes);
+  assert.ok(buffer.receiveBuffer().length > memory.landingBytes);
   const copied = memory.bytes.slice(buffer.start, buffer.end);
   assert.deepEqual(Buffer.from(copied), frame.subarray(0, memory.landingBytes));
   buffer.release();
@@ -47,7 +47,7 @@ test('a block with another holder is not overwritten: the next bytes go elsewher
   const { block, start } = buffer;
   block!.hold();
   buffer.consume(first.length);
-  assert.equal(buffer.planLanding(first.length, false), true);
+  assert.equal(buffer.planReceive(first.length, false), true);
   receive(requestFrame(2, 1000));
   const kept = block!.bytes.subarray(start + 4, start + first.length);
   assert.ok(kept.every((byte) => byte === 1));
@@ -64,7 +64,7 @@ test('a large frame ends its read, and none is copied when its chunk is full', (
   const frames = Buffer.concat(Array.from({ length: 8 }, () => frame));
   let copiedBefore = 0;
   for (let at = 0, frameCount = 0; at < frames.length; ) {
-    const length = Math.min(buffer.landing().length, frames.length - at);
+    const length = Math.min(buffer.receiveBuffer().length, frames.length - at);
     receive(frames.subarray(at, at + length));
     at += length;
     if (buffer.available < frame.length) continue;
@@ -73,7 +73,7 @@ test('a large frame ends its read, and none is copied when its chunk is full', (
     const { block } = buffer;
     block!.hold();
     buffer.consume(frame.length);
-    buffer.planLanding(length, false);
+    buffer.planReceive(length, false);
     block!.release();
     if (frameCount > 2) assert.ok(copiedBytes - copiedBefore <= 2 * memory.landingBytes, 'only what was landed');
     copiedBefore = copiedBytes;
@@ -86,18 +86,18 @@ test('a large frame ends its read, and none is copied when its chunk is full', (
 test('a whole frame that waits gets no more room', () => {
   const { memory, buffer } = setUp();
   const frame = requestFrame(1, memory.landingBytes - 4);
-  buffer.landing().set(frame);
+  buffer.receiveBuffer().set(frame);
   buffer.received(frame.length);
-  assert.equal(buffer.planLanding(frame.length, true), false);
+  assert.equal(buffer.planReceive(frame.length, true), false);
 });
 
 test('blocks: heap is counted once, given back with the last hold; bytes that have come are kept over the budget', () => {
   const { fixture, memory } = setUp(1024);
   const block = IngressBlock.onHeap(memory, 10_000, 10_000, undefined, false)!;
   assert.equal(fixture.heapKib, 10);
-  assert.equal(block.isSole(), true);
+  assert.equal(block.isExclusive(), true);
   block.hold();
-  assert.equal(block.isSole(), false);
+  assert.equal(block.isExclusive(), false);
   block.release();
   assert.equal(fixture.heapKib, 10);
   assert.equal(IngressBlock.onHeap(memory, 5000, 5000, undefined, false), undefined);

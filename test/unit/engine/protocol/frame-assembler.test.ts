@@ -10,7 +10,7 @@ function feed(frames: FrameAssembler, stream: Uint8Array, random: SeededRandom):
   const own = new Uint8Array(minBytes);
   let inFrames = 0;
   for (let at = 0; at < stream.length; ) {
-    const inFrame = frames.landing(minBytes);
+    const inFrame = frames.receiveBuffer(minBytes);
     const target = inFrame ?? own;
     const length = Math.min(target.length, stream.length - at, 1 + random.below(500));
     target.set(stream.subarray(at, at + length));
@@ -84,7 +84,7 @@ test('no memory is taken for what a frame claims to be', () => {
   assert.ok(frames.take(head));
   let arrived = 4;
   for (let n = 0; n < 12; n++) {
-    const room = frames.landing(minBytes)!;
+    const room = frames.receiveBuffer(minBytes)!;
     assert.ok(room.length <= Math.max(minBytes, arrived), `${room.length} where ${arrived} came`);
     frames.landed(room.length);
     arrived += room.length;

@@ -94,9 +94,9 @@ test('a turn inflates a limited number of bytes, and further batches go to the b
 test('batches that waited for one in the background are taken in time proportional to their number', async () => {
   const batch = testBatch();
   await assertProportional(4000, (count) => {
-    let comeBack: (outcome: Partial<CompletedBatch>) => void = () => assert.fail('nothing is away');
+    let onValidated: (outcome: Partial<CompletedBatch>) => void = () => assert.fail('nothing is away');
     const jobs = {
-      checkBatch: (_: unknown, __: unknown, ___: unknown, done: typeof comeBack) => (comeBack = done),
+      checkBatch: (_: unknown, __: unknown, ___: unknown, done: typeof onValidated) => (onValidated = done),
     };
     const host = { clock: new SteppedClock(), checksum, compression, recordWalk: plainRecordWalk, jobs };
     let code = 0;
@@ -108,7 +108,7 @@ test('batches that waited for one in the background are taken in time proportion
     for (let tag = 0; tag <= count; tag++) queue.push(new Append(batch, 0, batch.length, -1, sink, tag));
     assert.equal(responded, 0);
     code = errorCode.NOT_LEADER_OR_FOLLOWER;
-    comeBack({ status: 'rejected', errorCode: errorCode.CORRUPT_MESSAGE, errorMessage: null, recordErrors: [] });
+    onValidated({ status: 'rejected', errorCode: errorCode.CORRUPT_MESSAGE, errorMessage: null, recordErrors: [] });
     assert.deepEqual([responded, queue.isIdle], [count + 1, true]);
   });
 });

@@ -89,7 +89,7 @@ class Script {
   readonly clock = new SteppedClock();
   readonly fetcher: Fetcher;
   interrupts = 0;
-  canBeHurried = false;
+  canInterruptFetch = false;
   readonly logger = new MemoryLogger();
   readonly quota = { isOver: false, recordedBytes: 0 };
   private sent: { key: number; body: Uint8Array; onResponse: (response: Uint8Array | null) => void } | undefined;
@@ -121,7 +121,7 @@ class Script {
           assert.equal(this.sent, undefined, 'one request at a time');
           this.sent = { key, body, onResponse };
         },
-        hurry: () => this.canBeHurried,
+        completeEarly: () => this.canInterruptFetch,
         interrupt: () => {
           this.interrupts += 1;
           this.sent = undefined;
@@ -442,9 +442,9 @@ function addCounted(script: Script, from: number, count: number, visits: { count
 }
 
 test('adding n partitions to a fetcher, or replacing them, visits O(n) entries', () => {
-  const visitsPerPartition = (count: number, canBeHurried: boolean): number => {
+  const visitsPerPartition = (count: number, canInterruptFetch: boolean): number => {
     const script = new Script();
-    script.canBeHurried = canBeHurried;
+    script.canInterruptFetch = canInterruptFetch;
     const visits = { count: 0 };
     for (let added = 0; added < 2 * count; added += 2) {
       addCounted(script, added % count, 2, visits);
@@ -452,8 +452,8 @@ test('adding n partitions to a fetcher, or replacing them, visits O(n) entries',
     }
     return visits.count / count;
   };
-  for (const canBeHurried of [true, false]) {
-    const [few, many] = [visitsPerPartition(500, canBeHurried), visitsPerPartition(5000, canBeHurried)];
+  for (const canInterruptFetch of [true, false]) {
+    const [few, many] = [visitsPerPartition(500, canInterruptFetch), visitsPerPartition(5000, canInterruptFetch)];
     assert.ok(few > 0 && many <= few * 1.01, `${few} visits for each of 500 partitions, and ${many} for each of 5,000`);
   }
 });

@@ -105,8 +105,8 @@ test('a follower is read for by leaders alone, a consumer that knows of follower
     return found.map(([, , code]) => code);
   };
   assert.deepEqual(await codes(12, { replicaId: 5 }), [0, NOT_LEADER_OR_FOLLOWER]);
-  const { replicaId, brokerEpoch, onlyOfLeaders } = broker.fetchCalls.at(-1)!.reader;
-  assert.deepEqual([replicaId, brokerEpoch, onlyOfLeaders], [5, -1, true]);
+  const { replicaId, brokerEpoch, requiresLeader } = broker.fetchCalls.at(-1)!.reader;
+  assert.deepEqual([replicaId, brokerEpoch, requiresLeader], [5, -1, true]);
   assert.deepEqual(await codes(12, { replicaId: -1 }), [0, 0]);
   assert.deepEqual(await codes(10, { replicaId: -1 }), [0, NOT_LEADER_OR_FOLLOWER]);
   assert.deepEqual(await codes(10, { replicaId: -3 }), [0, NOT_LEADER_OR_FOLLOWER]);
@@ -122,7 +122,7 @@ test('a tool that compares replicas reads any of them, up to its log end', async
     const { found } = await fetch(broker, version, [{ topic: 'followed', partitions: [0] }], { replicaId });
     assert.equal(found[0]![2], 0);
     const { reader } = broker.fetchCalls.at(-1)!;
-    assert.deepEqual([reader.replicaId, reader.onlyOfLeaders, readsToLogEnd(reader)], [-2, false, true]);
+    assert.deepEqual([reader.replicaId, reader.requiresLeader, readsToLogEnd(reader)], [-2, false, true]);
   }
 });
 

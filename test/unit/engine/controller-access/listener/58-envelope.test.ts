@@ -65,8 +65,8 @@ class Fixture {
       end: body.length,
       receivedAtMs: 5,
       overlapsKey: apiKey.Envelope,
-      isOfReplica: false,
-      takesFiles: false,
+      isFromReplica: false,
+      supportsSendfile: false,
       isGone: false,
       respond,
       abort: (reason: string) => {

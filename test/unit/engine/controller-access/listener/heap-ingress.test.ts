@@ -5,11 +5,11 @@ import { HeapIngress } from '#engine/controller-access/listener/heap-ingress.ts'
 import { IngressBuffer } from '#engine/net/ingress-buffer.ts';
 
 function receive(buffer: IngressBuffer, bytes: Uint8Array): boolean {
-  const landing = buffer.landing();
-  landing.set(bytes.subarray(0, landing.length));
-  const length = Math.min(bytes.length, landing.length);
+  const receiveBuffer = buffer.receiveBuffer();
+  receiveBuffer.set(bytes.subarray(0, receiveBuffer.length));
+  const length = Math.min(bytes.length, receiveBuffer.length);
   buffer.received(length);
-  return buffer.planLanding(length, false);
+  return buffer.planReceive(length, false);
 }
 
 test('a frame that comes in pieces lies whole in one buffer, and its bytes are given back', () => {

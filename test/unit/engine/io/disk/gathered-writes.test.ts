@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { GatheredWrites, type Written } from '../../../../../engine/io/disk/gathered-writes.ts';
-import { type BriefWriter, writeColumn, writeColumns } from '../../../../../native-bindings/writes.ts';
+import { type WriterThread, writeColumn, writeColumns } from '../../../../../native-bindings/writes.ts';
 
 /** A writer that is late when told to, and ends when told to. */
-class PlainWriter implements BriefWriter {
+class PlainWriter implements WriterThread {
   isSlow = false;
   readonly batches: number[] = [];
   end: (() => void) | null = null;

@@ -61,9 +61,9 @@ test('a duplicate is closed by itself', { skip }, () => {
 test('a connection that was served for a while goes on elsewhere, with what is on its way', { skip }, async (t) => {
   const served = new MemoryEvents();
   const { server, client } = await acceptedConnection(t, served, 'first');
-  const offer = server.takeOut!();
+  const offer = server.detach!();
   assert.ok(offer !== null);
-  assert.equal(server.takeOut!(), null, 'it is gone from there');
+  assert.equal(server.detach!(), null, 'it is gone from there');
   client.write('second');
   const fd = takeDescriptor(offer);
   assert.ok(fd !== null);

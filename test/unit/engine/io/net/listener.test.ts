@@ -413,11 +413,11 @@ describe('re-wrapping an accepted socket', () => {
     const sockets: Socket[] = [];
     const server = createServer({ pauseOnConnect: true });
     server.maxConnections = 2;
-    const landing = new Uint8Array(new SharedArrayBuffer(1024));
+    const receiveBuffer = new Uint8Array(new SharedArrayBuffer(1024));
     let received = 0;
     server.on('connection', (socket) => {
       const onread = () => ({
-        buffer: () => landing,
+        buffer: () => receiveBuffer,
         callback: (length: number) => {
           received += length;
           return true;

@@ -24,7 +24,7 @@ const offeringThread = `
   const { TlsServer } = await import(${JSON.stringify(import.meta.resolve('#engine/io/net/tls-server.ts'))});
   const accept = (transport) => ({
     landing: () => new Uint8Array(5),
-    received: () => parentPort.postMessage(transport.takeOut()),
+    received: () => parentPort.postMessage(transport.detach()),
     closed: () => {},
   });
   const tls = new TlsServer(workerData, () => {});
@@ -109,6 +109,6 @@ test('a connection stays during its handshake', { skip }, async (t) => {
   const client = connectTo(t, listener.port);
   const server = await accepted;
   t.after(() => server.destroy());
-  assert.equal(server.takeOut!(), null);
+  assert.equal(server.detach!(), null);
   await once(client, 'secureConnect');
 });

@@ -64,8 +64,8 @@ export class TierWorld {
   logEndOffset = 0;
   epochs = [{ epoch: 0, startOffset: 0 }];
   isLeader = true;
-  fate: services.Fate = 'kept';
-  fateOfOthers: services.Fate = 'kept';
+  fate: services.TieringStatus = 'kept';
+  fateOfOthers: services.TieringStatus = 'kept';
   /** The base offsets of corrupt segments, and of those that the tier has asked to be repaired. */
   readonly corrupt = new Set<number>();
   readonly suspected = new Set<number>();

@@ -23,7 +23,7 @@ const offeringThread = `
   const { listen } = await import(${JSON.stringify(import.meta.resolve('#engine/io/net/listener.ts'))});
   const { TlsServer } = await import(${JSON.stringify(import.meta.resolve('#engine/io/net/tls-server.ts'))});
   const accept = (transport) => ({
-    landing: () => new Uint8Array(5),
+    receiveBuffer: () => new Uint8Array(5),
     received: () => parentPort.postMessage(transport.detach()),
     closed: () => {},
   });

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers';
 
 /** Times the turns of this thread: the stretches in which it handles events or deferred work without polling. */
 class TurnTimer {
-  /** Gets the duration of each turn. */
+  /** Receives the duration of each turn. */
   onEnd: ((durationMs: number) => void) | undefined = undefined;
   #startMs = 0;
 

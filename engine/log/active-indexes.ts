@@ -16,8 +16,8 @@ export function countActiveIndexes({ activeSegment, loadedIndexes, environment }
 }
 
 /**
- * Writes them if that is due. They are not flushed, because a crash rebuilds them. Runs with `flushes` held, or while
- * the log is being opened.
+ * Writes the active indexes if due. They are not flushed, because recovery rebuilds them. Runs with `flushes` held, or
+ * while the log is being opened.
  */
 export function writeActiveIndexes(state: LogState, done: Finished) {
   const segment = state.activeSegment;

@@ -84,7 +84,7 @@ export class Appender {
     );
     const segment = this.#place(length, lastOffset, maxTimestampMs);
     const epoch = batchPartitionLeaderEpoch(header.bytes, header.at);
-    // Old batches have no epoch: the known epochs of other batches would contradict them.
+    // Legacy batches have no leader epoch, so the epoch cache would be wrong for them.
     if (header.isOld) state.epochs.clear();
     else if (epoch !== state.epochs.latestEpoch) beginEpoch(state, epoch, baseOffset);
     const indexes = segment.indexes!;

@@ -59,7 +59,7 @@ export interface ScanRequest {
   readonly chunkBytes: number;
 }
 
-/** What a scan needs of a segment. */
+/** The segment fields that a scan needs. */
 interface ScannedSegment {
   readonly file: DiskFile;
   readonly sizeBytes: number;
@@ -79,7 +79,7 @@ export function scanRequest(
 /** `endBytes` is the position after the last good batch. */
 export type ScanDone = (error: DiskError | null, endBytes: number, outcome: ScanOutcome) => void;
 
-/** Reads a segment batch by batch in chunks of `chunkBytes`, whatever sizes the batches claim. */
+/** Reads a segment batch by batch in chunks of `chunkBytes`, regardless of the batches' declared sizes. */
 export function scanBatches(disk: Disk, request: ScanRequest, visit: BatchVisitor, done: ScanDone): void {
   new Scan(disk, request, visit, done).run();
 }
@@ -93,8 +93,8 @@ export function scanOrFail(disk: Disk, request: ScanRequest, visit: BatchVisitor
 }
 
 /**
- * Ends a scan of durable records while a log is being opened. A corrupt batch does not make the rest of the log
- * unavailable, but the operator has to know what is missing.
+ * Completes a scan of durable records while a log is opened. A corrupt batch does not take the log offline, but is
+ * logged so that the operator knows what is missing.
  */
 export function warnIfBroken(logger: Logger, segment: ScannedSegment, missing: string, done: Finished): ScanDone {
   return (error, endBytes, outcome) => {

@@ -49,8 +49,8 @@ export class OffsetCheckpoint {
 }
 
 /**
- * Calls `visit` for each line. False: the bytes are not such a file, and lines visited before must be ignored. Memory
- * use does not depend on what the file claims.
+ * Calls `visit` for each line. Returns false if the file is malformed, in which case the visited lines must be ignored.
+ * Memory use does not depend on the declared line count.
  */
 export function parseOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): boolean {
   const lines = readOffsetCheckpoint(bytes, visit);
@@ -61,7 +61,7 @@ export function parseOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): bo
 
 export type VisitOffset = (topic: string, partition: number, offset: number) => void;
 
-/** The same, with a `yield` after each line, for files that take long. */
+/** Like `parseOffsetCheckpoint`, but yields after each line, for large files. */
 export function* readOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): Generator<void, boolean> {
   const reader = new LineReader(bytes);
   if (reader.next() !== '0') return false;
@@ -106,7 +106,7 @@ class LineReader {
 /** Enough for a topic's 249 bytes, a partition and an offset. */
 const maxLineBytes = 512;
 
-/** `.kafka_cleanshutdown`, the last file that a clean shutdown writes. `brokerEpoch` -1: not known. */
+/** `.kafka_cleanshutdown`, the last file that a clean shutdown writes. `brokerEpoch` is -1 if unknown. */
 export function formatCleanShutdown(brokerEpoch: number): Uint8Array {
   return encodeText(`{"version":0,"brokerEpoch":${brokerEpoch}}`);
 }

@@ -5,8 +5,8 @@ import type { LogState } from './log-state.ts';
 import { syncNames, takeTails, writeEpochs, writeIndexTails, writeSnapshots } from './state-files.ts';
 
 /**
- * Writes what is only in memory (the ends of indexes, epochs, producers) unless the last flush did so, and closes the
- * files. Runs with `writes` and `flushes` held.
+ * Writes in-memory state (index tails, epochs, producers) unless the last flush did so, and closes the files. Runs with
+ * `writes` and `flushes` held.
  */
 export function closeLog(state: LogState, done: Finished) {
   if (state.isClosed) return done(null);

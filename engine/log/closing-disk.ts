@@ -6,16 +6,15 @@ import { fileSuffix } from './file-names.ts';
 const nothing: never = undefined as never;
 
 /**
- * A disk that collects writes to the small files of one directory, and writes them together when the directory is
- * synced. It is used while a log is flushed for its close: the ends of indexes, producers and epochs count only when
- * all of them are durable.
+ * Buffers writes to one directory's small files, and issues them together when the directory is synced. Used for the
+ * flush before a log closes, where index tails, producer state and epochs are valid only once all are durable.
  */
 export class ClosingDisk extends DiskView {
   readonly #directory: string;
   readonly #writeFiles: NonNullable<Disk['writeFiles']>;
   readonly #writes: SmallWrite[] = [];
 
-  /** Null if the disk has no such operation. */
+  /** Null if the disk does not support `writeFiles`. */
   static over(disk: Disk, directory: string): ClosingDisk | null {
     return disk.writeFiles === undefined ? null : new ClosingDisk(disk, directory, disk.writeFiles);
   }

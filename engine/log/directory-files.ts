@@ -14,7 +14,7 @@ export interface DirectoryFiles {
   readonly swaps: number[];
   /** Names to remove: deleted or unfinished files, and indexes without a segment. */
   readonly leftovers: string[];
-  /** Names that lose their `.swap`: transaction indexes of cleaned segments whose `.log` already has its own name. */
+  /** Transaction indexes that still end in `.swap`, although their segment's `.log` already has its final name. */
   readonly lateSwaps: string[];
   readonly names: ReadonlySet<string>;
 }
@@ -51,8 +51,8 @@ export function sortFiles(entries: readonly DirectoryEntry[]): DirectoryFiles {
 }
 
 /**
- * The index of a swap belongs to its `.log.swap`. If that already has its own name, only the transaction index is
- * needed: the others are rebuilt from the segment.
+ * A `.swap` index belongs to its `.log.swap`. If that already has its final name, only the transaction index is needed,
+ * since the others are rebuilt from the segment.
  */
 function sortSwappedIndex(files: DirectoryFiles, parsed: ParsedFileName, name: string, lowestCleaned: number): void {
   const { offset, suffix } = parsed;
@@ -88,7 +88,7 @@ export function removeSegmentFiles(state: LogState, baseOffset: number, andSnaps
   removeNames(state, names, done);
 }
 
-/** Completes the replacement of the segments in `replaced` by a cleaned one, as far as steps are left. */
+/** Performs the remaining steps of swapping a cleaned segment in for those in `replaced`. */
 export function completeSwap(state: LogState, baseOffset: number, replaced: readonly number[], done: Finished): void {
   const names = segmentSuffixes.map((suffix) => offsetFileName(baseOffset, suffix));
   inOrder(
@@ -101,7 +101,7 @@ export function completeSwap(state: LogState, baseOffset: number, replaced: read
   );
 }
 
-/** Gives files of a swap their own names, the segment's first; missing ones already have theirs. */
+/** Renames `.swap` files to their final names, the `.log` first. Missing files have already been renamed. */
 export function finishSwaps(state: LogState, names: readonly string[], done: Finished): void {
   eachInOrder(
     names,
@@ -113,7 +113,7 @@ export function finishSwaps(state: LogState, names: readonly string[], done: Fin
   );
 }
 
-/** Removes a swap. */
+/** Removes a segment's `.swap` files. */
 export function removeSwap(state: LogState, baseOffset: number, done: Finished): void {
   const names = segmentSuffixes.map((suffix) => offsetFileName(baseOffset, suffix) + fileSuffix.swap);
   removeLeftovers(state, names, done);

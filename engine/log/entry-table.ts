@@ -1,7 +1,7 @@
 import type { Checksum } from '../base/codec.ts';
 import { type CachedPage, IndexPages, pageEntries, pageOf } from './index-pages.ts';
 
-/** A table in the form in which it is transferred between threads. */
+/** A table serialized for transfer between threads. */
 export interface TableData {
   readonly bytes: Uint8Array;
   readonly summary: number[] | null;
@@ -21,7 +21,7 @@ export class EntryTable {
   pages: IndexPages | null = null;
   /** How many entries the file already has. */
   persistedCount = 0;
-  /** The file is there, if only empty. */
+  /** Whether the file exists, even if empty. */
   hasFile = false;
   private tail: DataView = emptyView;
   private tailStart = 0;
@@ -115,7 +115,7 @@ export class EntryTable {
     );
   }
 
-  /** Moves the whole pages that the file has out of the tail, and returns them. */
+  /** Moves fully persisted pages out of the tail, and returns them. */
   splitOffPages(checksum: Checksum): CachedPage[] {
     const end = pageOf(Math.min(this.persistedCount, this.entryCount - 1)) * pageEntries;
     const added: CachedPage[] = [];
@@ -138,10 +138,7 @@ export class EntryTable {
     return this.isEvicted(index) ? pageOf(index) * pageEntries : index;
   }
 
-  /**
-   * Index of the last entry in memory whose value is at most `limit`; -1 if there is none. Values never fall as the
-   * index rises.
-   */
+  /** The index of the last in-memory entry whose value is at most `limit`, or -1. Values must be non-decreasing. */
   lastAtMost(limit: number, valueAt: (index: number) => number): number {
     const { tailStart } = this;
     if (tailStart === 0 || valueAt(tailStart) <= limit) return search(tailStart, this.entryCount, 1, limit, valueAt);

@@ -12,7 +12,7 @@ export function formatEpochs(entries: readonly EpochStart[]): Uint8Array {
   return encodeText(text);
 }
 
-/** Null if the bytes are not such a file. */
+/** Returns null if the file is malformed. */
 export function parseEpochs(bytes: Uint8Array): EpochStart[] | null {
   const lines = splitAsciiLines(bytes);
   if (lines === null || lines[0] !== '0' || lines.length < 2) return null;

@@ -20,7 +20,7 @@ export class Flusher {
   #isQueued = false;
   /** Whether the next flush covers the whole log, and not just sealed segments. */
   #wholeLog = false;
-  /** Whether the log is closed next: then the flush also writes what the close would write. */
+  /** Whether this is the last flush before a close. It then also writes the state that the close would. */
   #isLast = false;
 
   constructor(state: LogState) {
@@ -34,7 +34,7 @@ export class Flusher {
     this.#enqueue();
   }
 
-  /** The same before the log is closed: the close then has nothing left to write. */
+  /** Like `flush`, but leaves nothing for the following close to write. */
   flushForClose(done: Finished): void {
     this.#isLast = true;
     this.flush(done);
@@ -94,7 +94,7 @@ export class Flusher {
     state.disk.fail(`flush of ${state.directory} failed: ${error.message}`);
   }
 
-  /** `isPart`: there are more segments than one flush covers. */
+  /** `isPart` reports that more segments remain than one flush covers. */
   #run(wholeLog: boolean, done: (error: LogFailure | null, isPart: boolean) => void): void {
     const state = this.#state;
     // The log was closed, or its topic deleted, before this flush could run.
@@ -165,7 +165,7 @@ function countInBackground(dirty: readonly Segment[]): number {
 }
 
 /**
- * After a crash a segment that still grows is recovered batch by batch, so its indexes need not be durable. Others are
+ * A growing segment is recovered batch by batch after a crash, so its indexes need not be durable. Other segments are
  * added to `sealed`.
  */
 function flushSegment(state: LogState, segment: Segment, sealed: Segment[], done: Finished): void {

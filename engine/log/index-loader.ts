@@ -99,10 +99,7 @@ function rebuild(state: LogState, segment: Segment, loaded: SegmentIndexes, done
   );
 }
 
-/**
- * The time index of a sealed segment has an entry if any record has a time, because one is written when the segment is
- * sealed.
- */
+/** Sealing writes a time index entry, so a sealed segment must have one if any record has a timestamp. */
 function areSane(state: LogState, segment: Segment, loaded: SegmentIndexes): boolean {
   const mayLackTimes = segment === state.activeSegment || segment.sizeBytes === 0 || segment.isTimeless;
   const { offsets, times } = loaded;
@@ -134,7 +131,7 @@ function replaceIndexFiles(state: LogState, segment: Segment, fresh: SegmentInde
 }
 
 function install(state: LogState, segment: Segment, loaded: SegmentIndexes): null {
-  // Another lookup may have loaded them meanwhile.
+  // Another lookup may have loaded the indexes meanwhile.
   if (segment.indexes !== null) state.loadedIndexes.forget(segment);
   segment.indexes = loaded;
   const times = loaded.times;

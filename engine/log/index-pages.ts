@@ -35,7 +35,7 @@ export class IndexPages {
     return pageEntries * this.entryBytes;
   }
 
-  /** Appends a page, which begins as a cached one. */
+  /** Appends a page, which is initially cached. */
   push(bytes: Uint8Array, checksum: Checksum): CachedPage {
     const page = this.cache(this.count, bytes);
     for (let at = 0; at < 4 * checksumWord; at += 4) this.summary.push(page.view.getInt32(at));
@@ -43,7 +43,7 @@ export class IndexPages {
     return page;
   }
 
-  /** Whether bytes from the file are what the page had when it was appended. */
+  /** Verifies bytes read from the file against the page's checksum. */
   matches(number: number, bytes: Uint8Array, checksum: Checksum): boolean {
     return checksum.crc32c(bytes) === this.summary[number * summaryWords + checksumWord];
   }

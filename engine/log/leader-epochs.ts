@@ -100,7 +100,7 @@ export class LeaderEpochs {
     return formatEpochs(this.#entries);
   }
 
-  /** Null if the bytes are no such file, or its epochs are not in order. */
+  /** Returns null if the file is malformed, or its epochs are out of order. */
   static fromFile(bytes: Uint8Array): LeaderEpochs | null {
     const entries = parseEpochs(bytes);
     if (entries === null) return null;

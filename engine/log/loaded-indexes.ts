@@ -55,7 +55,7 @@ export class LoadedIndexes {
     this.evictPages();
   }
 
-  /** The indexes of a sealed segment are in memory from now on, and also in its files. */
+  /** Starts tracking a sealed segment's indexes, which are both in memory and on disk. */
   note(segment: Segment, checksum: Checksum): void {
     this.splitOffPages(segment, checksum);
     this.active.delete(segment);
@@ -95,7 +95,7 @@ export class LoadedIndexes {
 
   private splitOffPages({ indexes }: Segment, checksum: Checksum): void {
     if (indexes === null) return;
-    // Fetches need the offset index, so its pages are the later ones to be evicted.
+    // Fetches need the offset index, so its pages are evicted last.
     for (const { table } of [indexes.times, indexes.offsets]) {
       for (const page of table.splitOffPages(checksum)) this.pages.set(page, page.view.byteLength);
     }

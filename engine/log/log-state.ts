@@ -39,9 +39,9 @@ export interface ActiveCleaning {
   readonly whenEnded: (() => void)[];
 }
 
-/** Retention of the log, for appends that may have to wait for it. */
+/** A retention run, which appends may have to wait for. */
 export interface ActiveRetention {
-  /** The end of the log when retention was asked for. */
+  /** The log end offset when retention was requested. */
   readonly fromOffset: number;
   /** Callbacks for the end of retention. */
   readonly whenEnded: (() => void)[];
@@ -72,7 +72,7 @@ export class LogState {
 
   /** First offset that may be read, from disk or from the tier. */
   logStartOffset = 0;
-  /** The last offset that is safely in the tier; -1 if none is, or if that is not known yet. It is not stored. */
+  /** The highest offset safely in tiered storage; -1 if there is none or it is not yet known. Not persisted. */
   highestTieredOffset = -1;
   /** The offset after the last written batch, up to which readers can read. */
   logEndOffset = 0;
@@ -99,7 +99,7 @@ export class LogState {
   repairCount = 0;
   /** Null unless a verification has found corruption. */
   corruption: CorruptRanges | null = null;
-  /** Wall clock of the last flush. */
+  /** The wall-clock time of the last flush. */
   lastFlushMs: number;
   /** Bytes that this process has appended. */
   appendedBytes = 0;
@@ -108,7 +108,7 @@ export class LogState {
   retention: ActiveRetention | null = null;
 
   isDirectoryMade = false;
-  /** As `partition.metadata` says: this node made the log and has not compacted it. */
+  /** Set if `partition.metadata` records that this node created the log and has never compacted it. */
   hasNoGaps = false;
   /** Files were created, renamed or removed since the directory was last made durable. */
   areNamesDirty = false;

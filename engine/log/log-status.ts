@@ -4,7 +4,7 @@ import type { LogFailure } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import type { ProducerState } from './producer-state.ts';
 
-/** What can be read of a log without the disk: its offsets, epochs, producers and size. `PartitionLog` adds the operations. */
+/** A log's in-memory status: its offsets, epochs, producers and size. `PartitionLog` adds the operations. */
 export class LogStatus {
   protected readonly state: LogState;
 
@@ -78,7 +78,7 @@ export class LogStatus {
     return this.state.failure;
   }
 
-  /** It is being repaired, or has corrupt ranges that only this object knows, so it must stay open. */
+  /** The log must stay open while it is being repaired, or has corrupt ranges that are recorded only in memory. */
   get isUnderRepair(): boolean {
     return this.state.repairCount > 0 || this.state.corruption?.isEmpty === false;
   }

@@ -1,6 +1,5 @@
 /**
- * Takes an open log from one thread to another as plain data. Nothing is written or flushed: what was only in memory
- * stays only in memory, and is as durable afterwards as it was before.
+ * Transfers an open log between threads as plain data. Nothing is written or flushed, so its durability is unchanged.
  */
 
 import { assert } from '../base/assert.ts';
@@ -54,7 +53,7 @@ interface SegmentData {
   readonly createdMs: number;
   readonly path: string;
   readonly fields: Pick<Segment, (typeof segmentFields)[number]>;
-  /** Null: they are loaded from their files when they are needed. */
+  /** Null if the indexes are to be loaded from disk on demand. */
   readonly indexes: Readonly<Record<'offsets' | 'times' | 'transactions', TableData>> | null;
 }
 

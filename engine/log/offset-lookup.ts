@@ -34,10 +34,10 @@ export function searchesRecord(timestampMs: number): boolean {
   return timestampMs >= 0 || timestampMs === lookupTimestamp.maxTimestamp;
 }
 
-/** `offset` -1: there is no such record. */
+/** `offset` is -1 if no record matches. */
 export interface OffsetAndTimestamp {
   readonly offset: number;
-  /** -1 for all special timestamps except the greatest one. */
+  /** -1 for all special lookups except `maxTimestamp`. */
   readonly timestampMs: number;
   readonly leaderEpoch: number;
 }
@@ -82,7 +82,7 @@ interface Latest {
 function lookUpMaxTimestamp(state: LogState, done: LogDone<OffsetAndTimestamp>) {
   findLatest(state, (error, { segment, timestampMs, offset }) => {
     if (error !== null) return done(error, noSuchOffset);
-    // If no record has a time, the first one counts as the greatest.
+    // If no record has a timestamp, return the first record.
     if (segment === null) return lookUpTimestamp(state, -1, done);
     // The record itself may have been deleted, and no other record has its timestamp.
     return findInSegment(state, segment, timestampMs, segment.baseOffset, (findError, found) => {
@@ -117,7 +117,7 @@ function latestOf(state: LogState, segment: Segment, done: LogDone<Latest>) {
   });
 }
 
-/** Uses the last index entries of what is written, and the batches after them. */
+/** Finds the max timestamp of the written batches, by scanning from their last index entries. */
 function latestWritten(
   state: LogState,
   segment: Segment,
@@ -261,7 +261,7 @@ export function findTimeInBatch(
   return cursor.fault === null ? null : whole;
 }
 
-/** Null if the records cannot be inflated within the limit. */
+/** Null if the records cannot be decompressed within the limit. */
 function openRecords({ checksum, compression }: RecordCodecs, batch: Uint8Array): RecordCursor | null {
   const cursor = new RecordCursor();
   try {

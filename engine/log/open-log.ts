@@ -88,7 +88,7 @@ export function openLog(options: OpenLogOptions, done: LogDone<PartitionLog>): v
     return new Opening(state, options).run(entries, (openError) => {
       state.disk = options.disk;
       if (openError === null) return done(null, new PartitionLog(state));
-      // The next try uses new file objects. The first error is reported.
+      // A retry uses new file objects. Report the original error.
       return closeFiles(state, () => done(openError, new PartitionLog(state)));
     });
   });
@@ -99,7 +99,7 @@ type LogPlace = Pick<
   'disk' | 'environment' | 'topic' | 'partition' | 'topicId' | 'config' | 'directory'
 >;
 
-/** Continues with a log that another thread of this process has exported. No file is read. */
+/** Resumes a log that another thread of this process has exported. No file is read. */
 export function resumeLog(options: LogPlace, data: LogData): PartitionLog {
   const state = emptyState(options);
   importLog(state, data);
@@ -120,7 +120,7 @@ function emptyState(options: LogPlace): LogState {
   );
 }
 
-/** Lists the log's directory. If the disk can read small files together with it, the log is opened from these. */
+/** Lists the log's directory, and preloads its small files if the disk supports that. */
 function listDirectory(state: LogState, done: Done<readonly DirectoryEntry[]>): void {
   const { disk, directory } = state;
   if (disk.readDirectory === undefined) disk.list(directory, done);
@@ -132,7 +132,7 @@ function listDirectory(state: LogState, done: Done<readonly DirectoryEntry[]>): 
   }
 }
 
-/** Makes an empty log whose first record gets `offset`. */
+/** Initializes an empty log that starts at `offset`. */
 function beginAt(state: LogState, offset: number): void {
   state.logEndOffset = offset;
   state.stagedEndOffset = offset;
@@ -236,7 +236,7 @@ class Opening {
         segment.indexes = null;
         const aborts = offsetFileName(baseOffset, fileSuffix.transactionIndex);
         const { names } = this.#files;
-        // The index of a cleaned segment has just got its name.
+        // The listing may predate the rename of a cleaned segment's `.swap` index.
         segment.mayHaveAborts = names.has(aborts) || names.has(aborts + fileSuffix.swap);
         state.segments.push(segment);
         state.disk.size(segment.file.path, (error, sizeBytes) => {
@@ -248,7 +248,7 @@ class Opening {
         });
       },
       (error) => {
-        // The process that created the names may have died before a flush.
+        // The process that created these files may have died before syncing the directory.
         state.areNamesDirty = state.segments.length > 0;
         done(error);
       },
@@ -316,7 +316,7 @@ class Opening {
     // Records below the log start were deleted, and the rest was lost: the log continues, empty, at its start.
     const all = state.segments;
     state.segments = [];
-    // Snapshots of producers must not be found later either: one may lie beyond all segments.
+    // Discard the producer snapshots too, since one may lie beyond all segments.
     this.#recoveredFrom = -1;
     state.epochs.clear();
     beginAt(state, state.logStartOffset);

@@ -92,7 +92,7 @@ export class PartitionLog extends LogStatus {
     return advanceLogStart(state, localLogStartOffset);
   }
 
-  /** Set by the replica layer; it never falls except by truncation. */
+  /** Set by the replica layer. Only truncation lowers the high watermark. */
   setHighWatermark(offset: number): void {
     const state = this.state;
     if (offset <= state.highWatermark) return;
@@ -140,7 +140,7 @@ export class PartitionLog extends LogStatus {
     this.#reader.readPart(location, skipBytes, target, done);
   }
 
-  /** Retention and cleaning leave the log alone from `offset` on; DeleteRecords does not. */
+  /** Protects records from `offset` on from retention and compaction, but not from DeleteRecords. */
   keepFrom(offset: number): void {
     this.state.keptOffset = offset;
   }
@@ -150,7 +150,7 @@ export class PartitionLog extends LogStatus {
     return this.state.hadDelayFile;
   }
 
-  /** Replaces that checkpoint, when all records that it refers to are durable. */
+  /** Replaces the delayed records checkpoint, once all records that it refers to are durable. */
   writeDelayFile(bytes: Uint8Array, done: Finished): void {
     const state = this.state;
     const write = (finish: Finished): void => {
@@ -235,8 +235,8 @@ export class PartitionLog extends LogStatus {
   }
 
   /**
-   * Aborted transactions that may overlap the records read at `location` up to `nextOffset`. LogError `gone`: the
-   * records were compacted meanwhile, and the known transactions belong to the new segment.
+   * Aborted transactions that may overlap the records read at `location` up to `nextOffset`. Fails with LogError `gone`
+   * if the records were compacted meanwhile, since the index then describes the new segment.
    */
   abortedAmong({ segment, fetchOffset }: ReadLocation, nextOffset: number, done: LogDone<AbortedTransaction[]>): void {
     this.abortedTransactions(fetchOffset, nextOffset, (error, aborted) => {
@@ -282,14 +282,14 @@ export class PartitionLog extends LogStatus {
   }
 
   /**
-   * Wall clock before which retention by time has nothing to delete; a very late time if it never has. Valid after
-   * `applyRetention`.
+   * The earliest wall-clock time at which time-based retention can delete a segment; far in the future if never. Valid
+   * after `applyRetention`.
    */
   get nextRetentionMs(): number {
     return retentionDueMs(this.state);
   }
 
-  /** Forgets producers that were silent for producer.id.expiration.ms. Returns how many. */
+  /** Expires producers that have been inactive for producer.id.expiration.ms. Returns how many. */
   removeExpiredProducers(nowMs: number): number {
     return this.state.producers.removeExpired(nowMs, this.state.config.producerIdExpirationMs);
   }
@@ -310,7 +310,7 @@ export class PartitionLog extends LogStatus {
     this.#exclusively((finish) => truncateWholeLog(this.state, offset, finish), done);
   }
 
-  /** Removes every record and begins durably with the given epochs and producers. Nothing may be staged. */
+  /** Removes every record, and durably restarts the log with the given epochs and producers. Nothing may be staged. */
   beginWith(beginning: LogBeginning, done: Finished): void {
     this.#exclusively((finish) => beginLog(this.state, beginning, finish), done);
   }
@@ -320,8 +320,8 @@ export class PartitionLog extends LogStatus {
   }
 
   /**
-   * Writes the ends of indexes, epochs and a producer snapshot, and closes the files; the object must not be used
-   * afterwards. For a clean shutdown call `flush` first; a log that is closed because it is idle does not need that.
+   * Writes index tails, epochs and a producer snapshot, and closes the files; the object must not be used afterwards.
+   * Call `flush` first for a clean shutdown. Closing an idle log needs no flush.
    */
   close(done: Finished): void {
     this.#exclusively((finish) => closeLog(this.state, finish), done);

@@ -8,7 +8,7 @@ import { encodeText, splitAsciiLines } from './text-lines.ts';
 export interface PartitionMetadata {
   readonly version: 0;
   readonly topicId: Uuid;
-  /** Millrace made the log and has not compacted it: segments follow each other without gaps. */
+  /** Millrace created the log and has never compacted it, so its segments are contiguous. */
   readonly hasNoGaps: boolean;
 }
 
@@ -20,7 +20,7 @@ export function formatPartitionMetadata({ version, topicId, hasNoGaps }: Partiti
   return encodeText(`version: ${version}\ntopic_id: ${topicId}${hasNoGaps ? '\r\n' : ''}`);
 }
 
-/** Null if the bytes are not such a file. */
+/** Returns null if the file is malformed. */
 export function parsePartitionMetadata(bytes: Uint8Array): PartitionMetadata | null {
   const lines = splitAsciiLines(bytes);
   if (lines === null || lines.length !== 2 || lines[0] !== 'version: 0') return null;

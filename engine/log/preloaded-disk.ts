@@ -46,7 +46,7 @@ export class PreloadedDisk extends DiskView {
     const entry = this.#known.get(path);
     if (entry === undefined && !this.#isUnknown(path)) done(new DiskError('ENOENT', 'readFile', path), nothing);
     else if (entry?.bytes == null || entry.bytes.length > maxBytes) super.readFile(path, maxBytes, done);
-    // A copy, because a view would keep the other files in memory.
+    // Copy the bytes, because a view would keep the other files in memory.
     else done(null, entry.bytes.slice());
   }
 

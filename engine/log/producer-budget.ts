@@ -1,9 +1,9 @@
 /**
- * What the logs of a thread know of the node's budget for producer state (docs/decisions/0060). The shard updates it
- * once a second. Without a shard no producer counts as retrying, as in a backup.
+ * A thread's view of the node's producer state budget (docs/decisions/0060). The shard updates it once a second.
+ * Without a shard, as in a backup, no producer counts as retrying.
  */
 export class ProducerBudget {
-  /** Monotonic. Record timestamps cannot tell who may retry, because clients choose them. */
+  /** Monotonic time. Record timestamps cannot show which producers may retry, because clients choose them. */
   nowSeconds = 0;
   /** Producers that were last seen at or before this time no longer retry. */
   idleSeconds = 0;

@@ -1,7 +1,7 @@
 export const noEpoch = -1;
 export const noOffset = -1;
 
-/** A copy of what a log knows about one producer id. */
+/** A copy of the state of one producer ID. */
 export interface ProducerEntry {
   readonly epoch: number;
   readonly coordinatorEpoch: number;

@@ -1,7 +1,7 @@
 import { readInt32, readUint32, writeInt32, writeInt64 } from '../protocol/records/big-endian.ts';
 
 /**
- * A producer id as a map key: a number if that is exact, which holds for every id that a Kafka controller gives out.
+ * A producer ID as a map key. It is a number if that is exact, as it is for every ID that a Kafka controller allocates.
  */
 export type ProducerKey = number | bigint;
 

@@ -14,7 +14,7 @@ import { type ProducerKey, readProducerKey, writeProducerKey } from './producer-
 
 /** A row begins with the two halves of its producer id. `ProducerTable` defines the rest. */
 export const rowBytes = 72;
-/** Each row has two slots in the hash table, so that is at most half full. */
+/** Two slots per row keep the hash table at most half full. */
 const slotsPerRow = 2;
 const bytesPerProducer = rowBytes + 4 * slotsPerRow;
 

@@ -34,7 +34,7 @@ export class ProducerSnapshotEncoder {
   readonly #producers: ProducerTable | null = null;
   #end: number = at.entries;
 
-  /** Bytes are a snapshot that another thread has finished. */
+  /** A Uint8Array argument is a snapshot that another thread has already encoded. */
   constructor(producers: ProducerTable | Uint8Array) {
     if (!(producers instanceof ProducerTable)) {
       this.#bytes = producers;

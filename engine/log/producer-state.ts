@@ -20,10 +20,7 @@ import { ProducerSnapshotEncoder } from './producer-snapshot.ts';
 import { floatField, intField, ProducerTable, type ProducerTableData } from './producer-table.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 
-/**
- * The source of an append: a client, this node's transaction or group machine, or a follower that replicates from its
- * leader.
- */
+/** The source of an append: a client, this node's transaction or group coordinator, or replication from the leader. */
 export type AppendOrigin = 'client' | 'coordinator' | 'replication';
 
 /** The result of checking a batch's producer fields, with the protocol's names for the errors. */
@@ -47,10 +44,10 @@ interface EndedTransaction extends OpenTransaction {
   readonly lastOffset: number;
 }
 
-/** The producer state in the form in which it is transferred between threads. */
+/** Producer state serialized for transfer between threads. */
 export interface ProducersData {
   readonly table: ProducerTableData;
-  /** The time of the old thread, on which the times in the table are based. */
+  /** The exporting thread's clock, to which the table's times are relative. */
   readonly nowSeconds: number;
   readonly unreplicated: readonly EndedTransaction[];
   readonly mapEndOffset: number;
@@ -203,7 +200,7 @@ export class ProducerState {
     if (this.oldestSeconds <= untilSeconds) this.#evict(untilSeconds, Number.POSITIVE_INFINITY);
   }
 
-  /** Replaces the present producers by those of a snapshot. That has no times, so all count as just seen. */
+  /** Replaces the current producers with a snapshot's. Snapshots have no last-seen times, so all count as just seen. */
   load(table: ProducerTable, endOffset: number): void {
     this.#install(table, endOffset, () => 0);
   }
@@ -349,7 +346,7 @@ function checkMarker(
   if (marker === null || origin === 'replication') return 'ok';
   const epoch = batchProducerEpoch(bytes, at);
   if (transactionVersion >= 2) {
-    // A repeated marker finds its epoch already set. At the last epoch there is no higher one.
+    // A retried marker carries the current epoch. So does a marker at the maximum epoch, which cannot be bumped.
     const isRetry = epoch === entry.epoch && (entry.currentTxnFirstOffset < 0 || epoch === maxProducerEpoch);
     if (epoch <= entry.epoch && !isRetry) return 'invalid-producer-epoch';
   } else if (epoch < entry.epoch) return 'invalid-producer-epoch';

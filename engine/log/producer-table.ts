@@ -51,7 +51,7 @@ export interface KnownBatch {
   readonly timestampMs: number;
 }
 
-/** A table in the form in which it is transferred between threads. */
+/** A table serialized for transfer between threads. */
 export interface ProducerTableData {
   readonly size: number;
   readonly rows: ChunkedBytes;
@@ -175,7 +175,7 @@ export class ProducerTable extends ProducerRows {
     return batchIfDeltaIs(this.rows, row + newestBatch, offsetDelta);
   }
 
-  /** Replaces all histories by those of `other`, for the producers that end with the same batch there. */
+  /** Adopts the histories of `other`, for the producers whose last batch is the same in both tables. */
   recall(other: ProducerTable): void {
     this.histories = other.histories;
     this.historiesEnd = other.historiesEnd;

@@ -24,12 +24,12 @@ export interface ReadLocation {
   readonly firstBatchBytes: number;
   readonly fetchOffset: number;
   readonly upToOffset: number;
-  /** If the range ends exactly before the batch with this offset; -1 if the end must be found in the bytes. */
+  /** The offset of the batch just after the range, or -1 if the end must be found by parsing the bytes. */
   readonly endOffset: number;
 }
 
 export interface ReadResult {
-  /** Whole batches from the start of the target. */
+  /** The size of the whole batches at the start of the target buffer. */
   readonly lengthBytes: number;
   /** The offset at which the reader continues. */
   readonly nextOffset: number;
@@ -197,7 +197,7 @@ export class LogReader {
     const segment = state.segments[Math.max(0, segmentAt)];
     if (segment === undefined || segment.baseOffset >= bound) return done(null, nothing);
     loadIndexes(state, segment, (loadError) => {
-      // The segment was replaced or deleted meanwhile: searches the current ones.
+      // Retries the lookup if the segment was replaced or deleted meanwhile.
       const again = () => this.locate(offset, maxBytes, bound, minOneBatch, done);
       if (segment.isGone) return again();
       if (loadError !== null) return done(loadError, nothing);

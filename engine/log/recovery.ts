@@ -18,9 +18,9 @@ import { emptyIndexes, type Segment } from './segment.ts';
 
 /**
  * The last writer of a log.
- * - gapless: one that leaves no gaps, also not by compaction: this node, in a log that it made and has not compacted.
- * - node: this node, because a recovery point was recorded.
- * - unknown: perhaps Apache Kafka.
+ * - gapless: this node, in a log that it created and has never compacted.
+ * - node: this node, as a recorded recovery point shows.
+ * - unknown: possibly Apache Kafka.
  */
 export type LogWriter = 'gapless' | 'node' | 'unknown';
 
@@ -48,11 +48,10 @@ export function recoverSegments(
   });
 }
 
-/** Whether the log continues with its segment `next`. */
+/** Whether segment `next` is a valid continuation of the log. */
 function continuesWith(state: LogState, next: number, writer: LogWriter): boolean {
   const later = state.segments[next];
-  // If the next segment begins earlier, it had been removed, and a crash undid the removal: the log had continued in
-  // the previous segment.
+  // An overlapping segment is one whose deletion a crash undid, after the log had continued in the previous segment.
   return later !== undefined && later.baseOffset >= state.logEndOffset && !isFollowedByLoss(state, next, writer);
 }
 
@@ -104,7 +103,7 @@ export function removeDurably(state: LogState, segments: readonly Segment[], don
   );
 }
 
-/** Reports whether the segment was whole. */
+/** Reports whether the segment was intact. */
 function recoverSegment(state: LogState, segment: Segment, mayTruncate: boolean, done: LogDone<boolean>): void {
   const indexes = emptyIndexes(segment.baseOffset);
   segment.indexes = indexes;
@@ -157,7 +156,7 @@ function recoverSegment(state: LogState, segment: Segment, mayTruncate: boolean,
   });
 }
 
-/** -1: no intact batch begins there. */
+/** Reports -1 if no intact batch begins at the position. */
 function baseOffsetAt(state: LogState, segment: Segment, positionBytes: number, done: LogDone<number>): void {
   let baseOffset = -1;
   const visit: BatchVisitor = (bytes, at) => {
@@ -229,7 +228,7 @@ export function findEnd(state: LogState, highWatermark: number, done: LogDone<bo
       visit,
       (error, endBytes, outcome) => {
         if (error !== null || outcome !== 'end') return done(error, false);
-        // No batch follows the last one to contradict its offsets, but the snapshot and the checkpoint of the close do.
+        // No later batch can confirm the last batch's offsets, so use the snapshot and checkpoint written at close.
         const isClosedThere = state.snapshotOffsets.at(-1) === highWatermark && highWatermark > minEndOffset;
         state.logEndOffset = isClosedThere ? Math.min(endOffset, highWatermark) : endOffset;
         segment.bytesSinceIndexEntry = endBytes - fromBytes;

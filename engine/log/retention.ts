@@ -13,9 +13,7 @@ import { writeSnapshots } from './state-files.ts';
 /** The other files of a deleted segment. */
 const besidesRecords = [...dataSuffixes.filter((suffix) => suffix !== fileSuffix.log), fileSuffix.snapshot];
 
-/**
- * Moves the log start (DeleteRecords, and after segments are deleted). It never falls, and never exceeds the log end.
- */
+/** Advances the log start offset, after DeleteRecords or segment deletion. It never decreases or passes the log end. */
 export function advanceLogStart(state: LogState, offset: number): boolean {
   const target = Math.min(offset, state.logEndOffset);
   if (target <= state.logStartOffset) return false;
@@ -26,7 +24,7 @@ export function advanceLogStart(state: LogState, offset: number): boolean {
   return true;
 }
 
-/** The limits for what is on disk; -1 where there is none. */
+/** The local retention limits; -1 means unlimited. */
 function diskLimits({ config }: LogState): { retentionMs: number; retentionBytes: number } {
   if (isUploadEnabled(config))
     return { retentionMs: config.localRetentionMs, retentionBytes: config.localRetentionBytes };
@@ -152,7 +150,7 @@ export function largestTimestampMs({ maxTimestampMs, writtenMs, createdMs }: Seg
   return writtenMs >= 0 ? writtenMs : createdMs;
 }
 
-/** Loads what that time is computed from. */
+/** Loads the values that `largestTimestampMs` needs. */
 export function loadLargestTimestamp(state: LogState, segment: Segment, done: Finished) {
   loadMaxTimestamp(state, segment, (error) => {
     if (error !== null || segment.maxTimestampMs >= 0 || segment.writtenMs >= 0) return done(error);
@@ -164,7 +162,7 @@ export function loadLargestTimestamp(state: LogState, segment: Segment, done: Fi
   });
 }
 
-/** When the oldest segment is old enough, as far as its timestamps are known (they are after retention has run). */
+/** When the oldest segment expires. This relies on its timestamps, which are loaded once retention has run. */
 export function retentionDueMs(state: LogState): number {
   const { retentionMs } = diskLimits(state);
   const oldest = state.segments[0];
@@ -201,16 +199,15 @@ function countDeletable(state: LogState, nowMs: number): number {
   return count;
 }
 
-/** An active segment that is empty, or about to be written to, stays. */
+/** A segment is kept if it has staged writes, or is active and empty. */
 function isInUse(state: LogState, segment: Segment): boolean {
   return segment.sizeBytes < segment.stagedBytes || (segment === state.activeSegment && segment.sizeBytes === 0);
 }
 
 /**
- * Renames the records of segments to `.deleted`, and removes them file.delete.delay.ms later. That is done in order,
- * one segment after the other, so that a power failure leaves no gap between segments. All other files are removed in
- * parallel, because producers may fill segments faster than their files could be removed one by one. A failure is
- * reported at the end, since nothing else would remove the remaining files.
+ * Renames the segments' `.log` files to `.deleted`, and removes them after file.delete.delay.ms. Renames are
+ * sequential, so that a power failure leaves no gap between segments. The other files are removed in parallel, to keep
+ * up with producers. Failures are reported only at the end, since nothing else would remove the remaining files.
  */
 function deleteSegments(state: LogState, deletable: readonly Segment[], done: Finished) {
   let failure: LogFailure | null = null;
@@ -250,8 +247,7 @@ function isAbsent(error: LogFailure): boolean {
 }
 
 /**
- * Ends the use of a segment that is no longer in the log's list. With `andSnapshot` the producers' snapshot at its base
- * offset is removed as well.
+ * Retires a segment that has left the log's list. `andSnapshot` also removes the producer snapshot at its base offset.
  */
 export function retireSegment(state: LogState, segment: Segment, andSnapshot: boolean, done: Finished) {
   segment.isGone = true;

@@ -1,7 +1,7 @@
 import { type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 
-/** How often a lookup is repeated because segments were replaced meanwhile. A cleaning replaces many in a row. */
+/** The maximum attempts for a lookup whose segments keep being replaced. A cleaning replaces many in a row. */
 const maxTries = 16;
 
 /** Retries a lookup if segments were replaced or deleted while it ran. */

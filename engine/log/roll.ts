@@ -33,7 +33,7 @@ export function newSegment(state: LogState, baseOffset: number, nowMs: number): 
   return segment;
 }
 
-/** Keeps the current state of the producers, to be written as the snapshot that ends before `endOffset`. */
+/** Captures the producer state, to be written later as the snapshot at `endOffset`. */
 export function takeSnapshot(state: LogState, endOffset: number): void {
   const newest = state.snapshotOffsets.at(-1) ?? -1;
   if (endOffset <= newest) return;

@@ -21,7 +21,7 @@ export interface SegmentBounds {
 }
 
 export interface SealedSegment extends SegmentBounds {
-  /** Its records: the log directory, and the file in it. */
+  /** The log directory, and the path of the segment's `.log` file within it. */
   readonly root: string;
   readonly path: string;
   readonly maxTimestampMs: number;
@@ -29,7 +29,7 @@ export interface SealedSegment extends SegmentBounds {
   readonly timeIndex: Uint8Array;
   /** Null: no transaction was aborted in it. */
   readonly transactionIndex: Uint8Array | null;
-  /** The producers as they are after its last record. */
+  /** The producer state after the segment's last record. */
   readonly producerSnapshot: Uint8Array;
 }
 
@@ -37,7 +37,7 @@ export interface Backlog {
   /** Sealed segments with records that are not in the tier. */
   readonly segmentCount: number;
   readonly sealedBytes: number;
-  /** The same with the active segment. */
+  /** `sealedBytes` plus the active segment. */
   readonly localOnlyBytes: number;
 }
 
@@ -138,8 +138,8 @@ function describe(state: LogState, segment: Segment, nextOffset: number, done: L
 }
 
 /**
- * The snapshot at a segment's base offset. After a crash or a move the file may be missing: then it is made from the
- * newest earlier one and the batches in between, and kept.
+ * The snapshot at a segment's base offset. If a crash or a move lost the file, it is rebuilt from the latest earlier
+ * snapshot and the batches in between, and saved.
  */
 function snapshotAt(state: LogState, offset: number, done: LogDone<Uint8Array | null>): void {
   const { checksum } = state.environment;

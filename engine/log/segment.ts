@@ -48,19 +48,19 @@ export class Segment {
   offsetOfMaxTimestamp = -1;
   /** Max timestamp of the segment's first batch, from which segment.ms counts; -1 while unknown. */
   firstTimestampMs = -1;
-  /** Wall clock when this process created or opened the segment. */
+  /** The wall-clock time at which this process created or opened the segment. */
   readonly createdMs: number;
-  /** Wall clock when this process last appended to it; -1: it did not, and the time of the file counts. */
+  /** The wall-clock time of this process's last append; if -1, the file's modification time is used. */
   writtenMs = -1;
-  /** The segment is sealed this much earlier than segment.ms says. */
+  /** The jitter subtracted from segment.ms. */
   rollJitterMs = 0;
-  /** All batches were checked, and none has a time: an empty time index is correct. */
+  /** No batch has a timestamp, so an empty time index is correct. */
   isTimeless = false;
   bytesSinceIndexEntry = 0;
   /** Bytes before this position were written before this process opened the log. */
   warmFromBytes = 0;
   /**
-   * How many bytes this process had appended to the log when it created the segment; tells how recent a position is.
+   * The bytes that this process had appended to the log before this segment, used to judge how recent a position is.
    */
   appendedBefore = 0;
   /** False if this segment's index certainly has no aborted transaction. */
@@ -97,8 +97,7 @@ export class Segment {
   }
 
   /**
-   * Calls `run` when no lookup holds the segment, which may be at once. To be called when `isGone` is set, so that no
-   * new ones come.
+   * Calls `run`, possibly at once, when no lookup holds the segment. Set `isGone` first, so that no new lookups start.
    */
   whenFree(run: () => void): void {
     if (this.#holds === 0) run();
@@ -149,7 +148,7 @@ export class Segment {
     this.bytesSinceIndexEntry += sizeBytes;
   }
 
-  /** All its batches are in `loaded`: the last entry of the time index has the greatest timestamp. */
+  /** Ends the time index with the max timestamp, once all batches are indexed in `loaded`. */
   endTimes(loaded: SegmentIndexes): void {
     loaded.times.maybeAppend(this.maxTimestampMs, this.offsetOfMaxTimestamp);
     this.isTimeless = this.maxTimestampMs < 0;

@@ -1,6 +1,6 @@
 /**
- * Writes a log's small files: the ends of indexes, producer snapshots and leader epochs. Their names are not durable until
- * `syncNames`, which is called once after all of them.
+ * Writes a log's small files: index tails, producer snapshots and leader epochs. Their directory entries are not
+ * durable until `syncNames`, which is called once after all of them.
  */
 import { logLimits } from '../base/limits.ts';
 import { eachAtOnce, eachInOrder } from './continuation.ts';
@@ -10,7 +10,7 @@ import type { Finished } from './log-error.ts';
 import type { LogState, PendingSnapshot } from './log-state.ts';
 import { takeSnapshot } from './roll.ts';
 
-/** Makes the names in the log's directory durable, if any is new. */
+/** Syncs the log's directory if its entries have changed. */
 export function syncNames(state: LogState, done: Finished): void {
   if (!state.areNamesDirty) {
     done(null);
@@ -28,8 +28,8 @@ export function takeTails(state: LogState): void {
 }
 
 /**
- * Makes the ends of indexes durable, because after a clean shutdown they are not rebuilt. If a time index had lost its
- * end, retention would consider records older than they are.
+ * Makes the index tails durable, because they are not rebuilt after a clean shutdown. If a time index lost its tail,
+ * retention would overestimate the age of records.
  */
 export function writeIndexTails(state: LogState, done: Finished): void {
   const unwritten = state.segments.filter(
@@ -50,7 +50,7 @@ export function writeSnapshots(state: LogState, done: Finished, upToOffset = Num
     (snapshot, next) => writeSnapshot(state, snapshot, next),
     (error) => {
       state.areNamesDirty = true;
-      // The next flush writes them.
+      // Leave the snapshots for the next flush.
       if (error !== null) state.pendingSnapshots = [...snapshots, ...state.pendingSnapshots];
       done(error);
     },

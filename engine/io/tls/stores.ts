@@ -13,7 +13,7 @@ export interface KeyEntry {
   readonly chain: string;
 }
 
-/** Far above any real store. By mistake, a path may name a log of gigabytes. */
+/** Far larger than any real store. Guards against a path that mistakenly names a huge file. */
 const maxBytes = 16 * 1024 * 1024;
 const isSequence = 0x30;
 const javaFormats = new Map([
@@ -22,10 +22,10 @@ const javaFormats = new Map([
 ]);
 
 interface Content {
-  /** A key is opened only when it is needed: a key store that serves as trust store comes without the key's password. */
+  /** Keys are decrypted lazily, because a key store used as a trust store has no key password. */
   readonly keys: readonly { readonly key: () => KeyObject; readonly certificate: X509Certificate | undefined }[];
   readonly certificates: readonly X509Certificate[];
-  /** Whether a certificate belongs to a key of the store, or leads to one that does. */
+  /** Whether a certificate is in the chain of one of the store's keys. */
   readonly isOfKey: (certificate: X509Certificate) => boolean;
 }
 
@@ -51,8 +51,8 @@ export async function readKeyStore(settings: StoreSettings): Promise<KeyEntry | 
 }
 
 /**
- * The certificates of a trust store; null if none is configured. As in Java, a key store can serve as trust store; then
- * only the own certificate of each private key is trusted. Throws KeyStoreError.
+ * The certificates of a trust store; null if none is configured. As in Java, a key store can serve as a trust store, in
+ * which case only each key's leaf certificate is trusted. Throws KeyStoreError.
  */
 export async function readTrustStore(settings: StoreSettings): Promise<string[] | null> {
   const { location, certificates: texts } = settings;
@@ -162,7 +162,7 @@ function entryOf(key: KeyObject, certificates: readonly X509Certificate[]): Cont
   return { key: () => key, certificate: certificates.find((each) => each.checkPrivateKey(key)) };
 }
 
-/** A certificate, followed by its issuers up to the root, as far as the store has them. A store may have one twice. */
+/** A certificate and its issuers up to the root, as far as the store has them. The store may contain duplicates. */
 function chainOf(certificate: X509Certificate, all: readonly X509Certificate[]): X509Certificate[] {
   const chain = [certificate];
   for (let last = certificate; ; ) {

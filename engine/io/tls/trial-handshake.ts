@@ -1,14 +1,11 @@
-/** Handshakes in memory, which show whether two nodes could connect. Names of hosts are not checked. */
+/** In-memory handshakes that test whether two nodes could connect. Host names are not verified. */
 import { duplexPair } from 'node:stream';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import type { TlsMaterial } from '../../base/tls.ts';
 import { contextOptions } from '../net/tls-options.ts';
 import { KeyStoreError } from './store-error.ts';
 
-/**
- * Brokers get new stores one after the other, so those with old and new ones must accept each other. Throws
- * KeyStoreError.
- */
+/** Stores are rolled out broker by broker, so the old and new ones must trust each other. Throws KeyStoreError. */
 export async function checkMutualTrust(before: TlsMaterial, wanted: TlsMaterial): Promise<void> {
   // A broker that does not trust its own certificate cannot stand in for the others.
   if ((await handshakeProblem(before, before)) !== null) return;

@@ -38,7 +38,7 @@ export class BatchFilter {
   readonly #records: BatchRecords;
   readonly #rewriter: BatchRewriter;
   /**
-   * A batch was too large to be inflated, and stays as it is. Later tombstones may be for its keys, so they stay, too.
+   * A batch was too large to decompress and was kept as is. Later tombstones may cover its keys, so they are kept too.
    */
   #hasUnread = false;
 
@@ -49,8 +49,8 @@ export class BatchFilter {
   }
 
   /**
-   * The batch that replaces the one at `at`, valid until the next call; null if none does. `isLast`: the batch marks
-   * the end of the segment, and stays even without records.
+   * Returns the filtered batch, valid until the next call, or null to drop it. With `isLast`, the batch marks the end
+   * of the segment and is kept even if empty.
    */
   filter(bytes: Uint8Array, at: number, isLast: boolean): Promise<Uint8Array> | Uint8Array | null {
     const { transactions, nowMs, deleteRetentionMs, keepsTombstones } = this.#options;

@@ -27,20 +27,20 @@ import { upgradeOldBatch } from '../../protocol/records/upgrade-old-batch.ts';
 import { CleaningError } from './cleaning-error.ts';
 import type { SourceSegment } from './cleaning-request.ts';
 
-/** What a cleaning needs for reading. */
+/** The cleaner's dependencies for reading segments. */
 export interface ReadContext {
   readonly disk: Disk;
   readonly checksum: Checksum;
   readonly compression: Compression;
   /** Called with the bytes that were read or written. It waits as configured, and throws if the cleaning must stop. */
   readonly applyThrottle: (bytes: number) => Promise<void> | undefined;
-  /** First size of the buffer, which grows if a batch needs more. */
+  /** The initial buffer size. The buffer grows to fit larger batches. */
   readonly readBytes: number;
 }
 
 /**
- * Gets a whole batch of magic 2 whose checksum is right; it stays in place until the visitor is done. A batch in an old
- * format is converted and inflated, and `oldCodec` tells its codec.
+ * Receives a whole, CRC-verified v2 batch, which stays valid until the visitor completes. A legacy batch is
+ * up-converted and decompressed, and `oldCodec` is its original codec.
  */
 export type WholeBatchVisitor = (
   bytes: Uint8Array,
@@ -113,7 +113,7 @@ function isInOrder({ bytes, at }: StoredHeader, nextOffset: number, endOffset: n
   return isSane && batchBaseOffset(bytes, at) >= nextOffset && batchLastOffset(bytes, at) < endOffset;
 }
 
-/** The buffer is too small for one batch: makes one for the batch that begins there and lies within the file. */
+/** Allocates a buffer large enough for the batch at the start of `buffer`, which must lie within the file. */
 function larger(buffer: Uint8Array, read: number, file: DiskFile, position: number): Uint8Array<ArrayBuffer> {
   if (!hasBatchHeader(buffer, 0, read)) throw corrupt(file, position);
   const size = batchSizeBytes(buffer, 0);

@@ -8,7 +8,7 @@ import { CleaningError } from './cleaning-error.ts';
 /** A record has at least its length, attributes, four varints and a count of headers. */
 const minRecordBytes = 7;
 
-/** The records of a batch, inflated if needed. They can be read several times. */
+/** The records of a batch, decompressed if needed. They can be iterated repeatedly. */
 export class BatchRecords {
   readonly #compression: Compression;
   readonly cursor = new RecordCursor();
@@ -17,21 +17,21 @@ export class BatchRecords {
   #records = new Uint8Array(0);
   #start = 0;
   #end = 0;
-  /** The count from the header, checked to be possible. */
+  /** The record count from the header, checked for plausibility. */
   count = 0;
 
   constructor(compression: Compression) {
     this.#compression = compression;
   }
 
-  /** The size of all records, inflated. */
+  /** The uncompressed size of all records. */
   get sizeBytes(): number {
     return this.#end - this.#start;
   }
 
   /**
-   * Opens the whole batch at `at`. False: its records take more memory than a cleaning may use. Throws CleaningError
-   * for corrupt records.
+   * Opens the batch at `at`. Returns false if its records exceed the cleaner's memory limit. Throws CleaningError for
+   * corrupt records.
    */
   open(bytes: Uint8Array, at: number): boolean {
     this.#header = bytes as Uint8Array<ArrayBuffer>;

@@ -15,14 +15,14 @@ import { varintSize, varlongSize, writeVarint, writeVarlong } from '../../protoc
 import { compressBatch } from '../compress-batch.ts';
 import type { BatchRecords } from './batch-records.ts';
 
-/** Up to this limit, times and their differences are exact as numbers. */
+/** Up to this limit, timestamps and their deltas are exact as JavaScript numbers. */
 const maxTimestampMs = 2 ** 51;
 /**
- * How much a record can grow when its time is written again: a longer varlong, and a longer length field because of it.
+ * How much a record can grow when its timestamp delta is re-encoded: both that varlong and the length field may grow.
  */
 const growthBytes = 16;
 
-/** Which records of a batch stay. */
+/** The records of a batch that are retained. */
 class KeptRecords {
   #flags = new Uint8Array(64);
   count = 0;
@@ -53,13 +53,13 @@ class KeptRecords {
     return this.#flags[index] === 1;
   }
 
-  /** Whether times can be written again exactly. */
+  /** Whether the timestamps can be re-encoded without losing precision. */
   get isExact(): boolean {
     return this.minTimestampMs >= -maxTimestampMs && this.maxTimestampMs <= maxTimestampMs;
   }
 }
 
-/** Makes the new batch from the records that are kept. */
+/** Builds a new batch from the retained records. */
 export class BatchRewriter {
   readonly #checksum: Checksum;
   readonly #compression: Compression;
@@ -72,8 +72,8 @@ export class BatchRewriter {
   }
 
   /**
-   * Writes the batch at `at` with the records in `kept`, at least one. With a horizon, that becomes the base timestamp;
-   * a batch that has one keeps it. The result is valid until the next call.
+   * Rewrites the batch at `at` with the records in `kept`, which must not be empty. A delete horizon becomes the base
+   * timestamp; an existing one is preserved. The result is valid until the next call.
    */
   rewrite(
     bytes: Uint8Array,
@@ -142,9 +142,7 @@ function writeRecord(target: Uint8Array, at: number, cursor: RecordCursor, times
   return to + restBytes;
 }
 
-/**
- * The batch that stays when all its records are removed, for its offsets, its producer's sequence number and its epoch.
- */
+/** An empty batch that preserves the offsets, producer sequence and epoch of a batch whose records were all removed. */
 export function emptyBatch(bytes: Uint8Array, at: number, checksum: Checksum): Uint8Array {
   const made = bytes.slice(at, at + batchHeaderBytes);
   const gone = batchAttributes.codecMask | batchAttributes.deleteHorizon;

@@ -9,8 +9,8 @@ import { OffsetMap } from './offset-map.ts';
 import { TransactionTracker } from './transaction-tracker.ts';
 
 /**
- * Maps the keys of the dirty section to their newest offsets, as far as the map's memory allows: `latestOffset` tells
- * how far. Aborted records are ignored.
+ * Maps the keys of the dirty section to their latest offsets, until the map is full at `latestOffset`. Aborted records
+ * are ignored.
  */
 export async function buildOffsetMap(
   request: CleaningRequest,
@@ -74,7 +74,7 @@ class MapBuilder {
 
   #takeRecords(bytes: Uint8Array, at: number): boolean {
     const map = this.#map;
-    // A batch that cannot be inflated is not in the map. The older records that it replaces stay, which is harmless.
+    // A batch that cannot be decompressed is not mapped. The records that it supersedes are kept, which is harmless.
     if (!this.#records.open(bytes, at)) return true;
     const { cursor } = this.#records;
     while (cursor.next()) {

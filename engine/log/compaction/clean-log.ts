@@ -26,14 +26,14 @@ export interface CleaningHost {
   readonly compression: Compression;
   readonly throttle: CleanerThrottle;
   isStopped(): boolean;
-  /** Asks the log's owner to use a cleaned segment. */
+  /** Asks the log's owner to swap in a cleaned segment. */
   replace(cleaned: CleanedSegment): Promise<ReplaceVerdict>;
 }
 
 /**
- * Cleans a log: maps the keys of its dirty section, then rewrites all segments up to there without records that newer
- * ones replace. Neighbouring small segments become one. It opens files by name, and changes only its own `.cleaned`
- * files. It never throws: errors are in the report.
+ * Compacts a log: maps the keys of its dirty section, then rewrites all segments up to that point without superseded
+ * records, merging adjacent small segments. It opens files by name, and modifies only its own `.cleaned` files. Errors
+ * are returned in the report, never thrown.
  */
 export async function cleanLog(request: CleaningRequest, host: CleaningHost): Promise<CleaningReport> {
   const cleaning = new Cleaning(request, host);
@@ -154,7 +154,7 @@ class Cleaning {
     }
   }
 
-  /** A batch converted from an old format gets back the codec that it had. */
+  /** Recompresses an up-converted legacy batch with its original codec. */
   #compressedAgain(batch: Uint8Array, oldCodec: CompressionCodec): Promise<Uint8Array> | Uint8Array {
     const { checksum, compression } = this.#host;
     if (oldCodec === compressionCodec.none || batch.length === batchHeaderBytes) return batch;

@@ -82,7 +82,7 @@ export class CleanedWriter {
     return { sizeBytes: this.#writtenBytes, maxTimestampMs, offsetOfMaxTimestamp, hasAborts };
   }
 
-  /** Removes the files; `isClosed`: after `finish`. */
+  /** Removes the files. `isClosed` means that `finish` has been called. */
   async discard(isClosed: boolean): Promise<void> {
     if (!isClosed) await this.#closeFile();
     await this.#removeFiles();

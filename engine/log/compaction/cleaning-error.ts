@@ -2,9 +2,9 @@ import { ReasonedError } from '../../base/reasoned-error.ts';
 
 /**
  * Why a cleaning ends early.
- * - stopped: it was told to stop, or its files are gone.
+ * - stopped: it was aborted, or its files were deleted.
  * - corrupt: a batch does not match its checksum.
- * - too-large: a batch, as stored or inflated, or the segment to be written, is larger than supported.
+ * - too-large: a batch, compressed or not, or the output segment exceeds the supported size.
  */
 export type CleaningErrorReason = 'stopped' | 'corrupt' | 'too-large';
 

@@ -9,22 +9,19 @@ export interface SourceSegment {
   readonly sizeBytes: number;
 }
 
-/**
- * What must stay for a producer that is still known: the batch that ends at its last offset, or the marker with its
- * epoch.
- */
+/** Identifies the batch to retain for an active producer: the one at its last offset, or the marker with its epoch. */
 export interface LastRecord {
   /** -1: the producer has appended nothing in its epoch. */
   readonly lastOffset: number;
   readonly epoch: number;
 }
 
-/** The node's settings for cleanings. */
+/** The node's log cleaner settings. */
 export interface CleaningSettings {
   /** The memory for the offset map. */
   readonly mapBytes: number;
   readonly loadFactor: number;
-  /** First size of the buffer that segments are read into. */
+  /** The initial size of the read buffer. */
   readonly readBytes: number;
   /** The limit for reading and writing together. */
   readonly bytesPerSecond: number;
@@ -40,7 +37,7 @@ export interface CleaningRequest extends CleaningSettings {
   readonly segments: readonly SourceSegment[];
   /** Records below this offset were cleaned before. */
   readonly firstDirtyOffset: number;
-  /** Wall clock, by which old tombstones are removed. */
+  /** The wall-clock time against which tombstones expire. */
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
   /** Older records may be in tiered storage, which is never compacted, so tombstones and markers must be kept. */
@@ -52,7 +49,7 @@ export interface CleaningRequest extends CleaningSettings {
   readonly lastRecords: ReadonlyMap<ProducerKey, LastRecord>;
 }
 
-/** A segment whose `.cleaned` files are durable, ready to replace those that it was made from. */
+/** A segment whose `.cleaned` files are durable, ready to replace its source segments. */
 export interface CleanedSegment {
   readonly baseOffset: number;
   /** Base offsets of the segments that it replaces, ascending; the first is its own. */
@@ -63,14 +60,11 @@ export interface CleanedSegment {
   readonly hasAborts: boolean;
 }
 
-/**
- * What happened to a cleaned segment: it is in use; it is not needed, because the old ones are gone; or the cleaning
- * must stop.
- */
+/** The outcome of a swap: it succeeded, the source segments no longer exist, or the cleaning must stop. */
 export type ReplaceVerdict = 'replaced' | 'gone' | 'stop';
 
 export interface CleaningReport {
-  /** `failed`: an error of the disk, or of the thread that did the work. For the others see CleaningError. */
+  /** `failed` means a disk or worker thread error. For the other failures, see CleaningError. */
   readonly status: 'cleaned' | 'stopped' | 'corrupt' | 'too-large' | 'failed';
   /** What went wrong. */
   readonly detail: string;

@@ -31,7 +31,7 @@ export async function sizeSegments(
   return sized;
 }
 
-/** Groups neighbouring segments that together are, before the cleaning, no larger than one segment may be. */
+/** Groups adjacent segments whose combined size before cleaning fits in one segment. */
 export function groupSegments(segments: readonly SizedSegment[], limits: GroupLimits): SizedSegment[][] {
   const groups: SizedSegment[][] = [];
   let sizeBytes = 0;

@@ -22,8 +22,8 @@ export class OffsetMap {
   latestOffset = -1;
 
   /**
-   * @param keys how many keys there can be at most: the table is no larger than they need.
-   * @param maxBytes the largest size of the table.
+   * @param keys an upper bound on the key count, which caps the table's size.
+   * @param maxBytes the maximum size of the table.
    * @param loadFactor how full the table may be.
    * @param hashKey 4 random words.
    */
@@ -42,7 +42,7 @@ export class OffsetMap {
     return this.#size;
   }
 
-  /** Stores a key's newest offset; offsets only rise. False: the map is full, and nothing was stored. */
+  /** Stores a key's latest offset; offsets must increase. Returns false, storing nothing, if the map is full. */
   put(bytes: Uint8Array, at: number, length: number, offset: number): boolean {
     assert(offset > this.latestOffset, 'offsets of an offset map go up');
     if (this.#size >= this.#max) return false;

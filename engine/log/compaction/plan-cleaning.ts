@@ -11,11 +11,11 @@ export interface CleaningPlan {
   readonly firstDirtyOffset: number;
   /** Base offset of the first segment that must stay as it is. */
   readonly firstUncleanableOffset: number;
-  /** The dirty part of the log, as a share of what may be cleaned. */
+  /** The dirty fraction of the cleanable log. */
   readonly dirtyRatio: number;
   /** The log is dirty enough, or has waited long enough. */
   readonly isDue: boolean;
-  /** Wall clock: when the log may become due without new records; a very late time if waiting changes nothing. */
+  /** The wall-clock time at which the log may become due without new records; far in the future if it never will. */
   readonly nextCheckMs: number;
 }
 

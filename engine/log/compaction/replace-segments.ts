@@ -79,7 +79,7 @@ function areSourcesPresent(state: LogState, cleaned: CleanedSegment, first: numb
   return cleaned.sources.every((baseOffset, index) => segments[first + index].baseOffset === baseOffset);
 }
 
-/** If some of them are still there, these are not clean, and the cleaning must not report success. */
+/** Any source segment that remains is still dirty, so the cleaning must not report success. */
 function isAnySourcePresent({ segments }: LogState, { sources }: CleanedSegment): boolean {
   return segments.some(({ baseOffset }) => sources.includes(baseOffset));
 }
@@ -124,10 +124,7 @@ function loadCleaned(state: LogState, segment: Segment, suffixes: readonly strin
   );
 }
 
-/**
- * Only some files are renamed, so reading the log by file names could go wrong. The next opening of the log repairs
- * that.
- */
+/** A partial rename leaves the file names inconsistent. They are repaired when the log is next opened. */
 function failed(state: LogState, segment: Segment, error: LogFailure): void {
   state.failure ??= error;
   state.disk.fail(`${segment.file.path} could not be swapped in: ${error.message}`);

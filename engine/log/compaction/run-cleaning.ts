@@ -45,7 +45,7 @@ class RunningCleaning implements ActiveCleaning {
   readonly #done: (report: CleaningReport) => void;
   #job: CleaningJob | null = null;
   #isStopped = false;
-  /** Why a cleaned segment could not be used. */
+  /** Why a cleaned segment could not be swapped in. */
   #failure = '';
 
   constructor(

@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { pause } from '../../base/pause.ts';
 import { RateLimiter } from '../../base/rate-limiter.ts';
 
-/** The longest single wait, after which a cleaning notices that it was told to stop. */
+/** The longest single wait, which bounds how late a cleaning notices a stop request. */
 const sliceMs = 500;
 
 /** Throttles the cleaner's I/O by waiting after bytes were read or written. */
@@ -15,7 +15,7 @@ export class CleanerThrottle {
     this.#limiter = new RateLimiter(clock, () => bytesPerSecond);
   }
 
-  /** Null: continue at once. After a wait it must be called again with 0 bytes, until it returns null. */
+  /** Returns null if no wait is needed. After a wait, call it again with 0 bytes until it returns null. */
   used(bytes: number): Promise<void> | null {
     this.#limiter.record(bytes);
     const waitMs = this.#limiter.waitMs();

@@ -16,11 +16,11 @@ interface OngoingAbort {
 }
 
 /**
- * Tells, while a log is read from its start, which batches belong to aborted transactions, and which markers end a
- * transaction without remaining batches.
+ * Tracks, during a scan from the log start, which batches belong to aborted transactions, and which markers end a
+ * transaction with no remaining batches.
  */
 export class TransactionTracker {
-  /** By first offset, with the next one last. */
+  /** Upcoming aborted transactions, by descending first offset. */
   readonly #coming: AbortedTransaction[];
   readonly #aborted = new Map<ProducerKey, OngoingAbort>();
   readonly #committed = new Set<ProducerKey>();
@@ -46,7 +46,7 @@ export class TransactionTracker {
     return true;
   }
 
-  /** Whether a control batch ends a transaction of which nothing is left. */
+  /** Whether a control batch ends a transaction with no remaining batches. */
   endsNothing(bytes: Uint8Array, at: number): boolean {
     this.#reach(bytes, at);
     // An empty control batch was cleaned before.

@@ -77,7 +77,7 @@ export class LogRepair {
     return !segment.isGone && !this.state.isClosed;
   }
 
-  /** Keeps readers out of these ranges, in place of the segment's earlier ones. */
+  /** Blocks reads of these ranges, replacing the segment's previously quarantined ones. */
   quarantine(segment: Segment, ranges: readonly CorruptRange[]): void {
     const { state } = this;
     if (ranges.length === 0 && state.corruption === null) return;

@@ -42,7 +42,7 @@ export function nullIfMissing<T>(operation: Promise<T>): Promise<T | null> {
   });
 }
 
-/** The part of a segment that is in memory. Its size is fixed, whatever lengths the batches claim. */
+/** The part of a segment that is in memory. Its size is fixed, regardless of the batches' declared lengths. */
 export class SegmentWindow {
   bytes: Uint8Array = new Uint8Array(0);
   startBytes = 0;

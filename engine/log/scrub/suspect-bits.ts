@@ -7,9 +7,9 @@ import { batchCrc, batchSizeBytes } from '../../protocol/records/batch-view.ts';
 const polynomial = 0x82f63b78 | 0;
 
 /**
- * The bits of which one may be flipped in the batch at `at`: those of its base offset, length and magic, and the one
- * that explains a wrong CRC. Two flipped bits never look like one, but random damage to n bytes does with a probability
- * of n / 2^29, so callers need further evidence or a limit on n.
+ * Candidates for a single flipped bit in the batch at `at`: the bits of its base offset, length and magic, and the bit
+ * that would explain a CRC mismatch. Two flipped bits never look like one, but random damage to n bytes does with a
+ * probability of n / 2^29, so callers need further evidence or a limit on n.
  */
 export function suspectBits(bytes: Uint8Array, at: number, checksum: Checksum): number[] {
   if (at + batchHeaderBytes > bytes.length) return [];

@@ -34,7 +34,7 @@ export class TransactionCheck {
     this.hasMismatch = isComplete && !isSane;
   }
 
-  /** Takes a transactional batch. */
+  /** Processes a transactional batch. */
   add(bytes: Uint8Array, at: number): void {
     const { open, lastMarkers } = this.history;
     const producerId = readProducerKey(bytes, at + batchLayout.producerId);

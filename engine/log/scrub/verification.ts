@@ -43,7 +43,7 @@ export interface DisputedHeader {
   readonly leaderEpoch: number;
 }
 
-/** What the earlier segments of a log say about its transactions. */
+/** Transaction state carried over from the log's earlier segments. */
 export interface TransactionHistory {
   /** The first offset of each open transaction, in ascending order. */
   readonly open: Map<ProducerKey, number>;
@@ -56,7 +56,7 @@ export interface VerificationRequest {
   readonly transactions: TransactionHistory | null;
   /** 0 means no limit. */
   readonly bytesPerSecond: number;
-  /** Reads what fetches get, instead of what the disk holds. */
+  /** Reads through the page cache, as fetches do, instead of directly from disk. */
   readonly usesPageCache: boolean;
   /** Shared memory: the verification fails soon after this word becomes 1. */
   readonly cancelled?: Int32Array;

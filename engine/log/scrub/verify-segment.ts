@@ -33,7 +33,7 @@ const maxRanges = 1000;
 
 export interface SegmentFiles {
   readonly read: ReadSegment;
-  /** A missing file is empty. */
+  /** A missing file reads as empty. */
   readIndex(suffix: string): Promise<Uint8Array>;
 }
 
@@ -100,7 +100,7 @@ class SegmentScan {
   private lastBytes = 0;
   private lastExpectedOffset = 0;
   private lastGap = 0;
-  /** That batch, if the offset index says that it ends at `nextOffset` instead. */
+  /** Set if the offset index places the end of the last accepted batch at a different `nextOffset`. */
   private shifted: { readonly header: DisputedHeader; readonly nextOffset: number } | null = null;
   private extendedBytes = -1;
   private epochAt = -1;
@@ -179,7 +179,7 @@ class SegmentScan {
     const { bytes, at, isOld } = this.header;
     const baseOffset = view.batchBaseOffset(bytes, at);
     if (baseOffset < this.nextOffset && !this.blamePrevious(baseOffset)) return;
-    // Corrupt bytes held at least one offset.
+    // A corrupt range must have held at least one offset.
     if (position > this.endBytes && baseOffset === this.nextOffset && !isOld) return;
     if (position === this.endBytes) this.confirmPrevious(baseOffset);
     this.settleShift(baseOffset);
@@ -205,7 +205,7 @@ class SegmentScan {
     return isExact;
   }
 
-  /** Only its successor confirms the base offset of the batch that ends a corrupt range. */
+  /** The base offset of the first batch after a corrupt range is trusted only if the next batch confirms it. */
   private confirmPrevious(followingOffset: number): void {
     if (followingOffset === this.nextOffset || this.segment.isCompacted) return;
     const range = this.corrupt.at(-1);
@@ -235,7 +235,7 @@ class SegmentScan {
     while (this.epochAt + 1 < epochs.length && epochs[this.epochAt + 1].startOffset <= baseOffset) this.epochAt++;
     const expected = this.epochAt < 0 || epoch === -1 ? epoch : epochs[this.epochAt].epoch;
     this.wrongEpochCount = epoch === expected ? 0 : this.wrongEpochCount + 1;
-    // Consecutive mismatches are the history's fault, as in a log that was adopted from another cluster.
+    // Consecutive mismatches mean that the epoch history is wrong, as in a log adopted from another cluster.
     if (this.wrongEpochCount === 2 && this.disputed.at(-1)?.field === 'leaderEpoch') this.disputed.pop();
     if (this.wrongEpochCount === 1) this.addDispute(this.dispute('leaderEpoch', baseOffset, expected));
     if (!view.batchIsTransactional(bytes, at) || lastOffset < logStartOffset) return;
@@ -301,7 +301,7 @@ class SegmentScan {
     for (let position = start; position < this.segment.sizeBytes && !this.indexes.pointsAt(position); ) {
       if (!this.window.has(position, batchHeaderBytes)) await this.window.moveTo(position);
       const sizeBytes = this.sizeAt(position);
-      // A second corrupt length still has the offset that continues the previous batch.
+      // If this batch's length is corrupt too, its base offset still follows on from the previous batch.
       if (sizeBytes === 0) return this.continuesAt(position, nextOffset) ? -1 : last;
       nextOffset = storedLastOffset(this.window.bytes, position - this.window.startBytes) + 1;
       last = position;

@@ -25,7 +25,7 @@ export class TimeIndex {
     view.setInt32(at + 8, offset - this.#baseOffset);
   }
 
-  /** One entry is reserved for the one that is written when the segment is sealed. */
+  /** One slot is reserved for the entry written when the segment is sealed. */
   isFull(maxBytes: number): boolean {
     return this.table.count >= Math.floor(maxBytes / entryBytes) - 1;
   }

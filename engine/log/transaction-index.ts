@@ -58,9 +58,9 @@ export class TransactionIndex {
   }
 
   /**
-   * Adds to `into` the transactions that overlap [fetchOffset, upperBound). True if later segments have no more of
-   * them: everything below an entry's last stable offset is decided. Transactions that ended earlier are skipped
-   * without a walk, because a segment may have millions.
+   * Adds the transactions that overlap [fetchOffset, upperBound) to `into`. Returns true if later segments can have no
+   * more, since everything below an entry's last stable offset is decided. A binary search skips earlier transactions,
+   * of which a segment may have millions.
    */
   collect(fetchOffset: number, upperBound: number, into: AbortedTransaction[]): boolean {
     const ended = this.table.lastAtMost(fetchOffset - 1, (index) => this.#lastOffsetAt(index));

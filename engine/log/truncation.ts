@@ -22,7 +22,7 @@ import { syncNames, writeSnapshots } from './state-files.ts';
 export function truncateLog(state: LogState, offset: number, done: Finished) {
   assert(state.stagedEndOffset === state.logEndOffset, 'a log is truncated while batches are staged');
   if (offset >= state.logEndOffset) {
-    // A leader that wrote nothing in its epoch still has an entry, which others may contradict.
+    // An epoch without records still has an entry, which may conflict with the new leader's history.
     state.epochs.truncateFromEnd(state.logEndOffset);
     return done(null);
   }

@@ -7,7 +7,7 @@ import { textHash } from '../base/text-hash.ts';
  * own connections, so that those of a dead shard can be subtracted.
  */
 const places = 1 << 15;
-/** After the total and the addresses: the number of connections that wait for room. */
+/** The index of the waiting connection count, which follows the total and the per-address counts. */
 const waitingAt = places + 1;
 const wordsEach = places + 2;
 /** How many slots are tried for an address. If all are taken it shares one, and both addresses are limited together. */
@@ -18,11 +18,11 @@ export interface ConnectionLimits {
   readonly maxConnectionsPerIp: number;
   /** `max.connections.per.ip.overrides`. */
   readonly perIpOverrides: ReadonlyMap<string, number>;
-  /** How many sockets can have descriptors. */
+  /** The maximum number of sockets that the open file limit allows. */
   readonly ceiling: number;
   /** How many of these are reserved for brokers, beyond `max.connections`. */
   readonly keptForBrokers: number;
-  /** How many connections beyond `max.connections` may wait for room, if there are descriptors for them, too. */
+  /** How many connections beyond `max.connections` may wait for a slot, descriptors permitting. */
   readonly maxWaiting: number;
 }
 
@@ -45,14 +45,14 @@ export class ConnectionCounts {
     return new SharedArrayBuffer(((shards + 1) * wordsEach + places) * 4);
   }
 
-  /** The shard died, and its connections with it. */
+  /** Subtracts the connections of a dead shard. */
   static forget(buffer: SharedArrayBuffer, shard: number): void {
     const words = new Int32Array(buffer);
     const own = ownStart(shard);
     for (let at = 0; at < wordsEach; at++) Atomics.sub(words, at, Atomics.exchange(words, own + at, 0));
   }
 
-  /** A connection that one shard counted counts as another's from now on. */
+  /** Transfers a connection's count from one shard to another. */
   static move(buffer: SharedArrayBuffer, from: number, to: number, address: string): void {
     const words = new Int32Array(buffer);
     for (const at of [0, placeOf(words, plainAddress(address))]) {
@@ -73,7 +73,7 @@ export class ConnectionCounts {
     return false;
   }
 
-  /** Whether a connection may go to another shard: it must not have more than this one. */
+  /** A connection may move only to a shard that has no more connections than this one. */
   mayMoveTo(shard: number): boolean {
     return Atomics.load(this.words, ownStart(shard)) <= Atomics.load(this.words, this.own);
   }
@@ -96,7 +96,7 @@ export class ConnectionCounts {
     if (isOfBroker) {
       if (this.addBelow(0, maxOfClients + keptForBrokers)) return 'served';
     } else {
-      // New connections are not served before those that wait.
+      // New connections queue behind those already waiting.
       if (Atomics.load(this.words, waitingAt) > 0 && this.addWaiting()) return 'waits';
       if (this.addBelow(0, maxOfClients)) return 'served';
       if (this.addWaiting()) return 'waits';
@@ -113,8 +113,8 @@ export class ConnectionCounts {
   }
 
   /**
-   * This thread's part of the client connections that must be closed because there are more than `max.connections`:
-   * brokers with a listener of their own connected, or the limit was lowered.
+   * This thread's share of the client connections to close. `max.connections` can be exceeded by inter-broker
+   * connections, or by lowering the limit.
    */
   get excess(): number {
     const { total } = this;
@@ -133,7 +133,7 @@ export class ConnectionCounts {
     return this.addBelow(waitingAt, Math.min(maxWaiting, descriptors));
   }
 
-  /** A waiting connection is gone. */
+  /** Releases the count of a waiting connection that has closed. */
   leaveWaiting(address: string): void {
     this.add(waitingAt, -1);
     this.add(placeOf(this.words, plainAddress(address)), -1);
@@ -149,7 +149,7 @@ export class ConnectionCounts {
     Atomics.add(this.words, at, amount);
   }
 
-  /** A refused connection is not counted even for a moment, in which another shard could refuse one that fits. */
+  /** Never counts a rejected connection even briefly, or another shard could wrongly reject one meanwhile. */
   private addBelow(at: number, limit: number): boolean {
     for (let count = Atomics.load(this.words, at); count < limit; ) {
       const found = Atomics.compareExchange(this.words, at, count, count + 1);
@@ -167,7 +167,7 @@ function ownStart(shard: number): number {
   return (shard + 1) * wordsEach;
 }
 
-/** Where the address is counted. The owners of the slots follow after all counts: a hash, or 0 if the slot is free. */
+/** The index of an address's count. Slot owners are stored after all the counts, as a hash, or 0 for a free slot. */
 function placeOf(words: Int32Array, address: string): number {
   const hash = textHash(address) | 0;
   const owner = hash === 0 ? 1 : hash;

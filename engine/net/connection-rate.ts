@@ -5,12 +5,11 @@ const unbounded = 0x7fffffff;
 const usPerMs = 1000;
 
 /**
- * Limits how fast connections are made, for all shards together: each connection takes the next turn from one shared
- * word, and waits for it. Turns that were not used for a while may be taken at once, so that many clients can start
- * together.
+ * Limits the connection creation rate across all shards. Each connection reserves the next time slot in a shared word,
+ * and waits for it. Unused slots accumulate for a while, which allows bursts.
  */
 export class ConnectionRate {
-  /** The time of the next turn, in microseconds of a clock that all shards share. */
+  /** The next time slot, in microseconds on the clock that all shards share. */
   private readonly next: BigInt64Array;
   private readonly nowMs: () => number;
 
@@ -24,15 +23,15 @@ export class ConnectionRate {
   }
 
   /**
-   * Takes a turn, and returns how long it is until then. -1: there is none in time, and none is taken; otherwise, after
-   * a flood, later connections would wait for hours.
+   * Reserves a time slot, and returns the delay until it. Returns -1 without reserving if the delay is too long, since
+   * a flood would otherwise delay later connections for hours.
    *
-   * @param savedMs how long unused turns are kept.
+   * @param savedMs how long unused slots accumulate.
    */
   take(perSecond: number, savedMs: number): number {
     if (perSecond >= unbounded) return 0;
     const nowUs = Math.round(this.nowMs() * usPerMs);
-    // The slowest rate is one in a second, even if none is allowed.
+    // The rate is at least one per second, even if it is configured as zero.
     const turnUs = BigInt(Math.round((1000 * usPerMs) / Math.max(perSecond, 1)));
     const earliestUs = BigInt(nowUs - savedMs * usPerMs);
     for (let known = Atomics.load(this.next, 0); ; ) {

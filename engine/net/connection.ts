@@ -7,22 +7,22 @@ import { IngressBuffer } from './ingress-buffer.ts';
 import type { IngressMemory } from './ingress-memory.ts';
 import { likelySender } from './likely-sender.ts';
 
-/** Takes the requests of connections. */
+/** Handles the requests of connections. */
 export interface RequestHandler {
   /**
-   * Starts a request. False: it can't start now (a barrier, a missing credit, a codec being loaded); the handler calls
-   * `connection.proceed()` when that may have changed, and gets a new exchange for the same frame.
+   * Starts a request, or returns false if it is blocked by a barrier, a missing credit or a loading codec. The handler
+   * then calls `connection.proceed()` to retry, and gets a new exchange for the same frame.
    */
   start(exchange: Exchange): boolean;
   /** A reply is ready: `connection.flush()` must be called before the turn ends. */
   replyReady(connection: Connection): void;
   /** The response to the exchange is being written to the socket. */
   sending(exchange: Exchange): void;
-  /** The weight of the requests under way has fallen by this much. */
+  /** The total weight of in-flight requests has decreased by this amount. */
   onWeightReduced(by: number): void;
   /** The heap taken by unread responses has grown by this much; it may be negative. */
   onUnreadResponse(byBytes: number): void;
-  /** `isRefused`: this side closed the connection because of what its peer did. */
+  /** `isRefused` means that this side closed the connection because the peer misbehaved. */
   closed(connection: Connection, reason: string, isRefused: boolean): void;
   /** No request of the connection is in flight and no response is unsent, so it may be moved to another shard. */
   quiet?(connection: Connection): void;
@@ -34,7 +34,7 @@ export interface RequestHandler {
 export interface ConnectionSettings {
   /** `socket.request.max.bytes`. */
   readonly requestMaxBytes: number;
-  /** `sasl.server.max.receive.size`: the same for requests before the client has authenticated. */
+  /** `sasl.server.max.receive.size`: the request size limit before authentication. */
   readonly saslMaxReceiveBytes: number;
   readonly listenerName: string;
 }
@@ -67,7 +67,7 @@ export class Connection implements TransportEvents {
   private unsentBefore = 0;
   /** The heap that responses take until the peer has read them, as of the last count. */
   unreadBytes = 0;
-  /** The part of it that waits for earlier responses, and the maximum that was written. */
+  /** The bytes of responses queued behind earlier ones, and an upper bound on the written bytes still unsent. */
   private readyBytes = 0;
   private writtenBytes = 0;
   private isPeerDone = false;
@@ -98,9 +98,8 @@ export class Connection implements TransportEvents {
   }
 
   /**
-   * An object that identifies memory that the connection holds as long as its peer likes: an unread response, a partly
-   * received request, or the buffer that a Node stream got for the next one. It stays the same as long as that memory
-   * does; undefined: there is none.
+   * A stable token for memory that the peer can make this connection hold indefinitely: an unread response, a partial
+   * request, or the buffer given to a Node stream for the next read. Undefined if there is none.
    */
   get heldForPeer(): unknown {
     const { buffer, waitsForMemory, inFlightCount } = this;
@@ -118,8 +117,7 @@ export class Connection implements TransportEvents {
   }
 
   /**
-   * Reads nothing until `release`. With `closesWithPeer` the connection is closed when its peer closes it, whatever that
-   * has sent.
+   * Pauses reading until `release`. With `closesWithPeer`, a disconnect closes the connection even if data is unread.
    */
   hold(closesWithPeer = false): void {
     this.isHeld = true;
@@ -144,7 +142,7 @@ export class Connection implements TransportEvents {
     this.proceed();
   }
 
-  /** Whether the connection could continue on another thread once its requests under way have ended. */
+  /** Whether the connection could move to another thread once its in-flight requests complete. */
   get mayMove(): boolean {
     return !this.isPeerDone && this.buffer.available <= connectionMoveLimits.carriedBytes;
   }
@@ -166,7 +164,7 @@ export class Connection implements TransportEvents {
     return this.isDraining && this.mayMove;
   }
 
-  /** Called by an exchange whose client must wait. */
+  /** Called by an exchange whose client is throttled. */
   throttled(forMs: number): void {
     if (!this.isClosed) this.handler.throttled?.(this, forMs);
   }
@@ -215,7 +213,7 @@ export class Connection implements TransportEvents {
     this.handler.replyReady(this);
   }
 
-  /** Counts again what the peer has not read; it may have read some since the last count. */
+  /** Recounts the unread response bytes, since the peer may have read some. */
   countUnread(): void {
     if (this.writtenBytes > 0) this.writtenBytes = Math.min(this.writtenBytes, this.transport.unsentBytes());
     const bytes = this.isClosed ? 0 : this.readyBytes + this.writtenBytes;
@@ -254,7 +252,7 @@ export class Connection implements TransportEvents {
     this.tearDown(error === undefined ? 'closed' : error.message);
   }
 
-  /** The kernel has accepted all bytes that had to wait. */
+  /** Called when the kernel has accepted all queued bytes. */
   drained(): void {
     this.countUnread();
     this.proceed();
@@ -270,8 +268,8 @@ export class Connection implements TransportEvents {
   }
 
   /**
-   * Takes the connection out of this thread, as an offer to others, with the received bytes of which no request was
-   * started. Null: it stays. Only when it is quiet.
+   * Detaches a quiet connection from this thread. Returns its offer and the received bytes that belong to no started
+   * request, or null if it cannot move.
    */
   detach(): { readonly offer: number; readonly received: Uint8Array } | null {
     const offer = this.transport.detach?.() ?? null;
@@ -283,7 +281,7 @@ export class Connection implements TransportEvents {
     return { offer, received };
   }
 
-  /** Takes the bytes that another thread has received, before anything is read here. `proceed` starts their requests. */
+  /** Adopts the bytes that another thread received, before the first read. `proceed` starts their requests. */
   reattach(received: Uint8Array): void {
     this.buffer.beginWith(received);
   }
@@ -292,7 +290,7 @@ export class Connection implements TransportEvents {
     this.close(reason, false);
   }
 
-  /** Closes the connection because of what its peer did, which is logged. */
+  /** Closes the connection because the peer misbehaved, and logs the reason. */
   refuse(reason: string): void {
     this.close(reason, true);
   }
@@ -366,7 +364,7 @@ export class Connection implements TransportEvents {
     this.refuse(`invalid receive (size = ${size}, ${limit})${sender === undefined ? '' : `: most likely ${sender}`}`);
   }
 
-  /** True if a complete frame is there that could not start. */
+  /** Whether a complete frame is waiting to start. */
   private hasBlockedFrame(): boolean {
     return this.buffer.available >= 4 && this.buffer.available >= 4 + this.buffer.frameSize();
   }

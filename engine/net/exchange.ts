@@ -5,10 +5,10 @@ import type { Connection } from './connection.ts';
 import type { IngressBlock } from './ingress-memory.ts';
 import { likelyClient } from './likely-sender.ts';
 
-/** One request and its reply. Made when its frame is complete; replies leave in the order of the requests. */
+/** One request and its response. It is created when the frame is complete. Responses are sent in request order. */
 export class Exchange {
   readonly connection: Connection;
-  /** Where the frame lies. One count is held until `releaseRequest`; after that the frame cannot be read. */
+  /** The block that holds the frame. `releaseRequest` drops the reference, after which the frame cannot be read. */
   private block: IngressBlock | undefined;
   bytes: Uint8Array;
   /** The arena's chunk that holds the frame, or -1 if it is on the heap. */
@@ -23,12 +23,12 @@ export class Exchange {
   startedAtMs = 0;
   /** Set if the request belongs to a private API: metrics count it under this key. */
   privateApiKey: number | undefined = undefined;
-  /** Whether this is a Fetch of a replica, not of a consumer. */
+  /** Whether this is a follower's Fetch rather than a consumer's. */
   isFromReplica = false;
   /** Set by the dispatcher: requests of this API may start before this one has completed; -1: none. */
   overlapsKey = -1;
   responded = false;
-  /** Its weight among the requests under way (`queued.max.requests`), set when it is started. */
+  /** The request's weight towards `queued.max.requests`, set when it starts. */
   weight = 0;
   parts: readonly Sendable[] | undefined;
   releases: Releases | undefined;
@@ -55,7 +55,7 @@ export class Exchange {
     return this.connection.isClosed;
   }
 
-  /** The request's bytes are not needed any more. If it has no response yet, it waits for others. */
+  /** Releases the request's bytes. A request without a response yet counts as waiting from then on. */
   releaseRequest(): void {
     if (this.block === undefined) return;
     this.block.release();
@@ -80,7 +80,7 @@ export class Exchange {
     this.connection.replyReady(this);
   }
 
-  /** The client has exceeded its quotas: nothing is read from it for this time. */
+  /** Mutes the connection for the throttle time of a quota violation. */
   throttle(forMs: number): void {
     if (forMs > 0) this.connection.throttled(forMs);
   }

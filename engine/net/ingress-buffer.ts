@@ -18,11 +18,11 @@ export class IngressBuffer {
   private readonly memory: IngressMemory;
   /** The next read goes to `block`, or to one that is still to be allocated, and not to the shared buffer. */
   private receivesIntoBlock = false;
-  /** The socket was told to put the next bytes into `block`. */
+  /** The socket has been given `block` for its next read. */
   private isAwaited = false;
   private earnedBytes: number = limits.firstChunkBytes;
   private largestFrameBytes = 0;
-  /** How many frames were taken. */
+  /** The number of frames consumed. */
   frameCount = 0;
   block: IngressBlock | undefined;
   /** Positions in `block.bytes` of the first byte not yet parsed, and after the last one received. */
@@ -44,7 +44,7 @@ export class IngressBuffer {
     return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
   }
 
-  /** The frame at `start` was taken. */
+  /** Consumes the frame at `start`. */
   consume(frameBytes: number): void {
     this.start += frameBytes;
     this.frameCount += 1;
@@ -69,7 +69,7 @@ export class IngressBuffer {
     return true;
   }
 
-  /** No bytes came: a block that was allocated for them is given back. */
+  /** Releases the block allocated for a read that returned nothing. */
   idle(): void {
     this.isAwaited = false;
     this.rest();
@@ -111,8 +111,8 @@ export class IngressBuffer {
   }
 
   /**
-   * Decides where the read after one of `length` bytes goes. `blocked`: a complete frame waits and cannot start. False:
-   * reading must pause (backpressure), and continues in the shared buffer.
+   * Chooses the target of the next read, after a read of `length` bytes. `blocked` means that a complete frame cannot
+   * start. Returns false if reading must pause (backpressure); it then resumes in the shared buffer.
    */
   planReceive(length: number, blocked: boolean): boolean {
     const { memory } = this;
@@ -130,8 +130,7 @@ export class IngressBuffer {
       return true;
     }
     if (blocked) return false;
-    // A slow stream continues in the shared buffer: its block grows by the bytes that came, and not to the size that it
-    // may have.
+    // A slow stream keeps using the shared buffer, so its block grows only by the bytes received.
     if (length < memory.landingBytes / 2 && this.block!.size < limits.firstChunkBytes) return true;
     // A peer that sends little at a time holds little memory: its bytes are copied to a larger chunk when they outgrow
     // theirs.
@@ -147,10 +146,7 @@ export class IngressBuffer {
     return this.receivesIntoBlock;
   }
 
-  /**
-   * Called before reading continues after a pause for lack of memory, because there must be room for bytes from the
-   * shared buffer. False: there is none.
-   */
+  /** Makes room for a full shared buffer before reading resumes after a memory pause. Returns false if it cannot. */
   makeRoom(): boolean {
     const { available, block, memory } = this;
     if (available === 0 || block!.end - this.end >= memory.landingBytes) return true;
@@ -194,7 +190,7 @@ export class IngressBuffer {
   private onHeap(minBytes: number, force: boolean): IngressBlock | undefined {
     const { memory, available } = this;
     if (force) {
-      // Twice the bytes so far: otherwise bytes that arrive one by one would all be copied each time.
+      // Double the size, or a trickling peer would cause a full copy on every read.
       const doubled = Math.max(minBytes, available * 2);
       return IngressBlock.onHeap(memory, doubled, doubled, this.block, true);
     }

@@ -1,7 +1,6 @@
 /**
- * The memory into which a thread's connections receive: its arena, through the few operations that are needed here, and
- * the heap for what does not fit there. Chunks are freed by count: code that keeps bytes of a chunk holds one count and
- * gives it back itself.
+ * The memory that a thread's connections read into: its arena, with the heap as overflow. Chunks are reference-counted,
+ * and code that retains bytes of a chunk must hold and release its own reference.
  */
 export interface IngressMemory {
   /** The whole arena. Positions are indexes into it. */
@@ -13,11 +12,14 @@ export interface IngressMemory {
   readonly receiveStart: number;
   readonly landingBytes: number;
   readonly largestChunkBytes: number;
-  /** A chunk of at least `minBytes` with one count held for the caller, or -1 if the memory for clients is used up. */
+  /**
+   * Allocates a chunk of at least `minBytes`, with one reference for the caller. Returns -1 if client memory is
+   * exhausted.
+   */
   allocate(minBytes: number): number;
   hold(chunk: number): void;
   release(chunk: number): void;
-  /** True when only one count is held. */
+  /** Whether the chunk's reference count is one. */
   isExclusive(chunk: number): boolean;
   startOf(chunk: number): number;
   sizeOf(chunk: number): number;
@@ -64,9 +66,9 @@ export class IngressBlock {
   }
 
   /**
-   * Asks the budget for `wantedBytes`, the whole size that the frame claims, although no memory is used yet. Otherwise
-   * two frames that each had a part of the budget could wait for each other. A larger block takes over what was granted
-   * to the one before. `force` is for bytes that have already arrived and need a place.
+   * Reserves `wantedBytes`, the frame's full declared size, up front. Otherwise two frames that each held part of the
+   * budget could deadlock. A larger block inherits the previous block's reservation. `force` is for bytes that have
+   * already arrived and must be stored.
    */
   static onHeap(
     memory: IngressMemory,
@@ -75,12 +77,12 @@ export class IngressBlock {
     before: IngressBlock | undefined,
     force: boolean,
   ): IngressBlock | undefined {
-    // In whole units, because what was granted in two parts is given back in one, and the sums must be equal.
+    // Round to whole units, so that two reservations add up to exactly the amount released later.
     const budgetBytes = Math.ceil(wantedBytes / budgetUnitBytes) * budgetUnitBytes;
     let grantedBytes = before?.grantedBytes ?? 0;
     if (grantedBytes < budgetBytes) {
       const missing = budgetBytes - grantedBytes;
-      // A frame that was granted as a whole may need room for one more read at its end: it must not wait for itself.
+      // A fully reserved frame may need room for one more read, and must not block on its own reservation.
       const isSlack = grantedBytes > 0 && missing <= memory.landingBytes;
       if (memory.reserveHeap(missing)) grantedBytes = budgetBytes;
       else if (!force && !isSlack) return undefined;
@@ -91,7 +93,7 @@ export class IngressBlock {
     return block;
   }
 
-  /** Its part of the budget, given back with the block. */
+  /** The block's reservation, which is released with it. */
   private grantedBytes = 0;
 
   get size(): number {

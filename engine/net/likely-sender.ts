@@ -15,8 +15,7 @@ const httpMethods: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * What probably sent the first four bytes of a request, read as its size, to an unencrypted Kafka listener. Undefined
- * if the bytes give no hint.
+ * Guesses the kind of client from the size prefix that it sent to a plaintext listener. Undefined if there is no hint.
  */
 export function likelySender(size: number): string | undefined {
   // The record header of TLS: a handshake (0x16) of version 3.x.
@@ -28,7 +27,7 @@ export function likelySender(size: number): string | undefined {
   return undefined;
 }
 
-/** What probably sent a request that cannot be served; undefined if its header gives no hint. */
+/** Guesses the kind of client from the header of an unsupported request. Undefined if there is no hint. */
 export function likelyClient(key: number, version: number): string | undefined {
   if (key === apiKey.SaslHandshake || key === apiKey.SaslAuthenticate) return 'a client that is set up for SASL';
   const row = apiRow(key);

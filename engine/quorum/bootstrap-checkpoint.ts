@@ -81,7 +81,7 @@ export interface FirstQuorum {
   readonly voters: readonly Voter[];
 }
 
-/** The first snapshot (0-0): the quorum with which a cluster begins, and its records. */
+/** The first snapshot (0-0), with a cluster's initial quorum and bootstrap records. */
 export function encodeFirstSnapshot(
   { kraftVersion, voters }: FirstQuorum,
   records: readonly MetadataRecord[],

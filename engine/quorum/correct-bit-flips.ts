@@ -1,6 +1,6 @@
 /**
- * Corrects flipped bits in the metadata directory before it is opened (docs/decisions/0056). Recovery would take such a
- * batch for a torn write and truncate committed records, and would believe a wrong leader epoch.
+ * Corrects flipped bits in the metadata directory before it is opened (docs/decisions/0056). Otherwise recovery would
+ * mistake such a batch for a torn write and truncate committed records, or trust a wrong leader epoch.
  */
 import { eachFlip } from '../base/bit-flips.ts';
 import type { Checksum } from '../base/codec.ts';
@@ -71,7 +71,9 @@ async function correctQuorumState(context: Context): Promise<void> {
   }
 }
 
-/** A node needs neither its older snapshots nor write access to `bootstrap.checkpoint`, so these must not stop it. */
+/**
+ * A node needs neither its older snapshots nor write access to `bootstrap.checkpoint`, so failures here are not fatal.
+ */
 async function correctSnapshot(context: Context, path: string): Promise<void> {
   const { disk, logger } = context;
   try {
@@ -122,7 +124,7 @@ async function correctBatches(context: Context, file: DiskFile, baseOffset: numb
   }
 }
 
-/** The byte that makes the first batch intact, and gives it this base offset. */
+/** Finds the one-bit correction that makes the first batch intact, with this base offset. */
 function findFlip(bytes: Uint8Array, baseOffset: number, checksum: Checksum) {
   for (const bit of eachFlip(bytes, suspectBits(bytes, 0, checksum))) {
     if (!view.batchOffsetsAreSafe(bytes, 0) || view.batchBaseOffset(bytes, 0) !== baseOffset) continue;
@@ -153,7 +155,7 @@ async function overwrite({ disk, logger }: Context, file: DiskFile, positionByte
   logger.warn(fields, 'a flipped bit in a metadata file was corrected; check the disk and memory of this node');
 }
 
-/** Empty if the file is missing or larger. */
+/** Empty if the file is missing or exceeds `maxBytes`. */
 async function readSmallFile(disk: Disk, path: string, maxBytes: number): Promise<Uint8Array> {
   const sizeBytes = await promised<number>((done) => disk.size(path, done));
   if (sizeBytes < 0 || sizeBytes > maxBytes) return new Uint8Array(0);

@@ -8,7 +8,7 @@ import { Writer } from '../protocol/writer.ts';
 import type { MetadataLog, QuorumReplica } from './metadata-log.ts';
 import { metadataTopicName } from './partition-raft-log.ts';
 
-/** The first versions whose responses have the times of fetches, and the voters' directory ids and addresses. */
+/** The first response versions with fetch timestamps, and with voter directory IDs and endpoints. */
 const timesSince = 1;
 const directoriesSince = 2;
 

@@ -16,7 +16,7 @@ export class ElectionStore {
     return this.#persisting > 0;
   }
 
-  /** Calls `done` when everything that was to be written is durable, or with the error of this write. */
+  /** Calls `done` once all pending writes are durable, or with this write's error. */
   persist(bytes: Uint8Array, done: (error: DiskError | null) => void): void {
     this.#persisting++;
     this.#disk.replaceFile(this.#path, bytes, (error) => {

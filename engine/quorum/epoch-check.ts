@@ -70,7 +70,7 @@ export class EpochCheck {
     });
   }
 
-  /** The epochs with the most votes. That of the checkpoint comes last. */
+  /** The epochs with the most votes. The checkpointed epoch comes last. */
   private candidates(runs: readonly Run[]): number[] {
     const votes = new Map<number, number>();
     const vote = (epoch: number, count: number) => votes.set(epoch, (votes.get(epoch) ?? 0) + count);

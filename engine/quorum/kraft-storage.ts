@@ -1,7 +1,7 @@
 /**
- * The files that mark log directories as a node's: meta.properties in each, and the first snapshot in a controller's
- * metadata directory. Clusters that begin at a level before 4.4 also have a bootstrap.checkpoint in each directory,
- * which their release reads. The files are the same as those of Apache Kafka's storage tool.
+ * The files that identify a node's log directories: meta.properties in each, and the first snapshot in a controller's
+ * metadata directory. Clusters formatted at a metadata.version before 4.4 also get a bootstrap.checkpoint in each
+ * directory, for older releases to read. The files match those of Apache Kafka's storage tool.
  */
 
 import type { DirectoryId, NodeId, Uuid } from '../base/brands.ts';
@@ -46,16 +46,16 @@ export type KraftStorageErrorReason =
   | 'other-cluster'
   /** Two directories have the same id: one is a copy. */
   | 'same-directory'
-  /** A directory that the metadata knows is missing, and another has no meta.properties. */
+  /** A registered directory is missing, and another has no meta.properties. */
   | 'missing-directory'
   /** A metadata log lies in a directory that is not the metadata directory. */
   | 'misplaced-metadata-log';
 
-/** A start that is refused; the message is one line for the user. */
+/** A storage problem that prevents startup. The message is one line for the user. */
 export class KraftStorageError extends Error {
   override readonly name = 'KraftStorageError';
   readonly reason: KraftStorageErrorReason;
-  /** The cluster of the directories that are formatted, for `no-metadata-directory`. */
+  /** The cluster ID of the formatted directories, for `no-metadata-directory`. */
   readonly clusterId: Uuid | undefined;
 
   constructor(reason: KraftStorageErrorReason, message: string, clusterId?: Uuid) {
@@ -66,7 +66,7 @@ export class KraftStorageError extends Error {
 }
 
 const firstSnapshotPath = `${metadataLogDirectory}/${snapshotFileName({ offset: 0, epoch: 0 })}`;
-/** 4.4-IV0: nodes of this release and later ones read the first records from the first snapshot (KIP-1170). */
+/** From 4.4-IV0 on, nodes read the bootstrap records from the first snapshot (KIP-1170). */
 const unifiedFormatLevel = 31;
 
 export interface KraftStorageEnvironment {
@@ -83,7 +83,7 @@ export interface LogDirectories {
   readonly metadata: Disk;
 }
 
-/** How the quorum begins. */
+/** How the quorum is bootstrapped. */
 export type QuorumFormat =
   /** This node is the only voter; others may join later (`--standalone`). */
   | { readonly kind: 'standalone'; readonly endpoints: readonly VoterEndpoint[] }
@@ -94,10 +94,10 @@ export type QuorumFormat =
 
 export interface FormatOptions {
   readonly nodeId: NodeId;
-  /** If absent, a new id is made. */
+  /** Generated if absent. */
   readonly clusterId?: Uuid;
   readonly quorum: QuorumFormat;
-  /** If absent, the levels of a new cluster of this release. */
+  /** Defaults to this release's feature levels for a new cluster. */
   readonly features?: readonly FeatureLevel[];
 }
 
@@ -117,7 +117,7 @@ export interface DirectoryFormat {
   readonly nodeId: NodeId;
   readonly directoryId: DirectoryId;
   readonly features: readonly FeatureLevel[];
-  /** SCRAM credentials of the first users. */
+  /** SCRAM credentials of the initial users. */
   readonly users?: readonly MetadataRecord[];
   /** The quorum with which the cluster begins, for a controller's metadata directory; null for others. */
   readonly quorum: FirstQuorum | null;
@@ -147,8 +147,7 @@ export async function formatDirectory(
 
 /**
  * Formats empty directories. The node counts as formatted once the metadata directory has its meta.properties. A crash
- * before that leaves an unformatted node; a crash after it leaves some empty directories, which the next start makes
- * this node's.
+ * before that leaves an unformatted node; a later one leaves empty directories, which the next start formats.
  */
 export async function formatStorage(
   directories: LogDirectories,
@@ -214,8 +213,8 @@ export async function loadStorage(
   }
   const clusterId = verified(directories, found, nodeId);
   await refuseMisplacedLogs(directories);
-  // A process that was killed may have created names (these files, logs) without making them durable. Everything
-  // written below such a name from now on could be lost with it.
+  // A killed process may have created files or log directories without syncing their parent. Anything written there
+  // from now on could be lost with the directory entry.
   for (const disk of directories.disks) await promised<void>((done) => disk.syncDirectory('.', done));
   const directoryIds = new Map<string, DirectoryId>();
   const newDirectories: string[] = [];

@@ -10,14 +10,14 @@ export interface SnapshotId {
 }
 
 export type MetadataLogErrorReason =
-  /** This node does not lead, or no longer leads in the epoch in which the caller decided. */
+  /** This node is not the leader, or not in the caller's epoch. */
   | 'not-leader'
-  /** The records do not fit one batch, or a text does not fit its record. Nothing was appended. */
+  /** The records exceed one batch, or a string is too long for its record. Nothing was appended. */
   | 'too-large'
   /** Too many records are written and not yet committed. Nothing was appended. Try again after the next `committed`. */
   | 'backlogged';
 
-/** An append that did not happen. No record of it was replayed. */
+/** A rejected append. None of its records was replayed. */
 export class MetadataLogError extends ReasonedError<MetadataLogErrorReason> {
   override readonly name = 'MetadataLogError';
 }
@@ -25,7 +25,7 @@ export class MetadataLogError extends ReasonedError<MetadataLogErrorReason> {
 /** `__cluster_metadata-0` as its writers see it: the replicated log of one Raft quorum. */
 export interface MetadataLog {
   readonly nodeId: NodeId;
-  /** True between `becameLeader` and `resigned`, the only time in which `append` takes records. */
+  /** True between `becameLeader` and `resigned`. `append` accepts records only then. */
   isLeader(): boolean;
   /** The leader as far as this node knows, -1 for none. */
   leaderId(): NodeId;
@@ -36,18 +36,16 @@ export interface MetadataLog {
   /** Records below it are committed and durable; -1 until this node has heard of a leader since its start. */
   highWatermark(): Offset;
   /**
-   * Appends `records` as one batch, which becomes visible wholly or not at all. They are replayed to every listener
-   * before the call returns; they count (responses, shared tables, snapshots) once `committed` passes the returned
-   * offset.
+   * Appends `records` as one atomic batch. They are replayed to every listener before the call returns, but take effect
+   * in responses, shared tables and snapshots only once `committed` passes the returned offset.
    *
-   * @param epoch the epoch that the caller decided in, as `becameLeader` gave it.
-   * @param continues the records complete a change whose first records are already appended: they are taken however
-   * much is not committed yet.
+   * @param epoch the caller's leader epoch, from `becameLeader`.
+   * @param continues the records complete a partly appended change, so they bypass the limit on uncommitted records.
    * @returns the offset of the last record.
    * @throws MetadataLogError
    */
   append(epoch: LeaderEpoch, records: readonly MetadataRecord[], continues?: boolean): Offset;
-  /** Gives up leadership if it is still that of `epoch`; `resigned` follows, in this or a later turn. */
+  /** Resigns if this node is still the leader in `epoch`. `resigned` follows, in this or a later turn. */
   resign(epoch: LeaderEpoch): void;
   /** Asks for a snapshot at the next committed offset, even if the configured limits do not require one yet. */
   requestSnapshot(): void;
@@ -55,7 +53,7 @@ export interface MetadataLog {
   latestSnapshot(): SnapshotId | null;
   /** Finalized level of the feature kraft.version, which the log itself stores. */
   readonly kraftVersion: number;
-  /** Why kraft.version cannot have this level (KIP-853). Null: it can, or already has it. */
+  /** Why kraft.version cannot be set to this level (KIP-853); null if it can, or already is. */
   kraftUpgradeError(level: number): KraftUpgradeRejection | null;
   /**
    * Sets kraft.version to the level, and moves the voters from the configuration into the log, as one batch.
@@ -91,18 +89,18 @@ export interface MetadataListener {
   /** This node leads, and all records of earlier epochs have been replayed and committed. */
   becameLeader(epoch: LeaderEpoch): void;
   /**
-   * This node no longer leads. Drop what was replayed beyond the last `committed`: those offsets come again with other
-   * records, or never.
+   * This node is no longer the leader. Drop records replayed beyond the last `committed`, since their offsets may be
+   * reused.
    */
   resigned(epoch: LeaderEpoch): void;
   /**
-   * The last committed record is within a transaction of the log (KIP-868), and not in the state that snapshots get.
+   * The last committed record is inside a metadata transaction (KIP-868), so the snapshot state does not include it.
    */
   readonly isInTransaction: boolean;
   /**
-   * The state at the last `committed`, as records in the order in which they are to be replayed; null from listeners
-   * that have no state. Records are taken over many turns while replay continues, but must show the state at the time
-   * of the call. `return()` is called if not all are taken.
+   * The state at the last `committed`, as records in replay order; null for stateless listeners. The iterator is
+   * consumed over many turns while replay continues, but must reflect the state at the time of the call. `return()` is
+   * called if it is abandoned.
    */
   snapshotRecords(): Iterator<MetadataRecord> | null;
 }
@@ -113,7 +111,7 @@ export interface QuorumDescription {
   readonly highWatermark: Offset;
   readonly voters: readonly QuorumReplica[];
   readonly observers: readonly QuorumReplica[];
-  /** Where voters are reached, as far as the voter set says (empty for static voters with unknown listeners). */
+  /** The voters' endpoints from the voter set. Empty for static voters with unknown listeners. */
   readonly nodes: readonly QuorumNode[];
 }
 

@@ -2,7 +2,7 @@ import type { DirectoryId } from '../base/brands.ts';
 import type { ReplicaKey, Voter } from '../raft/types.ts';
 
 export interface MissingVote {
-  /** The directory with which this node was a voter before, and which still counts for the majority. */
+  /** This node's former directory ID as a voter, which still counts towards the majority. */
   readonly former: DirectoryId | null;
 }
 
@@ -14,8 +14,8 @@ export interface OwnPlace {
 }
 
 /**
- * What a controller misses that only observes its quorum: after the loss of its disk it is another replica to the
- * others (KIP-853). Null if it votes, or if the voters are configured.
+ * Detects a controller that is only an observer, for example because it lost its disk and now counts as a different
+ * replica (KIP-853). Null if it is a voter, or if the quorum is static.
  */
 export function missingVote({ local, voters, kraftVersion }: OwnPlace): MissingVote | null {
   if (kraftVersion < 1 || voters.length === 0) return null;

@@ -57,8 +57,8 @@ export async function openPartitionRaftLog(
 }
 
 /**
- * Truncation takes time on disk, but Raft treats it as immediate. Until it is done, the log's end is the projected one,
- * and later calls wait their turn.
+ * Truncation is asynchronous on disk, but Raft treats it as immediate. Until it completes, the log reports its
+ * projected end, and later calls are queued.
  */
 class PartitionRaftLog implements RaftLog {
   readonly #log: PartitionLog;
@@ -86,7 +86,7 @@ class PartitionRaftLog implements RaftLog {
     const last = this.end();
     if (epoch >= last.epoch) return last;
     const end = this.#log.endOffsetFor(epoch);
-    // The log has no records of this epoch or of earlier ones: it then returns its own start.
+    // Without records in this or an earlier epoch, the log returns its start offset.
     if (end.endOffset < 0 || end.endOffset <= this.#log.logStartOffset) return null;
     return { offset: Math.min(end.endOffset, last.offset), epoch: end.epoch };
   }
@@ -131,10 +131,7 @@ class PartitionRaftLog implements RaftLog {
     );
   }
 
-  /**
-   * A segment may be deleted while it is read, because a snapshot has its records. Then the log is asked again for what
-   * it still has.
-   */
+  /** Retries a read whose segment was deleted meanwhile, because a snapshot covers it. */
   #retryIfSegmentGone(from: Offset, upTo: Offset, maxBytes: number, done: BytesDone): BytesDone {
     const again: BytesDone = (error, bytes) => {
       if (error instanceof LogError && error.reason === 'gone') this.#locate(from, upTo, maxBytes, again);
@@ -161,7 +158,10 @@ class PartitionRaftLog implements RaftLog {
     });
   }
 
-  /** No checksum covers a batch's epoch. A wrong one would reach followers, or name a snapshot and then win votes. */
+  /**
+   * No checksum covers a batch's epoch. A corrupt one would reach followers, or end up in a snapshot ID and win
+   * elections.
+   */
   #wrongEpoch(bytes: Uint8Array): LogError | null {
     for (const walk = new BatchWalk(bytes); walk.next(); ) {
       const offset = batchBaseOffset(bytes, walk.at);

@@ -7,17 +7,17 @@ import type { Writer } from '../protocol/writer.ts';
 
 /** A power of two. */
 const slots = 32;
-/** Longer records are not remembered. */
+/** Longer records are not cached. */
 const longestBytes = 512;
-/** The partition's number, which comes first. */
+/** The size of the partition ID, which is the first field. */
 const numberBytes = 4;
-/** The bytes after the number and the topic's id in which the records of a topic differ: replicas, or ISR and leader. */
+/** The range after the partition and topic IDs in which a topic's records differ: replicas, or ISR and leader. */
 const hashedFrom = 20;
 const hashedTo = 44;
 
 type Message = Pick<PartitionRecord, 'partitionId' | 'unknownTaggedFields'>;
 
-/** What the memory must know about a type of record. */
+/** Describes a record type to the cache. */
 export interface RecordKind<M extends Message> {
   readonly apiKey: number;
   hashOf(message: M): number;
@@ -44,14 +44,14 @@ export const partitionChangeRecords: RecordKind<PartitionChangeRecord> = {
 interface Known<M> {
   readonly version: number;
   readonly message: M;
-  /** The record without the partition's number. */
+  /** The encoded record without the partition ID. */
   readonly rest: Uint8Array;
 }
 
 /**
- * Nearly all records of a metadata log create or change a partition, and most differ from a recent one only in the
- * partition's number. So a few recent records of a type are remembered, decoded and encoded. Decoded copies share
- * their lists, which nothing changes.
+ * Nearly all metadata records create or change a partition, and most differ from a recent record only in the partition
+ * ID. This caches a few recent records of one type, both decoded and encoded. Decoded copies share their arrays, which
+ * are never mutated.
  */
 export class PartitionRecordMemory<M extends Message> {
   readonly #codec: MessageCodec;
@@ -100,10 +100,10 @@ export class PartitionRecordMemory<M extends Message> {
   }
 }
 
-/** The position of the partition's number in the framed record: after three bytes, because all versions are small. */
+/** The position of the partition ID in a framed record. The frame takes three bytes, because all versions are small. */
 export const partitionNumberAt = 3;
 
-/** The partition's number if both are partition records and differ only in that; otherwise -1. */
+/** The partition ID, if both are partition records that differ only in it; otherwise -1. */
 export function numberIfAlike(a: MetadataRecord, b: MetadataRecord): number {
   if (b.apiKey !== partitionRecords.apiKey || a.apiKey !== partitionRecords.apiKey || a.version !== b.version)
     return -1;

@@ -24,8 +24,8 @@ export function describedQuorum(
     leaderId: view.leaderId,
     leaderEpoch: view.epoch,
     highWatermark: view.highWatermark,
-    // Configured voters have no directory, even if one sent its own with a fetch: tools recognize a dynamic quorum by
-    // its directories.
+    // Static voters report no directory ID, even if they sent one in a fetch, because tools detect a dynamic quorum by
+    // it.
     voters: view.voters.map((each) => ({
       ...replica(each, each.key.id === local.nodeId),
       directoryId: voters.find(({ id }) => id === each.key.id)?.directoryId ?? zeroUuid,
@@ -35,7 +35,7 @@ export function describedQuorum(
   };
 }
 
-/** The voters that the leader, this node, does not hear from. */
+/** The voters that have not fetched from this leader recently. */
 export function silentVoters({ voters, leaderId }: QuorumDescription): QuorumReplica[] {
   const nowMs = voters.find(({ id }) => id === leaderId)?.lastFetchTimestampMs;
   if (nowMs === undefined) return [];

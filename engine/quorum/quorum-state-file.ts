@@ -1,4 +1,4 @@
-/** `quorum-state`: what a voter must remember over restarts, as JSON (KIP-595; data_version 1 since KIP-853). */
+/** `quorum-state`: a voter's persistent election state, as JSON (KIP-595; data_version 1 since KIP-853). */
 import { zeroUuid } from '../base/brands.ts';
 import { type Disk, DiskError } from '../base/disk.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';

@@ -1,7 +1,7 @@
 import { type NodeId, zeroUuid } from '../base/brands.ts';
 import type { Voter } from '../raft/types.ts';
 
-/** A voter as controller.quorum.voters names it. */
+/** An entry of controller.quorum.voters. */
 export interface NamedVoter {
   readonly nodeId: number;
   readonly host: string;
@@ -9,9 +9,9 @@ export interface NamedVoter {
 }
 
 /**
- * The voters of controller.quorum.voters. Their directory ids are not known. If an id comes twice, the last one counts.
+ * The voters of controller.quorum.voters, whose directory IDs are unknown. For a duplicate ID, the last entry wins.
  *
- * @param listenerName the first of controller.listener.names, by which the voters are reached.
+ * @param listenerName the first of controller.listener.names, on which the voters are reached.
  */
 export function staticVoters(named: readonly NamedVoter[], listenerName: string): Voter[] {
   const voters = new Map<number, Voter>();

@@ -37,8 +37,8 @@ export interface DeliveryOptions {
 }
 
 /**
- * Passes the log to the listeners in order: committed records, and on the leader also its own records as it writes
- * them. `replayed` is the listeners' position; `committed` is the high watermark that they were told last.
+ * Delivers the log to the listeners in order: committed records, and on the leader also records as they are written.
+ * `replayed` is the listeners' position, and `committed` is the last high watermark reported to them.
  */
 export class RaftDelivery {
   readonly #options: DeliveryOptions;
@@ -56,9 +56,9 @@ export class RaftDelivery {
   #target: Offset = -1;
   #reading = false;
   #loading = false;
-  /** Other events have their turn. Then `#pump` goes on. */
+  /** `#pump` is paused to let other events run. */
   #isYielding = false;
-  /** The epoch of a leadership that this node has won, but of which the listeners are not told yet. */
+  /** The epoch of an election that this node has won, but has not yet announced to the listeners. */
   #won: LeaderEpoch | null = null;
   #leads: LeaderEpoch | null = null;
 
@@ -79,19 +79,21 @@ export class RaftDelivery {
     return !this.#loading && !this.#listeners.some(({ isInTransaction }) => isInTransaction);
   }
 
-  /** The epoch in which the listeners believe this node to lead; null if they do not. */
+  /** The leader epoch announced to the listeners; null if they do not consider this node the leader. */
   get leads(): LeaderEpoch | null {
     return this.#leads;
   }
 
-  /** Empties the log, which continues after a leader's snapshot, and loads that. Reads of the old log do not count. */
+  /**
+   * Resets the log to the end of a leader's snapshot, and loads the snapshot. Pending reads of the old log are ignored.
+   */
   async installSnapshot(id: SnapshotId): Promise<void> {
     this.#beginLoading();
     await completed((done) => this.#options.log.resetTo(id, done));
     await this.#load(id);
   }
 
-  /** Loads a snapshot into the listeners, which drop everything that they knew before. */
+  /** Loads a snapshot into the listeners, replacing their state. */
   loadSnapshot(id: SnapshotId): Promise<void> {
     this.#beginLoading();
     return this.#load(id);
@@ -154,7 +156,7 @@ export class RaftDelivery {
     for (const listener of this.#listeners) listener.leaderChanged(leaderId, epoch);
   }
 
-  /** The listeners are told of the leadership once they have the whole log, because they write at its end. */
+  /** Leadership is announced only once the listeners have replayed the whole log, because they append at its end. */
   becameLeader(epoch: LeaderEpoch): void {
     this.#won = epoch;
     this.#pump();
@@ -182,8 +184,7 @@ export class RaftDelivery {
       return;
     }
     const won = this.#won;
-    // Uses the log's end as it is now: the voters may have changed since the leadership was won, and such records are
-    // written without the listeners.
+    // Use the current log end, since voter changes may have been appended after the election, bypassing the listeners.
     if (won !== null && this.committed >= this.#options.log.end().offset) {
       this.#won = null;
       this.#leads = won;
@@ -255,8 +256,8 @@ export class RaftDelivery {
   }
 
   /**
-   * Tells the listeners that the batches up to `offset` are committed. They do much for each record, so they are told of
-   * some batches at a time. False: there are more.
+   * Notifies the listeners of commits up to `offset`, a few batches at a time, because their work per record is
+   * expensive. Returns false if more remain.
    */
   #commit(offset: Offset): boolean {
     if (offset <= this.committed) return true;

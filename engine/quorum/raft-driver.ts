@@ -50,15 +50,15 @@ export interface RaftDriverOptions {
   readonly snapshots: SnapshotSettings;
   /** Sends requests to other nodes; `onResponse` or `onNoResponse` follows. Absent if there are no other nodes. */
   readonly send?: (correlation: number, to: NodeId, request: RaftRequest) => void;
-  /** The voter set in force changed. */
+  /** Called when the current voter set changes. */
   readonly votersChanged?: () => void;
-  /** The metadata log has failed, and the node must end. Called once. */
+  /** Called once if the metadata log fails. The node must then shut down. */
   readonly onFailure: (error: unknown) => void;
 }
 
 /**
- * Runs the Raft machine: carries out its effects on disk, network and listeners, and turns their results into events.
- * Events are taken one after the other; what a listener causes within a call waits its turn.
+ * Runs the Raft state machine: applies its effects to the disk, network and listeners, and feeds the results back as
+ * events. Events are processed one at a time, and those that a listener triggers are queued.
  */
 export class RaftDriver implements MetadataLog {
   readonly #options: RaftDriverOptions;
@@ -71,12 +71,12 @@ export class RaftDriver implements MetadataLog {
   readonly #election: ElectionStore;
   readonly #flusher: RaftFlusher;
   readonly #replies: RaftReplies;
-  /** Events that wait for their turn, and effects of events that were taken out of turn. */
+  /** Queued events, and the effects of events that bypassed the queue. */
   #queue: (RaftEvent | readonly RaftEffect[])[] = [];
   #busy = false;
   #isDrainDue = false;
   #started = false;
-  /** Until then events wait: other nodes may ask while the snapshot is being loaded. */
+  /** Events are queued until this is set, since requests may arrive while the snapshot is loading. */
   #isLoaded = false;
   #closed = false;
   #timer: Timer | null = null;
@@ -133,12 +133,12 @@ export class RaftDriver implements MetadataLog {
     return this.#options.raft.local;
   }
 
-  /** The voters in force. */
+  /** The current voter set. */
   get voters(): readonly Voter[] {
     return this.#raft.voters;
   }
 
-  /** Whether this node, with this directory, is among them. */
+  /** Whether this node's ID and directory ID are in the voter set. */
   get isVoter(): boolean {
     return this.voters.some((voter) => sameReplica(voter, this.local));
   }
@@ -153,7 +153,9 @@ export class RaftDriver implements MetadataLog {
     this.#delivery.register(listener);
   }
 
-  /** Loads the newest snapshot into the listeners and then takes part in the quorum. Throws like start-up. */
+  /**
+   * Loads the latest snapshot into the listeners, then joins the quorum. Throws the same errors as `openRaftStorage`.
+   */
   async start(): Promise<void> {
     assert(!this.#started, 'started once');
     this.#started = true;
@@ -243,7 +245,7 @@ export class RaftDriver implements MetadataLog {
     }
   }
 
-  /** Completions that come at once wait until the caller has its offset. */
+  /** Synchronous completions are deferred until the caller has its offset. */
   #write(write: () => void): void {
     const outermost = !this.#busy;
     this.#busy = true;
@@ -315,14 +317,14 @@ export class RaftDriver implements MetadataLog {
     this.#post({ type: 'no-response', correlation });
   }
 
-  /** The hosts of these nodes, and of no others, have not responded for `silenceMs`. */
+  /** Reports the complete set of nodes whose hosts have not responded for `silenceMs`. */
   silentHosts(ids: readonly NodeId[], silenceMs: number): void {
     this.#post({ type: 'silent-hosts', ids, silenceMs });
   }
 
   /**
-   * Leaves leadership, if this node has it, to the voters that hold most of the log (KIP-595). Resolves when another
-   * node leads, or after `timeoutMs`.
+   * Resigns, if this node is the leader, in favour of the most caught-up voters (KIP-595). Resolves when another node
+   * leads, or after `timeoutMs`.
    */
   handOver(timeoutMs: number): Promise<void> {
     const others = this.#raft.voters.some(({ id }) => id !== this.nodeId);
@@ -337,7 +339,7 @@ export class RaftDriver implements MetadataLog {
     });
   }
 
-  /** Flushes and ends. The next start deals with records that are not committed. */
+  /** Flushes and closes the log. The next start handles uncommitted records. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#delivery.resigned();
@@ -350,7 +352,7 @@ export class RaftDriver implements MetadataLog {
     });
   }
 
-  // The turn
+  // Event processing
 
   #post(event: RaftEvent): void {
     this.#queue.push(event);

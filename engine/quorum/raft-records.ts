@@ -47,7 +47,7 @@ export type SnapshotControlRecord =
   | { readonly kind: 'snapshot-header'; readonly lastContainedLogTimestampMs: TimestampMs }
   | { readonly kind: 'snapshot-footer' };
 
-/** Bytes of a log or snapshot that are corrupt. */
+/** Corruption in the metadata log or a snapshot. */
 export class MetadataCorruptError extends Error {
   override readonly name = 'MetadataCorruptError';
 }
@@ -177,7 +177,7 @@ function isOfSnapshot(record: ControlRecord | SnapshotControlRecord): record is 
   return record.kind === 'snapshot-header' || record.kind === 'snapshot-footer';
 }
 
-/** Makes batches of metadata records. */
+/** Builds batches of metadata records. */
 export class MetadataBatchWriter {
   readonly #checksum: Checksum;
   readonly #codec: MetadataRecordCodec;
@@ -189,8 +189,8 @@ export class MetadataBatchWriter {
   }
 
   /**
-   * Null if the records take more than `maxBytes`, or a text in them is longer than allowed: text from clients that is
-   * not valid UTF-8 grows when it is decoded.
+   * Null if the records exceed `maxBytes`, or contain an oversized string. Invalid UTF-8 from clients grows when
+   * decoded.
    */
   batch(place: BatchPlace, records: readonly MetadataRecord[], maxBytes: number): Uint8Array | null {
     const open = this.open(place, Math.min(maxBytes, records.length * usualBytes));

@@ -28,7 +28,7 @@ export function sameSnapshot(a: SnapshotId, b: SnapshotId): boolean {
 export class SnapshotStore {
   readonly #disk: Disk;
   readonly #directory: string;
-  /** The number of files begun so far, which gives each its own name. */
+  /** A counter that makes the names of `.part` files unique. */
   #parts = 0;
   /** Sorted by offset. */
   #snapshots: { readonly id: SnapshotId; readonly sizeBytes: number }[] = [];
@@ -104,7 +104,7 @@ export class SnapshotStore {
     }
   }
 
-  /** Begins a snapshot. It does not count as one before `finish` is done. */
+  /** Starts writing a snapshot, which becomes visible only when `finish` completes. */
   writer(id: SnapshotId): SnapshotWriter {
     const path = this.#path(id);
     // A snapshot may come from a leader while the same one is being written here.
@@ -112,7 +112,7 @@ export class SnapshotStore {
     return new SnapshotWriter(this.#disk, part, path, (sizeBytes) => this.#add(id, sizeBytes));
   }
 
-  /** Removes a snapshot. It is first renamed, so that no start takes a half-removed one for a snapshot. */
+  /** Removes a snapshot. It is renamed first, so that a restart never loads a partly removed file. */
   async remove(id: SnapshotId): Promise<void> {
     const path = this.#path(id);
     const deleted = `${path.slice(0, -suffix.length)}${deletedSuffix}`;
@@ -144,7 +144,7 @@ async function readBatches(
       at += sizeBytes;
     }
     if (at === 0) {
-      // One batch is larger than the window: read all of it, but no more than a batch may have.
+      // The batch is larger than the window, so read it whole, up to the batch size limit.
       const wanted = read < batchHeaderBytes ? 0 : batchSizeBytes(window, 0);
       const largest = Math.min(fileBytes - position, 2 * metadataLogLimits.batchBytes);
       if (wanted <= window.length || wanted > largest) {

@@ -25,13 +25,13 @@ export interface RaftStorage {
   readonly election: ElectionState | null;
   readonly votersInLog: readonly { readonly offset: Offset; readonly voters: readonly Voter[] }[];
   readonly kraftVersionsInLog: readonly { readonly offset: Offset; readonly version: number }[];
-  /** Removes what the retention settings no longer keep: older snapshots, and the log below the remaining ones. */
+  /** Applies retention: removes old snapshots, and the log below the remaining ones. */
   clean(settings: SnapshotSettings, checksum: Checksum, nowMs: TimestampMs): Promise<void>;
 }
 
 /**
- * Opens `__cluster_metadata-0`: snapshots, log, quorum-state, and the voters that these name. Throws
- * MetadataCorruptError, QuorumStateError or DiskError.
+ * Opens `__cluster_metadata-0`: its snapshots, log, quorum-state and recorded voters. Throws MetadataCorruptError,
+ * QuorumStateError or DiskError.
  *
  * @param openLog opens the log, recovered to its last intact batch; records below `logStartOffset` are not used.
  */
@@ -50,7 +50,7 @@ export async function openRaftStorage(
   const { latest } = snapshots;
   if (latest !== null) await readSnapshotControl(snapshots, latest, checksum, control);
   await readLogControl(log, latest?.offset ?? 0, checksum, logger, control);
-  // What a killed process wrote may not be on disk yet, and Raft relies on everything that it finds being durable.
+  // A killed process may have left unflushed writes, and Raft assumes that the whole log is durable.
   await completed((done) => log.flush(done));
   return {
     disk,
@@ -101,7 +101,7 @@ async function fitLogToSnapshots(log: RaftLog, snapshots: SnapshotStore): Promis
   if (fitting.offset > start) await completed((done) => log.startAt(fitting.offset, done));
 }
 
-/** The voters that a snapshot names, or null, and its kraft.version. */
+/** A snapshot's voter set, or null, and its kraft.version. */
 export async function readSnapshotVoters(
   snapshots: SnapshotStore,
   id: SnapshotId,
@@ -174,7 +174,7 @@ async function cleanStorage(
     const isOld =
       settings.retentionMs >= 0 && nowMs - (await snapshotTime(snapshots, oldest, checksum)) > settings.retentionMs;
     if (!isLarge && !isOld) break;
-    // The log may delete only what the remaining snapshots hold.
+    // Only records covered by the remaining snapshots may be deleted.
     await completed((done) => log.startAt(next.offset, done));
     await snapshots.remove(oldest);
   }

@@ -10,7 +10,7 @@ import { type SnapshotWriter, sameSnapshot } from './raft-snapshots.ts';
 import { type RaftStorage, readSnapshotVoters } from './raft-startup.ts';
 import { SnapshotMaker } from './snapshot-maker.ts';
 
-/** Tells which voters and kraft.version are in force below an offset, according to the log. */
+/** Looks up the voter set and kraft.version in effect before an offset. */
 interface QuorumHistory {
   votersAt(endOffset: Offset): { readonly kraftVersion: number; readonly voters: readonly Voter[] };
 }
@@ -33,7 +33,7 @@ export const defaultSnapshotSettings: SnapshotSettings = {
   retentionMs: 604_800_000,
 };
 
-/** How long the log must get after a large snapshot before the next one, as a share of the snapshot's size. */
+/** How much the log must grow after a large snapshot before the next one, as a fraction of the snapshot's size. */
 const logToSnapshot = 1 / 2;
 
 export interface SnapshotKeeperOptions {
@@ -112,8 +112,8 @@ export class SnapshotKeeper {
   }
 
   /**
-   * A snapshot holds the whole state. While that grows, each snapshot waits for more of the log, so that all of them
-   * together take no longer than a few times the log itself.
+   * A snapshot holds the whole state, so the interval grows with it. This keeps the total cost of snapshots within a
+   * small multiple of the log's.
    */
   get #bytesToNext(): number {
     const { snapshots } = this.#storage;
@@ -126,7 +126,7 @@ export class SnapshotKeeper {
     const { clock, logger, checksum, snapshots } = this.#options;
     const delivery = this.#delivery;
     const id = { offset: delivery.committed, epoch: delivery.committedEpoch };
-    // Voters that are not committed yet may still be undone.
+    // Uncommitted voter changes may still be truncated.
     const { kraftVersion, voters } = quorum.votersAt(id.offset);
     this.#lastMs = clock.monotonicMs();
     delivery.bytesSinceSnapshot = 0;
@@ -138,7 +138,7 @@ export class SnapshotKeeper {
     await this.#storage.clean(snapshots, checksum, clock.wallMs());
   }
 
-  /** Adds a part of the file to a response, or says that there is no such file. */
+  /** Adds a chunk of the snapshot to a response, or reports that it was not found. */
   serve(response: FetchSnapshotResponse, maxBytes: number, reply: (response: FetchSnapshotResponse) => void): void {
     const { snapshots } = this.#storage;
     const { snapshot, positionBytes } = response;
@@ -170,8 +170,8 @@ export class SnapshotKeeper {
   }
 
   /**
-   * Puts the snapshot in place, empties the log, which continues after it, and loads it into the listeners. Null: it
-   * arrived damaged.
+   * Installs the snapshot, resets the log to its end, and loads it into the listeners. Reports null if it arrived
+   * corrupt.
    */
   install(
     id: SnapshotId,

@@ -33,7 +33,12 @@ export class SnapshotMaker {
     this.#batches = new MetadataBatchWriter(checksum, this.#codec);
   }
 
-  /** @param cancelled asked between slices. @returns false if it was cancelled. Throws DiskError. */
+  /**
+   * Throws DiskError.
+   *
+   * @param cancelled checked between slices.
+   * @returns false if it was cancelled.
+   */
   async write(content: SnapshotContent, cancelled: () => boolean): Promise<boolean> {
     const { id } = content;
     const writer = this.#store.writer(id);

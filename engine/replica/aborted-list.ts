@@ -3,7 +3,7 @@ import type { AbortedTransaction } from '../log/transaction-index.ts';
 import { readInt64, writeInt64 } from '../protocol/records/big-endian.ts';
 import type { AbortedTransactionEntry } from '../protocol/views/fetch-response-writer.ts';
 
-/** The entry of a Fetch response for an aborted transaction, as threads pass it on: two int64. */
+/** The size of an aborted transaction in a Fetch response, as passed between threads: two int64. */
 const transactionBytes = 16;
 
 export function abortedBytes(count: number): number {

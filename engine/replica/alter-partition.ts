@@ -50,7 +50,7 @@ function onResponse(
   }
   replication.countIsrChange('failedUpdates');
   replication.lines.info(name, { errorCode: result.errorCode }, 'the ISR could not be changed');
-  // Only these two codes say for certain that nothing was changed. After others, the next image shows the ISR.
+  // Only these two errors guarantee that the ISR is unchanged. After any other, the next metadata image decides.
   const isVoid =
     result.errorCode === errorCode.INELIGIBLE_REPLICA || result.errorCode === errorCode.OPERATION_NOT_ATTEMPTED;
   if (!isVoid) return;

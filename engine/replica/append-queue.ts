@@ -37,7 +37,7 @@ export interface AppendTarget {
    */
   readonly markersKnownSinceMs: number;
   readonly validation: ValidationConfig;
-  /** Null or absent unless records may wait in this partition. */
+  /** Null or absent unless the partition supports delayed records. */
   readonly delays?: { admit(count: number): string | null } | null;
   /** 0 if a batch may be appended now, otherwise the error code of the response. */
   appendError(append: Append): number;
@@ -76,7 +76,7 @@ export class AppendQueue {
   private inflationRatio = 1;
   private staged: Append[] = [];
   /**
-   * When the first of them came. The other batches of a turn use the same time, because reading the clock is expensive.
+   * When the first batch was staged. The turn's other batches reuse this time, because reading the clock is expensive.
    */
   private stagedMs: TimestampMs = 0;
 
@@ -96,9 +96,7 @@ export class AppendQueue {
     else this.take(append);
   }
 
-  /**
-   * Stages a batch that this broker has made, at once: if it waited behind others, the leader could change meanwhile.
-   */
+  /** Stages a broker-generated batch immediately. If it were queued, the leader could change meanwhile. */
   pushOwn(append: Append): void {
     const refused = this.target.appendError(append);
     if (refused !== 0) append.fail(refused);
@@ -200,7 +198,7 @@ export class AppendQueue {
     this.stage(append);
   }
 
-  /** Gives the validated batch its offsets in place, unless its producer's sequence forbids that. */
+  /** Assigns offsets to the validated batch in place, unless the producer state check rejects it. */
   private stage(append: Append): void {
     const { log, leaderEpoch, validation } = this.target;
     const { bytes, from } = append;
@@ -314,7 +312,7 @@ const tooManyProducers: ProduceDetail = {
 const verdictCode: Readonly<Record<Exclude<ProducerVerdict, 'ok' | 'duplicate'>, number>> = {
   'out-of-order-sequence-number': errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   'invalid-producer-epoch': errorCode.INVALID_PRODUCER_EPOCH,
-  // All clients retry after this code.
+  // All clients retry this error.
   'too-many-producers': errorCode.NOT_ENOUGH_REPLICAS,
   'invalid-txn-state': errorCode.INVALID_TXN_STATE,
   'transaction-coordinator-fenced': errorCode.TRANSACTION_COORDINATOR_FENCED,

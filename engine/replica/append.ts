@@ -12,10 +12,10 @@ export interface AppendSink {
    */
   written(tag: number, baseOffset: number, logAppendTimeMs: number): void;
   /**
-   * @param tag what the caller gave with the batch.
-   * @param errorCode of the protocol's error table; 0 for success.
+   * @param tag the value that the caller passed with the batch.
+   * @param errorCode a protocol error code; 0 for success.
    * @param baseOffset -1 on failure.
-   * @param logAppendTimeMs -1 unless the topic uses the time of the append as timestamp.
+   * @param logAppendTimeMs -1 unless the topic uses LogAppendTime.
    * @param wasWritten whether `written` was called before.
    */
   completed(
@@ -43,7 +43,7 @@ export class Append {
   recordCount = 0;
   /** How long the batch, once written, may wait for the in-sync replicas. */
   readonly timeoutMs: number;
-  /** Monotonic: the end of that wait. */
+  /** The monotonic deadline for that wait. */
   deadlineMs = Number.POSITIVE_INFINITY;
   /** A coordinator's batches skip client validation and the sequence number check. */
   origin: AppendOrigin = 'client';
@@ -58,7 +58,7 @@ export class Append {
    * producer's later batches wait for its retry.
    */
   verificationError = 0;
-  /** Of transactional batches and markers: see `ProducerState.check`. */
+  /** For transactional batches and markers: see `ProducerState.check`. */
   transactionVersion = 0;
   private isWritten = false;
 
@@ -80,14 +80,14 @@ export class Append {
     this.timeoutMs = timeoutMs;
   }
 
-  /** Another batch is appended in place of the one that came. */
+  /** Substitutes another batch for the original. */
   replace(batch: Uint8Array): void {
     this.bytes = batch;
     this.from = 0;
     this.length = batch.length;
   }
 
-  /** The batch waits for the replicas from now on. Only its numbers are kept. */
+  /** Starts waiting for replication, and releases the batch's bytes. */
   beginWait(): void {
     this.bytes = emptyBytes;
     this.isWritten = true;

@@ -16,8 +16,8 @@ const holdMs = 1000;
 const lastCodec = 4;
 
 /**
- * Lets `truncate` change the leader's log while nothing else does. Followers find the change with their next fetch.
- * `done(false)`: the log was busy, or the leader has changed, and nothing was done.
+ * Runs `truncate` with exclusive access to the leader's log. Followers detect the change on their next fetch. Calls
+ * `done(false)`, having done nothing, if the log was busy or the leader changed.
  */
 export function truncateLeader(
   partition: Partition,
@@ -55,7 +55,10 @@ export function truncateLeader(
   });
 }
 
-/** The high watermark does not show this after a truncation, because it moves with the leader's log. */
+/**
+ * Checks the followers' offsets. The high watermark cannot be used after a truncation, since it moves with the leader's
+ * log.
+ */
 export function isReplicated({ leadership, sleepState }: Partition, endOffset: number): boolean {
   sleepState.wake();
   const isBehind = (id: number): boolean => (leadership?.followers.get(id)?.endOffset ?? endOffset) < endOffset;

@@ -29,11 +29,11 @@ export interface DamagedLogsOptions {
   readonly retirement: LogRetirement;
 }
 
-/** What a repair leaves free, as a share of its own size, for indexes and for the records that arrive meanwhile. */
+/** Headroom for indexes and newly arriving records, as a fraction of the repair's size. */
 const spareShare = 0.1;
 const spaceRetryMs = 5000;
 
-/** Whether the disk has room for `bytes` more. If that cannot be measured now, it has not. */
+/** Whether the disk has room for `bytes` more. Reports false if the free space cannot be measured. */
 export function checkSpace(
   { volumeSpace }: ReplicaHost,
   disk: Disk,
@@ -64,8 +64,8 @@ export class DamagedLogs {
   }
 
   /**
-   * Compares a log that was just opened with what its row says. Null: it may serve. `isClosedWell`: it was flushed and
-   * closed, so the size in the row is exact.
+   * Checks a newly opened log against its row, and returns null if it is intact. `isClosedWell` means that it was
+   * flushed and closed, so the size in the row is exact.
    */
   check(partition: Partition, log: PartitionLog, isClosedWell: boolean): LogError | null {
     const { metadata, nodeId, host } = this.options;
@@ -104,7 +104,7 @@ export class DamagedLogs {
     return isReported || !host.moves.areDirectoriesAssigned();
   }
 
-  /** Whether a new copy fits beside the damaged one. If that is not known yet, or not so, `retry` is called later. */
+  /** Whether a new copy fits beside the damaged one. If not, or if that is not known yet, `retry` is called later. */
   hasSpace(partition: Partition, disk: Disk, retry: () => void): boolean {
     const { host, metadata } = this.options;
     const known = this.space.get(partition);

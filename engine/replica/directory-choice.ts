@@ -13,7 +13,7 @@ export interface DirectoryChoiceOptions {
   isCordoned(root: string): boolean;
 }
 
-/** Chooses the directory in which a log lies, or will be created. */
+/** Chooses the log directory for an existing or new log. */
 export class DirectoryChoice {
   /** The ids of the directories, by index; undefined if one is not known. */
   ids: readonly (DirectoryId | undefined)[] = [];
@@ -29,7 +29,7 @@ export class DirectoryChoice {
     return this.preferred.keys();
   }
 
-  /** The log of that name goes to the directory when it is created. */
+  /** Sets the directory in which the named log will be created. */
   prefer(name: string, directory: number): void {
     this.preferred.delete(name);
     this.preferred.set(name, directory);
@@ -46,7 +46,7 @@ export class DirectoryChoice {
     return directories[directory] !== undefined && isCordoned(directories[directory].disk.root);
   }
 
-  /** Index of the directory; -1: none at the moment. */
+  /** The directory's index, or -1 if none is available. */
   directoryOf(row: PartitionRow, name: string): number {
     const { directories, metadata, isCordoned } = this.options;
     const known = metadata.runtime.logDirectory(row);
@@ -59,13 +59,13 @@ export class DirectoryChoice {
     return this.isOnline(assigned) ? assigned : chooseDirectory(directories, isCordoned);
   }
 
-  /** The directory that the controller knows; -1: none of this node's. */
+  /** The directory assigned in the metadata, or -1 if it is not one of this node's. */
   assigned(row: PartitionRow): number {
     const { metadata, nodeId } = this.options;
     return assignedDirectoryIndex(metadata.partitions, row, nodeId, this.ids);
   }
 
-  /** Whether the controller was told that the log cannot be opened, and the partition has had no leader since. */
+  /** Whether the log was reported lost to the controller, and the partition has had no leader since. */
   isLost(row: PartitionRow): boolean {
     const { partitions } = this.options.metadata;
     const isWaiting = partitions.leader(row) === noLeader;

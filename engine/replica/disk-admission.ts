@@ -1,4 +1,4 @@
-/** Which records a full or hung log directory still takes (docs/decisions/0057). */
+/** Decides which records a full or hung log directory still accepts (docs/decisions/0057). */
 import type { ProduceDetail } from '../base/produce-entry.ts';
 import { isBrokersTopic } from '../metadata/image/states.ts';
 import { batchIsControl } from '../protocol/records/batch-view.ts';
@@ -16,7 +16,10 @@ export function diskRejects(partition: Partition, { origin, bytes, from, length 
   return (origin !== 'coordinator' || hasDelayBits(bytes, from)) && diskRejectsBytes(partition, length);
 }
 
-/** While writes hang, a batch is rejected only if another replica could take over, so that the producer looks for it. */
+/**
+ * While writes hang, a batch is rejected only if another replica could take over, so that the producer looks for a new
+ * leader.
+ */
 export function diskRejectsBytes({ disk, leadership, identity }: Partition, bytes: number): boolean {
   const health = disk?.health;
   if (health === undefined) return false;
@@ -38,8 +41,8 @@ export function diskRejection(partition: Partition): ProduceDetail | undefined {
 }
 
 /**
- * Whether a follower has no room for so many bytes. One in the ISR may use half of the reserve, so that what its leader
- * has accepted can still be committed.
+ * Whether a follower lacks room for `bytes`. An in-sync follower may use half of the reserve, so that records that the
+ * leader has accepted can still be committed.
  */
 export function followerLacksRoom({ disk, identity }: Partition, isInIsr: boolean, bytes: number): boolean {
   const health = disk?.health;

@@ -1,4 +1,4 @@
-/** What the owner of a partition writes into its entry of a Fetch (engine/base/fetch-entry.ts), besides records. */
+/** Fills in the non-record fields of a partition's Fetch entry (engine/base/fetch-entry.ts). */
 import { fetchEntry } from '../base/fetch-entry.ts';
 import { putWide } from '../base/words.ts';
 import type { PartitionLog } from '../log/partition-log.ts';

@@ -18,7 +18,7 @@ const maxReadable = 0x7fff_ffff;
 export interface PartitionSource {
   /** The partition that this shard leads, or an error code. */
   find(row: number, topicGeneration: number, isForClient?: boolean): Partition | number;
-  /** The same, but also if another node leads the partition. */
+  /** Like `find`, but also returns follower replicas. */
   findReplica(row: number, topicGeneration: number): Partition | number;
 }
 
@@ -66,7 +66,7 @@ export class FetchGroup {
     return this.hasUrgentEntry || this.reads.hasFailed;
   }
 
-  /** Something was not read because there was no memory. */
+  /** A read was skipped for lack of memory. */
   get isStarved(): boolean {
     return this.reads.isStarved;
   }
@@ -77,8 +77,8 @@ export class FetchGroup {
   }
 
   /**
-   * Looks up what there is to read in each partition, or why nothing can be read, and watches the partitions. Calls
-   * `done` when all are open. `isNewRequest`: the request has just arrived, so a follower's positions are current.
+   * Determines each partition's readable bytes or error, and arms the watches. Calls `done` when all logs are open.
+   * `isNewRequest` means that the request has just arrived, so a follower's positions are current.
    */
   probe(isNewRequest: boolean, done: () => void): void {
     const { words, partitions } = this;
@@ -91,7 +91,7 @@ export class FetchGroup {
     };
     for (let index = 0; index < this.count; index++) {
       const at = this.at(index);
-      // An error from an earlier step of the round stands.
+      // Keep an error from an earlier step of the round.
       const hasFailed = words[at + fetchEntry.errorCode] !== 0;
       const found = hasFailed
         ? undefined

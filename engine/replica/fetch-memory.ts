@@ -1,4 +1,4 @@
-/** The memory that records are read into: an arena, with one count held for the receiver of the response. */
+/** The arena that records are read into. Each chunk holds one reference for the receiver of the response. */
 export interface FetchMemory {
   /** A chunk of at least `minBytes`, or -1. Followers do not wait for clients to free memory. */
   allocate(minBytes: number, isFromFollower: boolean): number;

@@ -1,7 +1,9 @@
 import { type Listed, Roster } from '../base/roster.ts';
 import type { FetchWatch } from './fetch-watches.ts';
 
-/** A reader on the partition's own shard that is told of every change, such as a coordinator or a share partition. */
+/**
+ * A reader on the partition's own shard that is notified of every change, such as a coordinator or a share partition.
+ */
 export class FetchWaiter implements Listed {
   place = -1;
   readonly moved: () => void;

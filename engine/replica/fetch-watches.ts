@@ -1,7 +1,10 @@
 import type { Listed, Roster } from '../base/roster.ts';
 import type { Partition } from './partition.ts';
 
-/** Tells a fetch session once that a partition has changed (docs/decisions/0055). The next visit arms it again. */
+/**
+ * A one-shot notification to a fetch session that a partition has changed (docs/decisions/0055). The next visit rearms
+ * it.
+ */
 export class FetchWatch implements Listed {
   place = -1;
   readonly session: SessionWatches;
@@ -52,7 +55,7 @@ export class FetchWatch implements Listed {
     this.caughtUp = false;
   }
 
-  /** Each fetch of the session has implied the position that the follower last reported. */
+  /** Each fetch in the session implicitly repeats the follower's last reported position. */
   creditFollower(): void {
     if (this.caughtUp) this.partition!.leadership?.wasCaughtUpAt(this.session.replicaId, this.session.lastFetchMs);
   }
@@ -77,7 +80,7 @@ export class SessionWatches {
     this.onFired = onFired;
   }
 
-  /** Undefined: the session's shard has died. */
+  /** Undefined if the session's shard has died. */
   watch(id: number): FetchWatch | undefined {
     let watch = this.watches.get(id);
     if (watch !== undefined || this.isClosed) return watch;

@@ -3,7 +3,7 @@ import { Deadline, Deadlines } from '../base/deadlines.ts';
 import type { FollowedLog, FollowerPosition } from './follower.ts';
 import type { ReportedStart } from './tier-start.ts';
 
-/** One partition that is fetched, in one epoch of its leader. */
+/** A followed partition in one leader epoch. */
 export interface Followed {
   readonly row: PartitionRow;
   readonly topicId: TopicId;
@@ -14,15 +14,15 @@ export interface Followed {
 }
 
 /**
- * If the follower's offset is outside the leader's log, the leader is asked where that log ends and, if needed, where
- * it begins. The other states lead to a start after the tiered segments (tier-start.ts).
+ * If the follower's offset is out of range, it requests the leader's log end offset and, if needed, its log start
+ * offset. The other states restart the log after the tiered segments (tier-start.ts).
  */
 export type FollowedState = 'fetching' | 'needsEnd' | 'needsStart' | 'needsLocalStart' | 'needsTierEnd' | 'needsEpoch';
 
 export class FollowedEntry {
   readonly followed: Followed;
   state: FollowedState = 'fetching';
-  /** Whether no committed record was missing when the leader last responded; false before the first response. */
+  /** Whether the follower had all committed records at the leader's last response; false before the first response. */
   isInSync = false;
   tierStart: ReportedStart | undefined = undefined;
   /** The position that the leader's session has; undefined if the partition is not in that session. */
@@ -31,7 +31,7 @@ export class FollowedEntry {
   backoff: Deadline | undefined = undefined;
   /** How often the leader has rejected the partition in this epoch. */
   rejectionCount = 0;
-  /** No request has named the partition yet. */
+  /** No request has included the partition yet. */
   isNew = true;
   isChanged = false;
   isRemoved = false;
@@ -102,7 +102,7 @@ export class FetcherPartitions {
     this.changedEntries.push(entry);
   }
 
-  /** Entries that are changed already, such as those that have just got records, come after these. */
+  /** Puts these entries ahead of those already marked as changed, such as ones that just received records. */
   markChangedFirst(entries: Iterable<FollowedEntry>): void {
     const later = this.changedEntries;
     this.changedEntries = [];

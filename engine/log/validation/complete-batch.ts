@@ -1,5 +1,5 @@
 /**
- * A background job for one batch: inflates it if it is large, checks it, compares it with its schemas if its topic
+ * The background job for one batch: decompresses it if it is large, validates it, checks its schemas if the topic
  * requires that, and recompresses it if needed.
  */
 import { assert } from '../../base/assert.ts';
@@ -12,18 +12,18 @@ import { rejectInflating } from './inflate-batch.ts';
 import { statusOfGood, validateBatch, validateInflated } from './validate-batch.ts';
 import { type PayloadCheck, type RecordError, type ValidationConfig, ValidationResult } from './validation-types.ts';
 
-/** The end of a batch's validation, as plain data for another thread. */
+/** The final result of a batch's validation, as plain data for another thread. */
 export interface CompletedBatch {
-  /** The batch to append instead of the original; null if that stays. */
+  /** The batch to append instead of the original, or null to keep the original. */
   readonly replacement: Uint8Array | null;
   readonly status: 'ok' | 'rejected';
   readonly batchBytes: number;
-  /** Absent or 0 if the batch was not inflated. */
+  /** Absent or 0 if the batch was not decompressed. */
   readonly inflatedBytes?: number;
   readonly recordCount: number;
   readonly maxTimestampMs: number;
   readonly needsSeal: boolean;
-  /** How many records of the replacement must wait; absent means none. */
+  /** The number of delayed records in the replacement; absent means none. */
   readonly heldCount?: number;
   readonly errorCode: number;
   readonly errorMessage: string | null;
@@ -33,9 +33,9 @@ export interface CompletedBatch {
 }
 
 /**
- * Does the remaining steps, from the checksum to the recompressed batch, for a batch for which `validateBatch` or
- * `validateSmallInflated` returned neither `ok` nor `rejected`. `batch` begins at its first byte. Only topics that
- * compare records with their schemas need `payloads`.
+ * Finishes a batch for which `validateBatch` or `validateSmallInflated` returned neither `ok` nor `rejected`, from the
+ * checksum through to recompression. The batch starts at index 0. `payloads` is needed only for topics with payload
+ * validation.
  */
 export async function completeBatch(
   batch: Uint8Array,

@@ -1,6 +1,6 @@
 /**
- * For topics with delayed records: finds the records of a produced batch that must wait, and writes the batch again
- * with them marked. It keeps its producer, sequence and count, so idempotence and transactions do not notice.
+ * Rewrites a produced batch with its delayed records marked. The batch keeps its producer, sequence and record count,
+ * so idempotence and transactions are unaffected.
  */
 import type { DelayRules, RetryRules } from '../../base/delay-rules.ts';
 import { batchLimits } from '../../base/limits.ts';
@@ -15,7 +15,7 @@ import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { rejectRecords } from './record-errors.ts';
 import type { RecordError, ValidationConfig, ValidationResult } from './validation-types.ts';
 
-/** Waiting records are stored uncompressed, so that each can be read alone. This limits their batch. */
+/** Delayed records are stored uncompressed, so that each can be read on its own. This caps the size of their batch. */
 const maxBatchBytes = 16 * 1024 * 1024;
 /** A delivered record has one more header, and must still fit into a segment. */
 const roomBytes = 64;
@@ -36,7 +36,7 @@ class DelayHeaders {
   earlierFailures = 0;
   isRetriedNow = false;
 
-  /** Returns what is wrong with them, or null. With both headers of a delay, the later time counts. */
+  /** Returns a description of an invalid header, or null. If both delay headers are set, the later time wins. */
   read(cursor: RecordCursor, { maxDelayMs, retries }: DelayRules, nowMs: number): string | null {
     let [atMs, afterMs] = [-1, -1];
     this.earlierFailures = 0;
@@ -71,8 +71,8 @@ function delayIn(cursor: RecordCursor): number {
 }
 
 /**
- * `records` are well-formed and inflated; their header is at `at` in `bytes`. Sets `held` and `heldCount` of `out` if
- * a record must wait. False: the batch is rejected.
+ * `records` must be well-formed and decompressed, with their batch header at `at` in `bytes`. Sets `out.held` and
+ * `out.heldCount` if any record is delayed. Returns false if the batch is rejected.
  */
 export function holdRecords(
   bytes: Uint8Array,

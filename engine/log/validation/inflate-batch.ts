@@ -7,10 +7,9 @@ import { validateInflated } from './validate-batch.ts';
 import type { ValidationConfig, ValidationResult, ValidationStatus } from './validation-types.ts';
 
 /**
- * Continues after `validateBatch` returned `needs-inflate`, with the same `out`: batches that are small when inflated
- * are checked here. If the result is still `needs-inflate`, the batch is too large for that, and `completeBatch` must
- * check it in the background. The sizes that a batch claims are not trusted: it is inflated until it turns out to be
- * too large.
+ * Validates a small compressed batch after `validateBatch` returned `needs-inflate`, using the same `out`. If the
+ * result is still `needs-inflate`, the batch is too large, and `completeBatch` must validate it in the background.
+ * Declared sizes are not trusted: decompression stops at the limit.
  */
 export function validateSmallInflated(
   bytes: Uint8Array,
@@ -36,7 +35,7 @@ export function validateSmallInflated(
   return validateInflated(bytes, at, inflated, config, nowMs, out, walk);
 }
 
-/** Rejects a batch whose records cannot be inflated, or exceed the limit. */
+/** Rejects a batch whose records cannot be decompressed, or exceed the limit. */
 export function rejectInflating(error: CompressionError, out: ValidationResult): ValidationStatus {
   const isTooLarge = error.reason === 'too-large';
   return out.reject(isTooLarge ? errorCode.MESSAGE_TOO_LARGE : errorCode.INVALID_RECORD, error.message);

@@ -5,7 +5,7 @@ import { batchIsLogAppendTime } from '../../protocol/records/batch-view.ts';
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import type { RecordError, ValidationConfig, ValidationResult } from './validation-types.ts';
 
-/** The timestamp of producers that give none; it is never out of range. */
+/** Kafka's NO_TIMESTAMP, which is never out of range. */
 const noTimestamp = -1;
 
 /**
@@ -56,7 +56,7 @@ export function findRecordErrors(
   return true;
 }
 
-/** All digits of a limit. One that is not set is Infinity here, and is shown as the int64 that it is configured as. */
+/** Formats a limit with all its digits. An unset limit is Infinity here, but is shown as its configured int64. */
 function wholeMs(ms: number): string {
   if (Number.isFinite(ms)) return String(BigInt(Math.round(ms)));
   return ms < 0 ? '-9223372036854775808' : '9223372036854775807';

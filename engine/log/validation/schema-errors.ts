@@ -1,4 +1,4 @@
-/** Checks which schemas records name, for topics that require it. */
+/** Validates the schema IDs of records, for topics that require it. */
 import { batchLimits } from '../../base/limits.ts';
 import { SchemaIds, type SchemaName } from '../../base/schema-ids.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -29,7 +29,7 @@ export function findSchemaErrors(
   const ids = new SchemaIds(check.ids);
   if (!ids.isRead) {
     const message = `the schemas of topic ${topicOf(topicPartition)} are not loaded yet`;
-    // Producers try again after this code.
+    // This error is retriable.
     out.reject(errorCode.NOT_ENOUGH_REPLICAS, 'schemas not read', message);
     out.unknownSchema = 'all';
     return true;
@@ -52,7 +52,7 @@ export function findSchemaErrors(
 
 /** The keys or the values of a batch. */
 class Part {
-  /** Whether a record named no schema at all, which a new schema cannot correct. */
+  /** Whether a record had no schema ID, which registering a schema cannot fix. */
   lacksId = false;
   private readonly ids: SchemaIds;
   private readonly reference: SchemaReference;

@@ -1,7 +1,7 @@
 /**
- * Checks produced batches in place, as Apache Kafka's broker does. It also checks some things that Apache Kafka leaves
- * out: offsets within the batch have no gaps, the client has not set a delete horizon, and every length is correct. The
- * partition checks the sequence numbers and epochs of idempotent producers, because it knows these.
+ * Validates produced batches in place, as Apache Kafka's broker does. It adds some checks: offsets within the batch
+ * have no gaps, the client has not set a delete horizon, and every length is correct. Producer sequences and epochs are
+ * checked by the partition, which holds that state.
  */
 import { type Checksum, compressionCodec } from '../../base/codec.ts';
 import type { RecordWalk } from '../../base/record-walk.ts';
@@ -20,7 +20,7 @@ const { CORRUPT_MESSAGE, INVALID_RECORD, INVALID_TIMESTAMP, MESSAGE_TOO_LARGE, R
 /** The smallest size of the oldest message format after the log overhead: anything smaller is not a batch. */
 const minBatchLength = 14;
 
-/** For so few records, the loop here is faster than a call of the native one (0.05 us). */
+/** Up to this many records, the JavaScript loop is faster than a native call (0.05 us). */
 const fewRecords = 8;
 
 const refusedAttributes =
@@ -86,7 +86,7 @@ function largestRecordBytes(records: Uint8Array, count: number): number {
   return largest;
 }
 
-/** Checks what a Produce request has for a partition. Returns true if it rejected the batch. Sets `batchBytes`. */
+/** Checks the framing of a partition's records, and sets `batchBytes`. Returns true if it rejected the batch. */
 function checkFrame(bytes: Uint8Array, at: number, length: number, out: ValidationResult): boolean {
   if (length < logOverheadBytes) return refuse(out, INVALID_RECORD, 'no batch');
   const claimed = view.batchLength(bytes, at);
@@ -188,7 +188,7 @@ function validateRecords(
   return (out.status = statusOfGood(config, out));
 }
 
-/** What is left to do for a batch whose records are good. Waiting records are never compressed. */
+/** The next step for a batch with valid records. Delayed records are never compressed. */
 export function statusOfGood(config: ValidationConfig, out: ValidationResult): ValidationStatus {
   return out.held !== null || keepsCodec(config, out.codec) ? 'ok' : 'needs-recompress';
 }

@@ -1,13 +1,13 @@
 import type { CompressionCodec } from '../../base/codec.ts';
 import type { DelayRules } from '../../base/delay-rules.ts';
 
-/** What a partition's topic and broker require of produced batches. Made again when a configuration changes. */
+/** The topic and broker settings that produced batches must satisfy. Rebuilt when a config changes. */
 export interface ValidationConfig {
   /** `topic-partition`, for messages. */
   readonly topicPartition: string;
   /** `max.message.bytes` */
   readonly maxMessageBytes: number;
-  /** `max.decompressed.message.bytes`: the limit for one inflated record of a compressed batch. */
+  /** `max.decompressed.message.bytes`: the limit for one decompressed record. */
   readonly maxInflatedRecordBytes: number;
   /** `segment.bytes`: a batch must fit into one segment. */
   readonly segmentBytes: number;
@@ -23,7 +23,7 @@ export interface ValidationConfig {
   readonly targetCodec: CompressionCodec | null;
   /** The value of `compression.<codec>.level` for `targetCodec`; undefined for the codec's default. */
   readonly targetLevel: number | undefined;
-  /** Null for topics that take records without schemas. */
+  /** Null for topics without schema validation. */
   readonly schemas: SchemaCheck | null;
   /** Absent for topics that deliver every record at once. */
   readonly delays?: DelayRules | undefined;
@@ -35,7 +35,7 @@ export interface SchemaCheck {
   readonly ofKeys: boolean;
   /** `confluent.value.schema.validation` */
   readonly ofValues: boolean;
-  /** `millrace.schema.payload.validation`: these parts must also fit their schema. */
+  /** `millrace.schema.payload.validation`: the keys or values must also conform to their schema. */
   readonly ofPayloads: boolean;
   /** The memory of `SchemaIds`. */
   readonly ids: SharedArrayBuffer;
@@ -43,18 +43,18 @@ export interface SchemaCheck {
 
 /**
  * - `ok`: append the bytes; `assignOffsets` writes the broker's fields.
- * - `needs-inflate`: header and checksum are good; the compressed records are not checked yet.
- * - `needs-payload-check`: all is good, but the records are not compared with their schemas yet.
- * - `needs-recompress`: the records are good, but the topic wants another codec.
+ * - `needs-inflate`: the header and checksum are valid; the compressed records are not checked yet.
+ * - `needs-payload-check`: only validation against the records' schemas remains.
+ * - `needs-recompress`: the records are valid, but the topic requires another codec.
  * - `rejected`: `errorCode`, `errorMessage` and `recordErrors` go into the response.
  */
 export type ValidationStatus = 'ok' | 'needs-inflate' | 'needs-payload-check' | 'needs-recompress' | 'rejected';
 
-/** Compares keys and values with their schemas. It takes long, so only background threads have one. */
+/** Validates keys and values against their schemas. This is slow, so only background threads do it. */
 export interface PayloadCheck {
   /**
-   * Rejects the batch if a record does not fit its schema, and resolves to whether it did. `batch` begins with the
-   * header; the inflated records are well-formed, and name schemas of the topic.
+   * Rejects the batch if a record violates its schema, and resolves to whether it did. `batch` begins with the header.
+   * The decompressed records must be well-formed, and refer to the topic's schemas.
    */
   findErrors(
     batch: Uint8Array,
@@ -82,15 +82,15 @@ export class ValidationResult {
   /** Size of the batch. Bytes after it were not a whole batch, and must not be appended. */
   batchBytes = 0;
   recordCount = 0;
-  /** Largest timestamp of the records, or the time of the append if the topic uses that. */
+  /** The records' max timestamp, or the append time for LogAppendTime. */
   maxTimestampMs = -1;
   /** The codec of the original bytes. */
   codec = 0;
-  /** The size of the inflated records, or the limit for a shard if they exceeded it. */
+  /** The decompressed size of the records, or the shard's limit if they exceeded it. */
   inflatedBytes = 0;
   /** Header fields covered by the checksum must be written again. */
   needsSeal = false;
-  /** The batch to append instead of the original, if some of its records must wait, and how many do. */
+  /** The replacement batch if any records are delayed, and the number of those records. */
   held: Uint8Array | null = null;
   heldCount = 0;
   errorCode = 0;

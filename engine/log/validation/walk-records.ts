@@ -22,7 +22,7 @@ const maxVarlongBytes = 10;
 
 /** Position after the number that `readRest` or `readLongRest` read. */
 let after = 0;
-/** The position after a number that did not end: beyond every record. */
+/** The position after an unterminated varint. It lies beyond every record. */
 const nowhere = 0x7fff_ffff;
 
 function walkRecords(bytes: Uint8Array, start: number, end: number, count: number): string | null {
@@ -39,7 +39,7 @@ function walkRecords(bytes: Uint8Array, start: number, end: number, count: numbe
     }
     const recordEnd = at + (zigzag >>> 1);
     if ((zigzag & 1) !== 0 || zigzag < 2 * minRecordBytes || recordEnd > end) return 'record length';
-    // The attributes of a record have no meaning yet.
+    // Record attributes are unused.
     zigzag = bytes[++at];
     at++;
     if (zigzag >= 0x80) {
@@ -84,8 +84,8 @@ function walkRecords(bytes: Uint8Array, start: number, end: number, count: numbe
 }
 
 /**
- * The position after the headers and their count; `nowhere` if they are broken. A false count costs no more than the
- * bytes that are there.
+ * The position after the headers, or `nowhere` if they are malformed. The work is bounded by the bytes, not by the
+ * declared count.
  */
 function skipHeaders(bytes: Uint8Array, start: number, end: number): number {
   const count = readVarint(bytes, start, end);
@@ -140,7 +140,7 @@ function readRest(bytes: Uint8Array, at: number, end: number, first: number): nu
   return 0;
 }
 
-/** The same for a varlong: exact up to 2^53, and rounded beyond that. */
+/** `readRest` for a varlong. The result is exact up to 2^53, and rounded beyond that. */
 function readLongRest(bytes: Uint8Array, at: number, end: number, first: number): number {
   const second = at < end ? bytes[at] : 0x80;
   if (second < 0x80) {

@@ -8,17 +8,17 @@ export interface ControllerAddress {
 
 export interface AddressBookOptions {
   readonly localId: NodeId;
-  /** Where this node's own controller is reached. */
+  /** The endpoints of this node's controller. */
   readonly ownEndpoints: readonly VoterEndpoint[];
   /** The listener by which controllers reach each other: the first of controller.listener.names. */
   readonly listenerName: string;
   /** controller.quorum.bootstrap.servers */
   readonly bootstrapServers: readonly ControllerAddress[];
-  /** The voters in force. */
+  /** The current voter set. */
   readonly voters: () => readonly Voter[];
 }
 
-/** The addresses of the controllers: from the voter set, and for the leader also from itself or from other nodes. */
+/** The controllers' addresses, from the voter set. The leader's may also be learned from the leader or other nodes. */
 export class AddressBook {
   readonly #options: AddressBookOptions;
   /** The endpoints of one leader at a time. */
@@ -35,14 +35,14 @@ export class AddressBook {
     }
   }
 
-  /** Another node reported the address of the leader, for the listener that it was asked on. */
+  /** Records the leader's address as another node reported it for the controller listener. */
   learnAddress(leaderId: NodeId, { host, port }: ControllerAddress): void {
     this.learn(leaderId, [{ name: this.#options.listenerName, host, port }]);
   }
 
   /**
-   * The voter set changed: it is newer than the addresses that nodes reported. A leader that is being removed leads
-   * until its removal is committed.
+   * A new voter set supersedes reported addresses. A leader that is being removed keeps its address, since it leads
+   * until the removal is committed.
    */
   votersChanged(): void {
     if (this.#options.voters().some(({ id }) => id === this.#leader?.id)) this.#leader = null;

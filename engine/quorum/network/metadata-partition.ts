@@ -12,7 +12,7 @@ export function onlyPartition<P>(
   return isMetadata(0) && indexOf(partition) === 0 ? partition : undefined;
 }
 
-/** The same for messages that name topics by `topicName` and partitions by `partitionIndex`. */
+/** `onlyPartition` for messages with `topicName` and `partitionIndex` fields. */
 export function onlyNamedPartition<P extends { readonly partitionIndex: number }>(
   topics: readonly { readonly topicName: string; readonly partitions: readonly P[] }[],
 ): P | undefined {

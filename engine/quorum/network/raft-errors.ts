@@ -23,10 +23,7 @@ export function raftErrorCode(error: RaftError): number {
   return codes[error];
 }
 
-/**
- * An error code that replicas do not send each other counts like that of an invalid request: the request is tried again
- * later.
- */
+/** An unexpected error code is treated as an invalid request, which is retried later. */
 export function raftErrorOf(code: number): RaftError {
   return reasons.get(code) ?? 'invalid-request';
 }

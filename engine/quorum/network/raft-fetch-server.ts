@@ -15,7 +15,7 @@ import { type AskedBy, isOtherCluster, nodesSince, type RaftServices, type Respo
 
 /** Topics have names before this version, and ids from this version on. */
 const topicIdsSince = 13;
-/** From this version on, the replica is named in a field of its own. */
+/** From this version on, the replica ID is in the ReplicaState field. */
 const replicaStateSince = 15;
 
 export function serveFetch(

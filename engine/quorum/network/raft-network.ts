@@ -15,7 +15,7 @@ import { decodeRaftResponse, encodeRaftRequest, type RaftWireSettings, rpcOf } f
 /** Connects to a node, for an RpcClient. */
 export type ConnectTo = (address: ControllerAddress, events: TransportEvents, connected: () => void) => Transport;
 
-/** Gets the results of requests; this is the driver. */
+/** Receives the results of requests. The Raft driver implements it. */
 export interface RaftRequester {
   onResponse(correlation: number, response: RaftResponse): void;
   onNoResponse(correlation: number): void;
@@ -28,7 +28,7 @@ export interface RaftNetworkOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly clientId: string;
-  /** The version that this node names in ApiVersions requests. */
+  /** The software version sent in ApiVersions requests. */
   readonly softwareVersion: string;
   readonly wire: RaftWireSettings;
   /** controller.quorum.request.timeout.ms */
@@ -74,13 +74,12 @@ export class RaftNetwork {
   }
 
   /**
-   * Voters of releases before 4.0 do not know pre-votes (KIP-996), so only a real vote shows whether such a voter would
-   * vote for this node. It counts as granting the pre-vote if it can be reached; Apache Kafka's replicas become
-   * candidates at once.
+   * Voters before 4.0 do not support pre-vote (KIP-996), so only a real vote shows how they would vote. A reachable one
+   * is treated as granting the pre-vote; Apache Kafka's replicas become candidates at once.
    */
   #askOlder(correlation: number, to: NodeId, peer: Peer, preVote: VoteRequest): void {
     const { requester } = this.#options;
-    // Since the node reported its versions it may have gone away, or come back as a newer release.
+    // The node may have stopped or been upgraded since it reported its versions.
     peer.served.forget();
     peer.served.choose(rpcOf({ ...preVote, preVote: false }), (version) => {
       if (version === null) requester.onNoResponse(correlation);
@@ -98,7 +97,7 @@ export class RaftNetwork {
     this.#options.requester.onNoResponse(correlation);
   }
 
-  /** The levels of kraft.version that a possible new voter knows; null if it does not respond. */
+  /** The kraft.version range that a prospective voter supports; null if it does not respond. */
   kraftVersionsAt(address: ControllerAddress): Promise<VersionRange | null> {
     const { softwareVersion, requestTimeoutMs } = this.#options;
     return askKraftVersions(this.#client(address), softwareVersion, requestTimeoutMs);
@@ -147,7 +146,7 @@ export class RaftNetwork {
     const body = encodeRaftRequest(request, version, wire);
     peer.client.send(rpcOf(request).apiKey, version, body, requestTimeoutMs, (response) => {
       if (response === null) {
-        // The node may run another release when the connection is made again.
+        // The node may be running a different release after reconnecting.
         peer.served.forget();
         requester.onNoResponse(correlation);
         return;
@@ -183,11 +182,11 @@ export class RaftNetwork {
   }
 }
 
-/** The first version that names features which may be at level 0 (KIP-1022). */
+/** The first ApiVersions version that lists features with a minimum level of 0 (KIP-1022). */
 const apiVersionsVersion = 4;
 const unsupported: VersionRange = { min: 0, max: 0 };
 
-/** Asks a node which levels of kraft.version it knows; null if it does not respond. Closes the client. */
+/** Fetches a node's supported kraft.version range; null if it does not respond. Closes the client. */
 function askKraftVersions(client: RpcClient, softwareVersion: string, timeoutMs: number): Promise<VersionRange | null> {
   return new Promise((resolve) => {
     askApiVersions(client, apiVersionsVersion, softwareVersion, timeoutMs, (response) => {

@@ -1,7 +1,4 @@
-/**
- * Serves Raft's requests of other nodes: turns messages into the Raft machine's requests, and its responses into
- * messages.
- */
+/** Serves Raft requests from other nodes, converting between wire messages and the state machine's types. */
 import { type LeaderEpoch, type NodeId, type Uuid, zeroUuid } from '../../base/brands.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { BeginQuorumEpochRequest } from '../../protocol/generated/begin-quorum-epoch-request.js';
@@ -30,13 +27,13 @@ export interface RaftReplica {
 export interface RaftServices {
   readonly clusterId: Uuid;
   readonly raft: RaftReplica;
-  /** Where a controller is reached, as far as this node knows. */
+  /** A controller's known endpoints. */
   endpointsOf(id: NodeId): readonly VoterEndpoint[];
   /** A leader announced its endpoints. */
   learn(leaderId: NodeId, endpoints: readonly VoterEndpoint[]): void;
 }
 
-/** How a request came. */
+/** The version of a request, and the listener that received it. */
 export interface AskedBy {
   readonly version: number;
   readonly listenerName: string;
@@ -48,7 +45,7 @@ export function isOtherCluster(services: RaftServices, clusterId: string | null)
   return clusterId !== null && clusterId !== services.clusterId;
 }
 
-/** The leader's address for the listener that was asked: a replica that knows no other node finds the leader by it. */
+/** The leader's address on the request's listener, which lets a replica that knows no other node find the leader. */
 function leaderNodes(
   services: RaftServices,
   leaderId: NodeId,
@@ -65,7 +62,7 @@ function errorOf(services: RaftServices, request: { readonly clusterId: string |
   return isOtherCluster(services, request.clusterId) ? errorCode.INCONSISTENT_CLUSTER_ID : errorCode.INVALID_REQUEST;
 }
 
-/** A message of an older version, or from a voter that knows no directory, may not name the voter that it asks. */
+/** A request may omit the target voter, in older versions or if the sender knows no directory ID. */
 function voterKey({ raft }: RaftServices, id: NodeId, directoryId: Uuid): ReplicaKey {
   return id < 0 ? raft.local : { id, directoryId };
 }

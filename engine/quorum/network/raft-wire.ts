@@ -1,4 +1,4 @@
-/** Turns this node's Raft requests into messages, and the responses back. */
+/** Encodes this node's Raft requests, and decodes their responses. */
 import type { Uuid } from '../../base/brands.ts';
 import type { Checksum } from '../../base/codec.ts';
 import { apiKey } from '../../protocol/api-table.ts';
@@ -41,7 +41,7 @@ import { onlyNamedPartition, onlyPartition } from './metadata-partition.ts';
 import { raftErrorOf } from './raft-errors.ts';
 import { replicatedBatches } from './replicated-batches.ts';
 
-/** What every request of this node contains in addition. */
+/** Settings included in this node's requests. */
 export interface RaftWireSettings {
   readonly clusterId: Uuid;
   readonly checksum: Checksum;
@@ -49,13 +49,13 @@ export interface RaftWireSettings {
   readonly fetchMaxBytes: number;
   /** controller.quorum.fetch.snapshot.max.bytes */
   readonly fetchSnapshotMaxBytes: number;
-  /** The leader's endpoints, which EndQuorumEpoch names when it resigns. */
+  /** The endpoints that a resigning leader sends in EndQuorumEpoch. */
   readonly endpoints: readonly VoterEndpoint[];
 }
 
 export interface RaftResponseMessage {
   readonly response: RaftResponse;
-  /** The leader's address for the listener that was asked; null if the response does not have it. */
+  /** The leader's address on the request's listener; null if the response omits it. */
   readonly leaderEndpoint: { readonly host: string; readonly port: number } | null;
 }
 
@@ -204,7 +204,7 @@ function wireEndpoint({ name, host, port }: VoterEndpoint) {
 }
 
 /**
- * Null: the response is not about the metadata log, or is an error of the node as a whole; it counts as no response.
+ * Returns null, which counts as no response, for a top-level error or a response that is not about the metadata log.
  * Throws ProtocolError or MetadataCorruptError if the response is malformed.
  */
 export function decodeRaftResponse(

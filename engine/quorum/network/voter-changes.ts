@@ -23,17 +23,17 @@ export interface VoterChangeServices {
     readonly kraftVersion: number;
     receive(request: ChangeVotersRequest, respond: (response: RaftResponse) => void): void;
   };
-  /** The levels of kraft.version that the node at the address knows; null if it does not respond. */
+  /** The kraft.version range that the node at the address supports; null if it does not respond. */
   kraftVersionsAt(address: ControllerAddress): Promise<VersionRange | null>;
 }
 
 interface Outcome {
   readonly code: number;
-  /** Null: the usual message for the code. */
+  /** Null selects the error code's default message. */
   readonly message: string | null;
 }
 
-/** For requests that do not say how long they may take. */
+/** The timeout for requests that carry none. */
 const removalTimeoutMs = 30_000;
 
 /** Returns the response's body; null: the request could not be read. */
@@ -89,7 +89,7 @@ async function add(services: VoterChangeServices, version: number, body: Uint8Ar
     );
   }
   const isNew = raft.kraftVersion > 0 && !raft.voters.some(({ id }) => id === request.voterId);
-  // If the replica refuses the change anyway, the new node is not asked: it may not be reachable.
+  // Skip querying the new node, which may be unreachable, if the change will be rejected anyway.
   const range = isNew ? await services.kraftVersionsAt(address) : { min: 0, max: 1 };
   if (range === null) {
     return late(

@@ -1,7 +1,7 @@
 /**
- * The checkpoint of a log's delayed records, so that a start replays only what came after it. It can always be made
- * again from the log. After a checksum and a version come doubles: the head, the batches of open transactions, and the
- * rows of both indexes.
+ * The checkpoint of a log's delayed records, which limits replay at startup. It can always be rebuilt from the log. A
+ * checksum and a version are followed by doubles: the header, the batches of open transactions, and the rows of both
+ * indexes.
  */
 import type { Checksum } from '../../base/codec.ts';
 import type { Disk } from '../../base/disk.ts';
@@ -16,7 +16,7 @@ const layout = {
   crc: 0,
   version: 4,
   nextOffset: 8,
-  /** Of the record before `nextOffset`: the same epoch at the same offset means the same log up to there. */
+  /** The epoch of the record before `nextOffset`. A matching epoch proves that the log is unchanged up to there. */
   leaderEpoch: 16,
   lastMarkedOffset: 24,
   batchCount: 32,
@@ -53,7 +53,7 @@ export function encodeDelayState(state: DelayState, leaderEpoch: number, checksu
   return bytes;
 }
 
-/** Null: the bytes are damaged, or of another version. */
+/** Returns null if the file is corrupt, or has another version. */
 export function decodeDelayState(
   bytes: Uint8Array,
   checksum: Checksum,

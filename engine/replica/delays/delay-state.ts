@@ -21,7 +21,7 @@ export class DelayState {
   readonly waiting = new WaitingIndex();
   /** Records that are not in their dead-letter topic yet. */
   readonly dead = new WaitingIndex();
-  /** By producer id: the batches with such records whose transaction is open, in order. */
+  /** The batches with delayed records in each producer's open transaction, in order. */
   readonly transactions = new Map<bigint, OffsetRange[]>();
   /** Everything below was replayed. */
   nextOffset: number;
@@ -36,12 +36,12 @@ export class DelayState {
     return this.waiting.count + this.dead.count;
   }
 
-  /** The log is needed from here on. */
+  /** The offset from which the log must be retained. */
   get neededOffset(): number {
     return Math.min(this.waiting.firstOffset, this.dead.firstOffset, this.nextOffset);
   }
 
-  /** Nothing below `offset` waits any more. */
+  /** Drops the delayed records below `offset`. */
   forgetBelow(offset: number): void {
     this.settle(0, offset - 1);
     this.nextOffset = Math.max(this.nextOffset, offset);

@@ -18,7 +18,7 @@ export interface DelayTarget {
   whenOpen(action: () => void): void;
 }
 
-/** Takes batches that this broker has made. */
+/** Accepts broker-generated batches. */
 export interface OwnAppends {
   pushOwn(append: Append): void;
 }

@@ -14,14 +14,14 @@ import type { DelayTarget, OwnAppends } from './delay-target.ts';
 import { type BatchPlaces, type DueRecord, readWaiting } from './read-waiting.ts';
 import type { WaitingIndex, WaitingRecord } from './waiting-index.ts';
 
-/** What one round delivers, unless a single record is larger: a few milliseconds of work. */
+/** The limits for one round of deliveries, a few milliseconds of work. A single record may exceed them. */
 const recordsAtOnce = 1000;
 const bytesAtOnce = 512 * 1024;
-/** A delivered record is at most so much larger than the waiting one. */
+/** The most that a record grows on delivery. */
 const addedBytes = 64;
-/** The wall clock may be set while a timer runs. */
+/** Timers are capped, because the wall clock may jump while they run. */
 const longestSleepMs = 1000;
-/** After a failure: the first pause, and the longest. */
+/** The initial and maximum backoff after a failure. */
 const firstPauseMs = 50;
 const longestPauseMs = 5000;
 /** A dead letter that is too large for its topic is tried again after this time. Others are delivered meanwhile. */
@@ -86,7 +86,7 @@ export class Deliveries {
     this.oversized?.timer.cancel();
   }
 
-  /** Delivers what is due, or sets the timer for the next record. To be called when the index has changed. */
+  /** Delivers due records, or sets the timer for the next one. Call it whenever the index changes. */
   check(): void {
     if (this.isBusy || !this.isCurrent) return;
     const { index, host, target } = this.options;
@@ -198,7 +198,7 @@ export class Deliveries {
     const { target, queue, index } = this.options;
     target.whenOpen(() => {
       if (!this.isCurrent) return;
-      // DeleteRecords may have come in between.
+      // DeleteRecords may have run meanwhile.
       const left = records.filter(({ offset }) => offset >= target.log.localLogStartOffset && index.has(offset));
       if (left.length === 0) {
         delivered(null);
@@ -213,7 +213,7 @@ export class Deliveries {
     });
   }
 
-  /** The copies have the time of their delivery, because retention counts from it. */
+  /** Copies are timestamped at delivery, so that retention counts from then. */
   private batchOf(records: readonly DueRecord[], areReceipts: boolean): Uint8Array {
     const { host, target } = this.options;
     const nowMs = Math.floor(host.clock.wallMs());

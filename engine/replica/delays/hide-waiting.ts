@@ -29,7 +29,7 @@ export function hideWaiting(
   let isLastHidden = false;
   while (walk.next()) {
     const { at, sizeBytes } = walk;
-    // A damaged batch must not get a good checksum: the consumer is to notice it.
+    // A corrupt batch must keep its bad checksum, so that the consumer detects it.
     if (hasDelayMark(bytes, at) && view.isIntactBatch(bytes, at, at + sizeBytes, checksum)) {
       const end = copyPlain(bytes, at, to, fetchOffset, checksum);
       isLastHidden = end === to;
@@ -41,7 +41,7 @@ export function hideWaiting(
     }
   }
   if (!isLastHidden || (exposesControlRecords && to > 0)) return to;
-  // It is smaller than any batch with a marked record.
+  // The placeholder fits, since it is smaller than any batch with a marked record.
   const last = placeholder(exposesControlRecords ? fetchOffset - 1 : view.batchLastOffset(header, 0), checksum);
   bytes.set(last, to);
   return to + last.length;

@@ -11,7 +11,7 @@ import { Deliveries } from './deliveries.ts';
 import { hideWaiting } from './hide-waiting.ts';
 import { rowBytes } from './waiting-index.ts';
 
-/** One step of replay; other work comes between two. */
+/** The bytes replayed per step. Other work runs between steps. */
 const readBytes = 1024 * 1024;
 /** A checkpoint is written when this much has been replayed, and at least `checkpointShare` times its own size. */
 const checkpointAfterBytes = 64 * 1024 * 1024;
@@ -38,11 +38,11 @@ export class PartitionDelays {
   /** The read in flight. Its result is used only if this still refers to it. */
   private reading: object | null = null;
   private isClosed = false;
-  /** The epoch in which this node leads, and the end of the log when it began to; -1 for a follower. */
+  /** This node's leader epoch, or -1 on a follower, and the log end offset when that epoch began. */
   private ledEpoch = -1;
   private ledFromOffset = 0;
   private deliveries: Deliveries[] = [];
-  /** Waiting records that were appended here and are not replayed yet. */
+  /** Delayed records that were appended here but are not replayed yet. */
   private admittedCount = 0;
   /** The log for which the last checkpoint was written, and the bytes replayed since. */
   private savedLog: PartitionLog | null = null;
@@ -58,12 +58,12 @@ export class PartitionDelays {
     this.logChanged();
   }
 
-  /** Records that wait for their time. */
+  /** The number of records awaiting delivery. */
   get waitingCount(): number {
     return this.state.waiting.count;
   }
 
-  /** When the first of them is due; infinite if none waits. */
+  /** When the next record is due; Infinity if there is none. */
   get nextDueMs(): number {
     return this.state.waiting.nextDueMs;
   }
@@ -73,7 +73,7 @@ export class PartitionDelays {
     return this.state.nextOffset >= this.target.log.highWatermark && !this.state.waiting.hasDue(wallMs);
   }
 
-  /** Records that wait for their dead-letter topic. */
+  /** The number of records not yet written to their dead-letter topic. */
   get deadCount(): number {
     return this.state.dead.count;
   }
@@ -90,7 +90,7 @@ export class PartitionDelays {
     return hideWaiting(bytes.subarray(0, lengthBytes), fetchOffset, this.host.checksum, exposesControlRecords);
   }
 
-  /** Counts records that are about to be appended. Returns why they may not be, or null. */
+  /** Counts records that are about to be appended. Returns the reason for rejecting them, or null. */
   admit(count: number): string | null {
     const max = this.target.validation.delays?.maxRecords ?? Number.POSITIVE_INFINITY;
     const known = this.state.count + this.admittedCount;
@@ -152,7 +152,7 @@ export class PartitionDelays {
       this.ledEpoch = epoch;
       this.ledFromOffset = log.nextOffset;
     }
-    // What an earlier leader has delivered may lie above the high watermark.
+    // An earlier leader's deliveries may still be above the high watermark.
     if (epoch >= 0 && this.deliveries.length === 0 && state.nextOffset >= this.ledFromOffset) this.beginDelivering();
     const dueBytes = Math.max(checkpointAfterBytes, checkpointShare * state.count * rowBytes);
     // The file also shows that the log has delayed records, in case the topic config is removed later.
@@ -211,7 +211,7 @@ export class PartitionDelays {
     log.locate(this.state.nextOffset, bytes, highWatermark, true, (error, location) => {
       if (isOver(error)) return;
       if (location.status !== 'found') {
-        // The cleaner has left nothing up to there. A log that begins later by now is noticed by `advance`.
+        // Compaction has removed the whole range. `advance` handles a log start offset that has moved.
         if (location.status === 'empty') this.state.forgetBelow(Math.min(highWatermark, log.logEndOffset));
         this.readEnded(true);
         return;

@@ -15,7 +15,7 @@ export interface DueRecord extends RecordContent {
 }
 
 const readsAtOnce = 16;
-/** Records of one batch with no more than this between them are read together. */
+/** Records of one batch that are at most this far apart are read together. */
 const maxGapBytes = 1024;
 
 /** How many batch positions are cached, because a search costs more than reading a record. */
@@ -28,7 +28,7 @@ const cursor = new RecordCursor();
 const headerOfOne = new Uint8Array(batchHeaderBytes);
 writeInt32(headerOfOne, batchLayout.recordCount, 1);
 
-/** Reads records without the rest of their batches, in the order given. LogError `corrupt`: one is not what it was. */
+/** Reads individual records in the given order. Fails with LogError `corrupt` if one has changed. */
 export function readWaiting(
   log: PartitionLog,
   places: BatchPlaces,

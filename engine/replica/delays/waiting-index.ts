@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 
-/** Where a waiting record lies, and when it is due. */
+/** The location and due time of a delayed record. */
 export interface WaitingRecord {
   readonly offset: number;
   readonly dueMs: number;
@@ -30,8 +30,8 @@ const status = { undecided: 0, queued: 1, taken: 2, settled: 3 } as const;
 const minRows = 16;
 
 /**
- * The waiting records of one log, without an object for each: rows in the order of their offsets, and a heap of rows by
- * time. Settled rows stay until the room is full, or three quarters of it are not needed.
+ * The delayed records of one log, in typed arrays: rows in offset order, and a heap of rows by due time. Settled rows
+ * are dropped when the arrays are full, or three quarters unused.
  */
 export class WaitingIndex {
   private doubles = new Float64Array(0);
@@ -111,7 +111,7 @@ export class WaitingIndex {
     return taken;
   }
 
-  /** Queues records again whose delivery has failed. */
+  /** Requeues records whose delivery failed. */
   putBack(records: readonly WaitingRecord[]): void {
     for (const { offset } of records) {
       const row = this.rowOf(offset);
@@ -119,7 +119,7 @@ export class WaitingIndex {
     }
   }
 
-  /** All that was taken, and is not settled, is due again. */
+  /** Requeues all records that are taken but not settled. */
   putAllBack(): void {
     for (let row = this.firstRow; row < this.rowCount; row++) if (this.statuses[row] === status.taken) this.push(row);
   }
@@ -141,7 +141,7 @@ export class WaitingIndex {
     }
   }
 
-  /** Begins with what `writeRows` has written. All records are undecided. */
+  /** Loads the output of `writeRows`. All records start as undecided. */
   readRows(rows: Uint8Array): void {
     assert(this.rowCount === 0, 'rows are read into an empty index');
     this.count = rows.length / rowBytes;
@@ -194,7 +194,7 @@ export class WaitingIndex {
     this.heap = new Uint32Array(rows);
   }
 
-  /** Drops the settled rows, and makes room for as many rows again as are left. */
+  /** Drops the settled rows, and resizes to twice the remaining count. */
   private repack(): void {
     const { words: oldWords, statuses, firstRow, rowCount } = this;
     this.allocate(Math.max(minRows, 2 * this.count));

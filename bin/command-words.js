@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 
-/** First words of `millrace` that are commands (cli/millrace/main.ts). `start` begins the command line of a node. */
+/** The subcommands of `millrace` (cli/millrace/main.ts). `start` introduces a node's command line. */
 export const commandWords = new Set([
   'apply',
   'backup',
@@ -40,7 +40,7 @@ export const commandWords = new Set([
 ]);
 
 /**
- * Whether a command line that begins with this word is for cli/millrace/main.ts: also `--server=HOST:PORT`.
+ * Whether cli/millrace/main.ts handles a command line with this first argument, such as `--server=HOST:PORT`.
  *
  * @param {string} first
  */
@@ -49,22 +49,22 @@ export function isCommand(first) {
 }
 
 /**
- * The words for cli/millrace/main.ts; null if they are the command line of a node (engine/coordinator/command-line.ts).
+ * The arguments for cli/millrace/main.ts, or null for a node's command line (engine/coordinator/command-line.ts).
  *
- * @param {readonly string[]} words what follows `millrace`
+ * @param {readonly string[]} words the arguments after `millrace`
  */
 export function commandOf(words) {
   const [first = ''] = words;
   if (isCommand(first)) return words;
   if (words.includes('--help') || words.includes('-h')) return ['start', '--help'];
-  // The nodes of tests are started by a command, which serves their faults.
+  // Test nodes are started through a command, which serves their fault injection.
   if (words.includes('--faults')) return first === 'start' ? words : ['start', ...words];
-  // A word that can be no file is a mistyped command, and cli/millrace/main.ts says so.
+  // An argument that cannot be a file is a mistyped command, which cli/millrace/main.ts reports.
   return first === '' || first === 'start' || first.startsWith('-') || isFile(first) ? null : words;
 }
 
 /**
- * Whether a node may be meant to read this file, there or not: `server.properties`, `config/node`.
+ * Whether the argument looks like a config file, even a missing one: `server.properties`, `config/node`.
  *
  * @param {string} word
  */

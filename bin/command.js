@@ -1,6 +1,6 @@
 /**
- * Runs one of the commands in cli/, which the first parameter names: from dist/ if that was bundled from the present
- * sources, otherwise from the sources. The scripts beside this file call it.
+ * Runs the command in cli/ that the first argument names, from dist/ if the bundle is up to date and otherwise from the
+ * sources. The scripts in this folder call it.
  */
 import './node-version.js';
 import module from 'node:module';

@@ -4,7 +4,7 @@
  * because loading the code that strips types takes longer than a start.
  */
 import './node-version.js';
-// Imported as a whole and not by name: a Node without these functions must get as far as the check of its version.
+// Not a named import, because a Node release without these functions must still reach the version check.
 import module from 'node:module';
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
@@ -26,14 +26,12 @@ async function startNode() {
   const cacheDirectory = module.getCompileCacheDir();
   if (cacheDirectory !== undefined) process.env.NODE_COMPILE_CACHE ??= cacheDirectory;
 
-  // A request passes hundreds of small functions, none of which is hot alone. This makes the compiler inline more of
-  // them.
+  // A request passes through hundreds of small functions, none of them hot on its own, so raise the inlining limits.
   setFlagsFromString('--max-inlined-bytecode-size-small=100');
   setFlagsFromString('--max-inlined-bytecode-size=920');
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=3000');
   setFlagsFromString('--min-inlining-frequency=0.05');
-  // What a request allocates is soon garbage. If V8 put it among old objects from the start, it would keep young ones
-  // alive.
+  // Request allocations are short-lived. If V8 pretenured them, they would keep young objects alive.
   setFlagsFromString('--no-allocation-site-pretenuring');
 
   const root = join(import.meta.dirname, '..');

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 
 /**
- * For a start from the sources: generates the protocol's codecs, which are not in git, if there are none, or if `git
- * pull` has brought other schemas. Ends the process with one sentence if there are none then.
+ * Generates the protocol codecs, which are not in git, if they are missing or `git pull` changed the schemas. Needed
+ * when running from the sources. Exits with a short message if they are still missing.
  *
  * @param {string} root
  */
@@ -10,10 +10,10 @@ export function needCodecs(root) {
   const codecs = `${root}/engine/protocol/generated`;
   const generator = `${root}/tools/generate`;
   const isThere = () => existsSync(`${codecs}/loaders.js`);
-  // The generator gives the folder the time at which it ran.
+  // The generator updates the folder's modification time.
   const madeMs = isThere() ? statSync(codecs).mtimeMs : 0;
   if (existsSync(generator) && Math.max(newest(generator), newest(`${root}/engine/protocol/schemas`)) > madeMs) {
-    // Other starts need not load this module. Standard output belongs to the command.
+    // Loaded lazily to keep normal startup fast. Standard output is reserved for the command.
     const { spawnSync } = process.getBuiltinModule('node:child_process');
     spawnSync(process.execPath, [`${generator}/main.ts`], { stdio: ['ignore', 2, 2] });
   }
@@ -23,7 +23,7 @@ export function needCodecs(root) {
 }
 
 /**
- * When the youngest file below a folder was written.
+ * The latest modification time of any file under a folder.
  *
  * @param {string} folder
  */

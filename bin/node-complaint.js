@@ -1,5 +1,6 @@
 /**
- * Says in one sentence that this Node is too old; undefined if it is not. Plain JavaScript that old releases can read.
+ * Returns an error message if this Node release is too old, otherwise undefined. Uses only syntax that old releases can
+ * parse.
  *
  * @param {string} engines as in package.json: the oldest release after `>=`
  */

@@ -1,6 +1,6 @@
 /**
- * Ends the process with one sentence if its Node is too old for the rest of the program. Everything that Node runs
- * loads this first, so it is plain JavaScript that old releases can read, and imports nothing that they lack.
+ * Exits with a short message if Node is too old. Every entry point loads this file first, so it uses only syntax and
+ * imports that old releases support.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 
-/** The folders with the sources of each bundle, and the file in dist/ with the stamp of those that it was made from. */
+/** Each bundle's source folders, and the file in dist/ that holds the stamp of the sources it was built from. */
 export const bundles = {
   broker: {
     folders: ['bin', 'client', 'engine', 'faults', 'gateway', 'mirror', 'native-bindings', 'operations', 'workers'],
@@ -37,7 +37,7 @@ export function isBundled(root, name) {
   const [times, contents] = readFileSync(path, 'utf8').split('\n');
   const timesNow = timesStamp(root, name);
   if (times === timesNow) return true;
-  // In a copy of a checkout all files are new, and still the same.
+  // Copying a checkout changes the modification times, but not the contents.
   if (contents !== contentsStamp(root, name)) return false;
   renew(path, `${timesNow}\n${contents}`);
   return true;
@@ -55,7 +55,7 @@ export function sourceStamp(root, name) {
 }
 
 /**
- * Part of every start (some milliseconds), so it reads no file.
+ * Runs at every startup (a few milliseconds), so it reads no file contents.
  *
  * @param {string} root
  * @param {keyof typeof bundles} name
@@ -103,7 +103,7 @@ function listFolder(root, folder, paths) {
 }
 
 /**
- * The next start needs only the times then.
+ * Updates the stamp, so that the next startup only has to compare modification times.
  *
  * @param {string} path
  * @param {string} stamp

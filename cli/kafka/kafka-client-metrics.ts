@@ -71,7 +71,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   }
 };
 
-/** Throws CommandError for options that do not go together. */
+/** Throws CommandError for conflicting options. */
 function checkOptions(given: ParsedOptions): (typeof actions)[number] {
   const action = requireOneAction(given, actions, '--alter, --delete, --describe or --list.');
   if (!given.has('bootstrap-server')) throw new CommandError('--bootstrap-server must be specified.');
@@ -89,7 +89,7 @@ function checkOptions(given: ParsedOptions): (typeof actions)[number] {
   return action;
 }
 
-/** An empty value takes a config back. */
+/** An empty value deletes the config. */
 function readChanges(given: ParsedOptions): ConfigChanges {
   const values = Object.entries(configs).flatMap(([option, config]) => {
     const value = given.value(option);
@@ -99,7 +99,7 @@ function readChanges(given: ParsedOptions): ConfigChanges {
   return { set, remove: values.filter(([, value]) => value === '').map(([config]) => config) };
 }
 
-/** By name. Throws KafkaError. */
+/** Returns the subscription names. Throws KafkaError. */
 async function subscriptions(client: Client): Promise<string[]> {
   const response = await client.call(apiKey.ListConfigResources, { resourceTypes: [resourceType.clientMetrics] });
   throwIfError(response.errorCode, 'ListConfigResources');

@@ -1,4 +1,4 @@
-/** `bin/kafka-cluster.sh`: the id of a cluster, its nodes, and the end of their registrations. */
+/** `bin/kafka-cluster.sh`: shows the cluster ID, and lists and unregisters nodes. */
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { KafkaError, throwIfError } from '../../client/errors.ts';

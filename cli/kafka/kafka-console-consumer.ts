@@ -30,7 +30,7 @@ export const run: Command = async (parameters, streams) => {
   return stop.status;
 };
 
-/** How long one read waits before it is looked whether the command is to end. */
+/** The poll timeout, after which the command checks whether to stop. */
 const readWaitMs = 1000;
 const recordsAtOnce = 1000;
 
@@ -40,7 +40,7 @@ class Consumption {
   private readonly formatter: Formatter;
   private readonly streams: Streams;
   private readonly signal: AbortSignal;
-  /** Resolves with the signal, for reads that wait. */
+  /** Resolves on the stop signal, to interrupt pending reads. */
   private readonly stopped: Promise<null>;
   private endMs: number;
 
@@ -84,14 +84,14 @@ class Consumption {
     if (output.isClosed) this.streams.stderr.write('Unable to write to standard out, closing consumer.\n');
   }
 
-  /** Null when the topic did not come in time. */
+  /** Returns null if the topic did not appear in time. */
   private async settingsFor(client: Client): Promise<ReaderSettings | null> {
     const { topic, reader } = this.options;
     if (topic === null) return reader;
     const { stderr } = this.streams;
     const found = await waitForTopic(client, topic, { stderr, signal: this.signal, endMs: this.endMs });
     if (found === 'never') return null;
-    // All that is in a topic that was waited for is new.
+    // A topic that appeared during the wait contains only new records.
     return found === 'late' && reader.partitions === undefined ? { ...reader, from: 'earliest' } : reader;
   }
 
@@ -105,7 +105,7 @@ class Consumption {
         this.formatter(record, parts);
       } catch (error) {
         if (!(error instanceof DeserializeError)) throw error;
-        // What was printed of the record stays out.
+        // Discard the record's partial output.
         parts.length = before;
         if (this.options.skipsErrors) continue;
         await output.write(parts);

@@ -33,13 +33,13 @@ function failed(error: unknown): never {
   throw new CommandError(thrownText(error));
 }
 
-/** Apache Kafka's command logs this, and ends with status 0 all the same. */
+/** Apache Kafka's command logs this error but still exits with status 0. */
 function notSent({ topic, key, value }: ProducerRecord, error: unknown): string {
   const size = (part: ProducerRecord['value'] | undefined): string => (part == null ? 'null' : `${part.length} bytes`);
   return `Error when sending message to topic ${topic} with key: ${size(key)}, value: ${size(value)} with error: ${thrownText(error)}`;
 }
 
-/** Lines as they come, until the input ends or the command is told to stop. On a terminal each has a prompt. */
+/** Yields lines until the input ends or the command is stopped. Shows a prompt on a terminal. */
 async function* linesOf({ stdin, stdout }: Streams, signal: AbortSignal): AsyncGenerator<readonly string[]> {
   const splitter = new LineSplitter();
   const isTerminal = 'isTTY' in stdin && stdin.isTTY === true && 'isTTY' in stdout && stdout.isTTY === true;

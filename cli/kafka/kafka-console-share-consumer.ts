@@ -22,7 +22,7 @@ interface Run {
   count: number;
 }
 
-/** How long one read waits before it is looked whether the command is to end. */
+/** The poll timeout, after which the command checks whether to stop. */
 const readWaitMs = 200;
 
 export const run: Command = async (parameters, streams) => {
@@ -64,12 +64,12 @@ async function consume(client: Client, state: Run): Promise<void> {
     }
     if (output.isClosed) stderr.write('Unable to write to standard out, closing consumer.\n');
   } finally {
-    // All that it throws has gone to `onLost`, and must not hide an error from above.
+    // Errors from close were already reported to `onLost`, and must not mask an earlier error.
     await consumer.close().catch(() => undefined);
   }
 }
 
-/** Records are acknowledged once they are written, so a reader that is gone costs none. Throws DeserializeError. */
+/** Records are acknowledged after they are written, so a closed pipe loses none. Throws DeserializeError. */
 async function print(records: readonly LockedRecord[], output: ByteOutput, state: Run): Promise<void> {
   const parts: Uint8Array[] = [];
   const printed: LockedRecord[] = [];

@@ -27,7 +27,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   return stop.status;
 };
 
-/** How long one read waits before it is looked whether the command is to end. */
+/** The poll timeout, after which the command checks whether to stop. */
 const readWaitMs = 100;
 const joinWaitMs = 10;
 const recordsAtOnce = 500;

@@ -1,4 +1,4 @@
-/** `bin/kafka-delegation-tokens.sh`: makes, renews, ends and shows delegation tokens (KIP-48). */
+/** `bin/kafka-delegation-tokens.sh`: creates, renews, expires and describes delegation tokens (KIP-48). */
 import { fromBase64, toBase64 } from '#engine/base/base64.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribedDelegationToken } from '#engine/protocol/generated/describe-delegation-token-response.js';

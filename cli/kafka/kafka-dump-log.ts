@@ -1,4 +1,4 @@
-/** `bin/kafka-dump-log.sh`: what segments, indexes and snapshots hold, as Apache Kafka's tool prints it. */
+/** `bin/kafka-dump-log.sh`: prints segments, indexes and snapshots in the format of Apache Kafka's tool. */
 import { basename } from 'node:path';
 import type { Command } from '../kit/command.ts';
 import { FileWindow } from '../kit/file-window.ts';
@@ -25,7 +25,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
       for (const line of await dump(file, plan, output)) problems.push(line);
     }
   } finally {
-    // What was read before an error is shown before it.
+    // Flush the output so that it precedes any error.
     await output.flush();
   }
   const errors = new TextOutput(stderr);
@@ -37,7 +37,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   return 0;
 };
 
-/** Returns what is wrong with the file. */
+/** Returns the problems found in the file. */
 async function dump(path: string, plan: DumpPlan, output: TextOutput): Promise<Iterable<string>> {
   const name = basename(path);
   switch (name.slice(name.lastIndexOf('.'))) {

@@ -14,7 +14,7 @@ import { linesTo } from '../kit/say.ts';
 import { type LatencyOptions, parseLatencyOptions } from './e2e-latency/options.ts';
 
 const readTimeoutMs = 60_000;
-/** One latency of so many is printed. */
+/** The number of records per printed latency. */
 const shownEvery = 1000;
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
@@ -46,7 +46,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   }
 };
 
-/** Where each partition ends; a topic that does not exist is created with one. */
+/** Returns each partition's end offset. A missing topic is created with one partition. */
 async function topicEnds(client: Client, topic: string, say: (line: string) => void) {
   const known = await client.admin.findTopic(topic);
   if (known === null) {
@@ -70,7 +70,7 @@ function newRecord({ topic, valueBytes, keyBytes, headerCount, headerKeyBytes, h
   } satisfies ProducerRecord;
 }
 
-/** Throws CommandError unless exactly this record comes. */
+/** Throws CommandError unless exactly this record is received. */
 async function readBack(reader: RecordReader, { key, value }: ReturnType<typeof newRecord>): Promise<void> {
   const [record, ...more] = await reader.read({ maxWaitMs: readTimeoutMs });
   if (record === undefined) {

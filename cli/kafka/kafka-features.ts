@@ -98,7 +98,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
 /** Throws CommandError. */
 function dependencies(text: string): readonly string[] {
   const { name, level } = parseFeatureLevel(text);
-  // kafka-storage.sh has other words for this.
+  // kafka-storage.sh uses a different message for this error.
   if (featureRow(name)?.levels.every((each) => each.level !== level) === true) {
     throw new CommandError(`No feature:${name} with feature level ${level}`);
   }

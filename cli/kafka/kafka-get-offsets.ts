@@ -1,4 +1,4 @@
-/** `bin/kafka-get-offsets.sh`: offsets of partitions, by place or time. */
+/** `bin/kafka-get-offsets.sh`: looks up partition offsets by position or timestamp. */
 
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { isError, partitionName } from '../../client/ask-leaders.ts';
@@ -14,7 +14,7 @@ import { OptionError, type ParsedOptions, requireOptions } from '../kit/option-p
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
 import { type PartitionFilter, partitionFilter } from './get-offsets/partition-filter.ts';
 
-/** The numbers are those of the protocol. */
+/** The numbers are the special timestamps of ListOffsets. */
 const places: Readonly<Record<string, Place>> = {
   '-1': 'latest',
   '-2': 'earliest',
@@ -85,7 +85,7 @@ function parseTime(text: string): Place {
   throw new OptionError(`Malformed time argument ${text}. Please use ${names}, or a specified long format timestamp`);
 }
 
-/** By topic and partition. Throws KafkaError. */
+/** Sorted by topic and partition. Throws KafkaError. */
 async function choosePartitions(
   client: Client,
   filter: PartitionFilter,

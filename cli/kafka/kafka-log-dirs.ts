@@ -1,4 +1,4 @@
-/** `bin/kafka-log-dirs.sh`: what is in the log directories of brokers, as one line of JSON. */
+/** `bin/kafka-log-dirs.sh`: describes the brokers' log directories as one line of JSON. */
 
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { Client } from '../../client/client.ts';
@@ -52,7 +52,7 @@ function parseId(text: string): number {
   throw new CommandError(`For input string: "${text}"`);
 }
 
-/** All topics where none is named. Throws KafkaError. */
+/** Describes all topics if `topics` is empty. Throws KafkaError. */
 async function describe(client: Client, broker: number, topics: ReadonlySet<string>) {
   const response = await client.call(apiKey.DescribeLogDirs, { topics: null }, { node: broker });
   throwIfError(response.errorCode, `log directories of broker ${broker}`);

@@ -1,4 +1,4 @@
-/** `bin/kafka-metadata-quorum.sh`: shows the quorum of controllers, adds to it and takes away from it. */
+/** `bin/kafka-metadata-quorum.sh`: describes the controller quorum, and adds and removes voters. */
 import { type Arguments, type Program, parseProgram } from '../kit/argument-parser.ts';
 import { addController, removeController } from '../kit/change-voters.ts';
 import type { Command } from '../kit/command.ts';

@@ -1,4 +1,4 @@
-/** `bin/kafka-metadata-shell.sh`: walks through the metadata of a cluster, as a log or a snapshot has it. */
+/** `bin/kafka-metadata-shell.sh`: browses the cluster metadata in a log or snapshot. */
 import { type Argument, parseArguments } from '../kit/argument-parser.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';

@@ -36,7 +36,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   return stop.status;
 };
 
-/** So many records are sent before other work gets its turn. */
+/** The number of records sent before yielding to the event loop. */
 const recordsAtOnce = 256;
 
 async function sendAll(

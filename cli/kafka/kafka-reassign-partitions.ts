@@ -28,14 +28,14 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
     await carryOut(client);
     return 0;
   } catch (error) {
-    // Scripts find it on standard output, as Apache Kafka's command writes it.
+    // Scripts expect the error on standard output, where Apache Kafka's command writes it.
     if (error instanceof PlainError) stdout.write(`${error.message}\n`);
     else stdout.write(`Error: ${error instanceof CommandError ? error.message : thrownText(error)}\n`);
     return 1;
   }
 };
 
-/** Reads the files before a broker is asked. Throws CommandError. */
+/** Reads the files before contacting a broker. Throws CommandError. */
 function prepare(action: ReassignmentAction, options: ParsedOptions, write: Write): (client: Client) => Promise<void> {
   const say = (line: string): void => write(`${line}\n`);
   const preservesThrottles = options.has('preserve-throttles');

@@ -69,7 +69,7 @@ function placeOf(time: number): Place {
   return time === -2 ? 'earliest' : { timestampMs: time };
 }
 
-/** Does not end by itself. Throws OffsetMismatch, KafkaError. */
+/** Runs until interrupted. Throws OffsetMismatch or KafkaError. */
 async function verify(
   client: Client,
   partitions: readonly PartitionReplicas[],

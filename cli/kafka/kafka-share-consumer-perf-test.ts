@@ -10,7 +10,7 @@ import { dateText } from './consumer-perf/date-text.ts';
 import { decimal, megabyte, metricsTable } from './consumer-perf/progress.ts';
 import { parseSharePerfOptions, type SharePerfOptions } from './consumer-perf/share-options.ts';
 
-/** What was read up to a time on the wall's clock. */
+/** The totals consumed up to a wall-clock time. */
 interface Tally {
   count: number;
   bytes: number;
@@ -25,7 +25,7 @@ interface PerfRun {
 }
 
 const header = 'start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, data.consumed.in.nMsg, fetch.time.ms';
-/** How long one read waits before it is looked whether the command is to end. */
+/** The poll timeout, after which the command checks whether to stop. */
 const readWaitMs = 100;
 
 export const run: Command = async (parameters, { stdout, stderr }) => {

@@ -1,4 +1,4 @@
-/** `bin/kafka-share-groups.sh`: lists, describes and deletes share groups, and changes where they begin. */
+/** `bin/kafka-share-groups.sh`: lists, describes and deletes share groups, and changes their start offsets. */
 import type { Client } from '../../client/client.ts';
 import { KafkaError, NoResponse } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
@@ -23,7 +23,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   } catch (error) {
     const isOwn = error instanceof GroupCommandFailure;
     if (!(isOwn || error instanceof KafkaError || error instanceof NoResponse)) throw error;
-    // The status is 0, as that of Apache Kafka's command.
+    // The exit status is 0, as in Apache Kafka's command.
     output.say(`\nError: Executing share group command failed due to ${isOwn ? error.message : thrownText(error)}`);
   }
   return 0;

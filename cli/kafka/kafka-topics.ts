@@ -32,7 +32,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   } catch (error) {
     const isForUser = error instanceof CommandError || error instanceof KafkaError || error instanceof NoResponse;
     if (!isForUser || error instanceof SettingsError) throw error;
-    // Scripts find it on standard output, as Apache Kafka's command writes it.
+    // Scripts expect the error on standard output, where Apache Kafka's command writes it.
     say(`Error while executing topic command : ${error instanceof KafkaError ? error.text : error.message}`);
     return 1;
   }

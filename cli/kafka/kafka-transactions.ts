@@ -1,4 +1,4 @@
-/** `bin/kafka-transactions.sh`: looks at transactions and their producers, and ends transactions that hang. */
+/** `bin/kafka-transactions.sh`: inspects transactions and producers, and aborts hanging transactions. */
 
 import type { Writable } from 'node:stream';
 import type { Client } from '../../client/client.ts';
@@ -102,10 +102,10 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   return 0;
 };
 
-/** What is done once a broker responds, and then the text to show. */
+/** Runs once the client is connected, and returns the text to print. */
 type Work = (client: Client, stderr: Writable) => Promise<string | undefined>;
 
-/** Each throws CommandError for arguments that make no sense, before anything is asked. */
+/** Each function throws CommandError for invalid arguments before any request is sent. */
 const prepare: Readonly<Record<Name, (given: Arguments) => Work>> = {
   list(given) {
     const durationFilter = longArgument(given, 'duration-filter') ?? -1n;

@@ -1,4 +1,4 @@
-/** `bin/kafka-verifiable-consumer.sh`: reads a topic as a member of a group and prints, as JSON, all that happens. */
+/** `bin/kafka-verifiable-consumer.sh`: consumes a topic as a group member and prints every event as JSON. */
 import { partitionName } from '../../client/ask-leaders.ts';
 import type { ReadRecord } from '../../client/read-records.ts';
 import type { RecordReader } from '../../client/reader.ts';
@@ -66,7 +66,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
     await reader.close();
     tell('shutdown_complete');
   }
-  // Apache Kafka's command prints this whenever its virtual machine ends.
+  // Apache Kafka's command prints this whenever its JVM shuts down.
   if (!stop.signal.aborted) tell('shutdown_requested');
   return stop.status;
 };

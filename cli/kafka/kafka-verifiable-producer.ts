@@ -1,4 +1,4 @@
-/** `bin/kafka-verifiable-producer.sh`: writes rising numbers and prints, as JSON, which of them were acknowledged. */
+/** `bin/kafka-verifiable-producer.sh`: produces increasing numbers and prints the acknowledgements as JSON. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { KafkaError } from '../../client/errors.ts';

@@ -1,4 +1,4 @@
-/** The command line of `kafka-acls.sh`: which access control entries are meant. */
+/** The command line of `kafka-acls.sh`, which selects the ACL entries. */
 import {
   type AclOperation,
   type AclResource,
@@ -153,7 +153,7 @@ export function readEntries(given: ParsedOptions, action: 'add' | 'remove'): Map
 
 type Operation = AclOperation | 'All';
 
-/** The part of an entry that describes a resource; null if no option says anything about it. */
+/** The operations that the options specify for a resource, or null if none applies to it. */
 function operationsFor(given: ParsedOptions, { resourceType }: Resource): readonly number[] | null {
   if (!given.has('producer') && !given.has('consumer')) {
     return given.has('operation') ? given.values('operation').map(operationOf) : [aclOperation.All];
@@ -204,7 +204,7 @@ function checkOperations({ resourceType }: Resource, entries: readonly AclEntry[
   throw new OptionError(`ResourceType ${nameOf(aclResource, resourceType)} only supports operations [${names}]`);
 }
 
-/** Makes `TRANSACTIONAL_ID` of a name, as Apache Kafka's commands print codes. */
+/** Formats a code as Apache Kafka's commands do, such as `TRANSACTIONAL_ID`. */
 function nameOf(codes: Readonly<Record<string, number>>, code: number): string {
   return constantOf(Object.entries(codes).find(([, each]) => each === code)?.[0] ?? 'unknown');
 }

@@ -7,7 +7,7 @@ import type { Changes } from './options.ts';
 
 export const mechanismNames = scramMechanisms.map(({ name }) => name);
 
-/** Of one user, or of all (`undefined`). Throws KafkaError. */
+/** Prints one user's credentials, or all users' if `user` is undefined. Throws KafkaError. */
 export async function showCredentials(
   client: Client,
   user: string | undefined,

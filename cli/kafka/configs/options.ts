@@ -1,4 +1,4 @@
-/** The command line of `kafka-configs.sh`: what has configs, and what is to happen to them. */
+/** The command line of `kafka-configs.sh`: the entities and the action to apply to their configs. */
 
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
@@ -23,7 +23,7 @@ export type EntityType = (typeof entityTypes)[number];
 
 export interface Entity {
   readonly type: EntityType;
-  /** Empty for the default of all entities of the type, undefined for each of them. */
+  /** Empty for the default entity; undefined for all entities of the type. */
   readonly name: string | undefined;
 }
 
@@ -80,11 +80,11 @@ const withDefaults: ReadonlySet<EntityType> = new Set(['users', 'clients', 'brok
 
 export interface Task {
   readonly action: 'describe' | 'alter';
-  /** One, or a user and a client id. */
+  /** A single entity, or a user and a client ID. */
   readonly entities: readonly [Entity, ...Entity[]];
 }
 
-/** Throws CommandError for options that do not go together. */
+/** Throws CommandError for conflicting options. */
 export async function readTask(given: ParsedOptions): Promise<Task> {
   const action = requireOneAction(given, ['describe', 'alter']);
   refuseBeside(given, 'describe', ['add-config', 'delete-config']);
@@ -152,7 +152,7 @@ function readEntities(given: ParsedOptions): [Entity, ...Entity[]] {
   return [{ type: first, name: names[0] }, ...(isPair ? [{ type: second, name: names[1] }] : [])];
 }
 
-/** `--entity-name` and `--entity-default` belong to the types in the order in which they are given. */
+/** `--entity-name` and `--entity-default` are matched to the entity types by position. */
 function longNames(given: ParsedOptions): string[] {
   const names = [...given.values('entity-name')];
   return given.order.flatMap((option) => {
@@ -178,7 +178,7 @@ export interface Changes {
   readonly remove: readonly string[];
 }
 
-/** Splits at separators that do not stand in brackets. */
+/** Splits at separators outside brackets. */
 function split(text: string, separator: ',' | '='): string[] {
   const parts = [''];
   let isOpen = false;

@@ -9,7 +9,7 @@ import { doubleText } from '../../kit/double-text.ts';
 import { OptionError } from '../../kit/option-parser.ts';
 import type { Changes, Entity, EntityType } from './options.ts';
 
-/** Types of entities as requests name them, and as the output does; in its order. */
+/** Entity types with their protocol and display names, in output order. */
 const kinds: readonly (readonly [type: EntityType, protocol: string, noun: string])[] = [
   ['users', 'user', 'user-principal'],
   ['clients', 'client-id', 'client-id'],

@@ -1,4 +1,4 @@
-/** Configs of topics, brokers, loggers, groups and subscriptions to metrics. */
+/** Configs of topics, brokers, loggers, groups and client metrics subscriptions. */
 
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/describe-configs-response.js';
@@ -14,7 +14,7 @@ type ResourceType = Exclude<EntityType, 'users' | 'clients' | 'ips'>;
 interface Kind {
   readonly type: ConfigResource['type'];
   readonly noun: string;
-  /** Of the configs that belong to the entity itself. */
+  /** The config source of the entity's own overrides. */
   readonly source: number;
 }
 
@@ -38,7 +38,7 @@ const sourceNames: readonly string[] = [
   'DYNAMIC_GROUP_CONFIG',
 ];
 
-/** Resources whose configs are asked for at once. */
+/** The number of resources per DescribeConfigs request. */
 const batchSize = 500;
 
 export function isResource(entity: Entity): entity is Entity & { readonly type: ResourceType } {
@@ -88,7 +88,7 @@ function configLine({ name, value, isSensitive, synonyms }: DescribeConfigsResou
   return `  ${name}=${value} sensitive=${isSensitive} synonyms={${sources.join(', ')}}`;
 }
 
-/** Names of the entities that there are, in order. */
+/** The sorted names of the existing entities. */
 async function existing(client: Client, kind: Kind, type: ResourceType): Promise<string[]> {
   if (type === 'topics') return (await client.admin.listTopics()).visible.map(({ name }) => name);
   if (type === 'brokers') return (await client.admin.nodes()).sort((a, b) => a - b).map(String);

@@ -1,4 +1,4 @@
-/** What the command lines of `kafka-console-consumer.sh` and `kafka-console-share-consumer.sh` have in common. */
+/** Options shared by `kafka-console-consumer.sh` and `kafka-console-share-consumer.sh`. */
 import { type Option, OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
 import { fileAndValues, type PropertyValues } from '../../kit/property-values.ts';
 import { type RenamedOption, refuseBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
@@ -7,7 +7,7 @@ export interface Printing {
   readonly formatter: string;
   readonly formatterProperties: PropertyValues;
   readonly maxMessages: number;
-  /** Ends the command when no record came for so long. */
+  /** The command exits if no record arrives within this time. */
   readonly timeoutMs: number;
   readonly tellsEnd: boolean;
 }
@@ -62,7 +62,7 @@ export function printingOf(parsed: ParsedOptions, say: (line: string) => void): 
   };
 }
 
-/** Throws OptionError where the places that may name a group name several. `config` names the properties file. */
+/** Throws OptionError if the options and properties specify different groups. `config` names the properties file. */
 export function namedGroup(parsed: ParsedOptions, config: RenamedOption): string | undefined {
   const places = [
     parsed.value('group'),

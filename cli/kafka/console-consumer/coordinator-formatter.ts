@@ -1,6 +1,4 @@
-/**
- * Records of internal topics as JSON, one after the other without line ends, as Apache Kafka's formatters write them.
- */
+/** Formats internal topic records as JSON without line breaks, as Apache Kafka's formatters do. */
 import * as generated from '#engine/protocol/generated/loaders.js';
 import * as shapes from '#engine/protocol/generated/record-shapes.js';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';

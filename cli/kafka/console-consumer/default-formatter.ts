@@ -4,16 +4,16 @@ import { isTrue } from '../../../engine/metadata/config/types.ts';
 import type { PropertyValues } from '../../kit/property-values.ts';
 import { type Deserializer, deserializerOf } from './deserializers.ts';
 
-/** Adds what is to be printed of a record to `output`. Throws DeserializeError. */
+/** Appends the formatted record to `output`. Throws DeserializeError. */
 export type Formatter = (record: ReadRecord, output: Uint8Array[]) => void;
 
-/** Only records of share groups have a count. */
+/** Only share group records have a delivery count. */
 type Column = (record: ReadRecord & { readonly deliveryCount?: number }, output: Uint8Array[]) => void;
 
 const encoder = new TextEncoder();
 const colon = encoder.encode(':');
 const noHeaders = encoder.encode('NO_HEADERS');
-/** Apache Kafka's console consumers hand records on without it. */
+/** Apache Kafka's console consumers pass records to the formatter without the leader epoch. */
 const noEpoch = encoder.encode('Epoch:NOT_PRESENT');
 
 /** Throws CommandError. */

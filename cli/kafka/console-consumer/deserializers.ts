@@ -2,7 +2,7 @@
 import { CommandError } from '../../kit/command-error.ts';
 import { doubleText, floatText } from '../../kit/double-text.ts';
 
-/** The text, or the bytes as they are. Throws DeserializeError. */
+/** Returns text or the raw bytes. Throws DeserializeError. */
 export type Deserializer = (bytes: Uint8Array) => string | Uint8Array;
 
 export class DeserializeError extends Error {
@@ -39,7 +39,7 @@ const deserializers: Readonly<Record<string, Deserializer>> = {
   },
 };
 
-/** By the name of a Java class. Throws CommandError. */
+/** Looks up a deserializer by Java class name. Throws CommandError. */
 export function deserializerOf(className: string): Deserializer {
   const name = className.startsWith(classPrefix) ? className.slice(classPrefix.length) : '';
   const found = Object.hasOwn(deserializers, name) ? deserializers[name] : undefined;

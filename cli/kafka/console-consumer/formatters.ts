@@ -5,7 +5,7 @@ import { defaultFormatter, type Formatter } from './default-formatter.ts';
 
 const prefix = 'org.apache.kafka.tools.consumer.';
 
-/** By the name of the Java class. What LoggingMessageFormatter logs besides is not shown by Apache's command either. */
+/** Formatters by Java class name. Apache Kafka's command does not show LoggingMessageFormatter's log output either. */
 const formatters: Readonly<Record<string, (properties: PropertyValues) => Formatter | Promise<Formatter>>> = {
   DefaultMessageFormatter: defaultFormatter,
   LoggingMessageFormatter: defaultFormatter,

@@ -17,7 +17,7 @@ export interface ConsumerOptions extends Printing {
   readonly bootstrap: string;
   readonly connect: ConnectSettings;
   readonly reader: ReaderSettings;
-  /** That must be there before reading begins; null with a pattern. */
+  /** The topic that must exist before consuming starts; null with a pattern. */
   readonly topic: string | null;
   readonly skipsErrors: boolean;
 }

@@ -20,7 +20,7 @@ export interface ShareConsumerOptions extends Printing {
 }
 
 const renamed = { ...renamedInBoth, config: { old: 'consumer-config', now: 'command-config' } } as const;
-/** Of the group and of the client. */
+/** The default group ID and client ID. */
 const defaultName = 'console-share-consumer';
 
 const program: OptionProgram = {

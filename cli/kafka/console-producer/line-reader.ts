@@ -1,4 +1,7 @@
-/** Makes records of lines, with the properties of Apache Kafka's LineMessageReader. Lines are latin1: see LineSplitter. */
+/**
+ * Parses lines into records, using the properties of Apache Kafka's LineMessageReader. Lines are latin1: see
+ * LineSplitter.
+ */
 import type { ProducerRecord } from '../../../client/producer.ts';
 import { isTrue } from '../../../engine/metadata/config/types.ts';
 import { CommandError } from '../../kit/command-error.ts';
@@ -7,7 +10,7 @@ import type { PropertyValues } from '../../kit/property-values.ts';
 export interface LineFormat {
   readonly parsesKey: boolean;
   readonly parsesHeaders: boolean;
-  /** Whether a line that lacks a separator is taken as it is. */
+  /** Whether a line with a missing separator is accepted. */
   readonly ignoresErrors: boolean;
   readonly keySeparator: string;
   readonly headersDelimiter: string;
@@ -22,7 +25,7 @@ type Header = NonNullable<ProducerRecord['headers']>[number];
 const latin1 = (text: string): string => Buffer.from(text).toString('latin1');
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
 
-/** Throws CommandError for separators that cannot be told apart. */
+/** Throws CommandError for ambiguous separators. */
 export function lineFormat(properties: PropertyValues): LineFormat {
   const isOn = (key: string): boolean => isTrue(properties.get(key));
   const separators = {
@@ -94,7 +97,7 @@ export function recordOf(topic: string, line: string, lineNumber: number, format
 function headersOf(text: string, lineNumber: number, format: LineFormat): Header[] {
   const { headersSeparator, headerKeySeparator, nullMarker, ignoresErrors } = format;
   const pairs = text.split(headersSeparator);
-  // Java leaves out empty parts at the end, unless there is nothing else.
+  // Java's split drops trailing empty strings, unless there is nothing else.
   while (pairs.length > 1 && pairs.at(-1) === '') pairs.pop();
   return pairs.map((pair) => {
     const at = pair.indexOf(headerKeySeparator);

@@ -18,7 +18,7 @@ export interface ProducerOptions {
   readonly connect: ConnectSettings;
   readonly producer: ProducerSettings;
   readonly format: LineFormat;
-  /** Whether each record is waited for before the next one is read. */
+  /** Whether each send completes before the next line is read. */
   readonly isSync: boolean;
 }
 
@@ -28,7 +28,7 @@ const renamed = {
   reader: { old: 'property', now: 'reader-property' },
 } as const satisfies Record<string, RenamedOption>;
 
-/** Options that stand for a property, and win over it. */
+/** Options that override a producer property. */
 const shortcuts: Readonly<Record<string, string>> = {
   timeout: 'linger.ms',
   'request-required-acks': 'acks',

@@ -35,14 +35,14 @@ async function tryDelete(client: Client, group: string): Promise<KafkaError | nu
   }
 }
 
-/** Codes that concern single partitions. */
+/** Partition-level error codes. */
 const ofPartitions: ReadonlySet<number> = new Set([
   errorCode.GROUP_SUBSCRIBED_TO_TOPIC,
   errorCode.TOPIC_AUTHORIZATION_FAILED,
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
 ]);
 
-/** A partition of null stands for a topic that there is not. */
+/** `partition` is null for a topic that does not exist. */
 interface Outcome {
   readonly topic: string;
   readonly partition: number | null;

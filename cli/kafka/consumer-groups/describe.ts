@@ -8,7 +8,7 @@ import type { Output } from '../../kit/say.ts';
 import { membersTable } from './members-table.ts';
 import { absent, columnWidth, tableRow } from './table.ts';
 
-/** So many groups are asked about at one time. */
+/** The number of groups described concurrently. */
 const groupsAtOnce = 16;
 
 /** Throws KafkaError. */
@@ -34,7 +34,7 @@ export async function describeGroups(
   for (const show of tables) show();
 }
 
-/** Says what a group's state means for the table. False: there is no such group any more. */
+/** Prints a note about the group's state. Returns false if the group no longer exists. */
 function remark({ group, state }: GroupDescription, { say, warn }: Output): boolean {
   if (state === 'Dead') say(`\nError: Consumer group '${group}' does not exist.`);
   else if (state === 'Empty') warn(`\nConsumer group '${group}' has no active members.`);
@@ -73,7 +73,7 @@ interface OffsetRow extends TopicPartition {
 
 const nobody: OffsetRow['member'] = { memberId: absent, clientHost: absent, clientId: absent };
 
-/** Partitions by member, those with most first, and then what only has an offset. */
+/** Partitions by member, largest assignment first, followed by unassigned partitions with committed offsets. */
 async function offsetRows(client: Client, { group, members }: GroupDescription): Promise<OffsetRow[]> {
   const committed = new Map((await groupOffsets(client, group)).map((each) => [partitionName(each), each]));
   const owned = members

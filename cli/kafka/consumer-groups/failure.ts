@@ -1,7 +1,7 @@
 import { CommandError } from '../../kit/command-error.ts';
 import { thrownText } from '../../kit/exception-text.ts';
 
-/** Goes to standard output, and the command ends with status 0, as Apache Kafka's does. */
+/** Printed to standard output with exit status 0, as in Apache Kafka's command. */
 export class GroupCommandFailure extends CommandError {}
 
 export function failureText(error: unknown): string {

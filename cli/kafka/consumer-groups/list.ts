@@ -19,17 +19,17 @@ const states = [
   'Reconciling',
 ] as const;
 
-/** Groups of consumers, of both protocols. */
+/** Lists the consumer groups of both protocols. */
 export async function consumerGroups(client: Client): Promise<ListedGroup[]> {
   return (await client.admin.listGroups()).visible.flatMap(({ groupId, groupType, groupState, protocolType }) => {
-    // Brokers before Kafka 3.8 know one type and do not name it.
+    // Brokers before Kafka 3.8 have only one group type and do not report it.
     const type = types.find((each) => each.toLowerCase() === (groupType || 'classic').toLowerCase());
     if (type === undefined || (type === 'Classic' && protocolType !== '' && protocolType !== 'consumer')) return [];
     return [{ group: groupId, type, state: groupState }];
   });
 }
 
-/** Throws OptionError for states and types that there are not. */
+/** Throws OptionError for unknown states and types. */
 export async function listGroups(client: Client, parsed: ParsedOptions, say: (line: string) => void): Promise<void> {
   const ofTypes = filterOf(parsed, 'type', types, 'types');
   const inStates = filterOf(parsed, 'state', states, 'state');

@@ -12,7 +12,7 @@ interface Column {
 /** The lines of `--describe --members`. */
 export function membersTable({ group, members, targetEpoch }: GroupDescription, isVerbose: boolean): string[] {
   const hasInstances = members.some(({ instanceId }) => instanceId !== null && instanceId !== '');
-  // Members of both protocols are in the group while it moves from the older one to the newer.
+  // A group has members of both protocols while it migrates from classic to consumer.
   const isMixed = [true, false].every((kind) => members.some(({ isUpgraded }) => isUpgraded === kind));
   const columns: readonly Column[] = [
     { title: 'GROUP', min: 15, cell: () => group },
@@ -24,7 +24,7 @@ export function membersTable({ group, members, targetEpoch }: GroupDescription, 
     ...(isVerbose ? verboseColumns(targetEpoch) : []),
     ...(isVerbose && isMixed ? [upgradedColumn] : []),
   ];
-  // Without members Apache Kafka has no group to measure either.
+  // As in Apache Kafka, the name of a group without members does not affect the widths.
   const widths = columns.map((column) =>
     column === upgradedColumn ? 0 : columnWidth(members.map(column.cell), column.min),
   );

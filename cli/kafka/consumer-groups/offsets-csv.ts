@@ -18,7 +18,10 @@ function field(text: string): string {
   return /^[^\s",]*$/.test(text) ? text : `"${text.replaceAll('"', '""')}"`;
 }
 
-/** `groups` are those of the command line: lines without a group are for the only one. Throws GroupCommandFailure. */
+/**
+ * `groups` come from the command line; lines without a group apply to the single group given. Throws
+ * GroupCommandFailure.
+ */
 export function readOffsetsFile(path: string, groups: readonly string[]): GroupPlans {
   let text: string;
   try {

@@ -6,7 +6,7 @@ import { type OptionProgram, parseOptionProgram, requireOneAction } from '../../
 const actions = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets', 'validate-regex'] as const;
 export type GroupAction = (typeof actions)[number];
 
-/** In the order in which Apache Kafka's command compares them, each with all others. */
+/** Listed in the order in which Apache Kafka's command checks them for conflicts. */
 export const resetScenarios = [
   'to-offset',
   'to-datetime',
@@ -18,7 +18,7 @@ export const resetScenarios = [
   'from-file',
 ] as const;
 
-/** What `--reset-offsets` takes. */
+/** The options of `--reset-offsets`. */
 export const scenarioOptions: OptionProgram['options'] = [
   { name: 'dry-run', help: 'With --reset-offsets: show the new offsets and change nothing.' },
   { name: 'execute', help: 'With --reset-offsets: set the new offsets.' },

@@ -1,4 +1,4 @@
-/** Offsets that a group is to have, by the scenarios of `--reset-offsets`. */
+/** Computes a group's target offsets for each `--reset-offsets` scenario. */
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
@@ -24,7 +24,7 @@ export interface ResetRequest {
 
 type Scenario = (typeof resetScenarios)[number];
 
-/** From a file the plan is read before: see reset.ts. */
+/** reset.ts handles `--from-file`. */
 const scenarios: Readonly<
   Record<Exclude<Scenario, 'from-file'>, (request: ResetRequest) => Promise<CommittedOffset[]>>
 > = {
@@ -97,7 +97,7 @@ function at(client: Client, partitions: readonly TopicPartition[], place: Place)
   return client.admin.offsets(partitions.map(({ topic, partition }) => ({ topic, partition, at: place })));
 }
 
-/** Where no record is so young, the end. */
+/** Falls back to the end offset if no record is that recent. */
 async function since({ client, partitions, output }: ResetRequest, timestampMs: number): Promise<CommittedOffset[]> {
   const found = await at(client, partitions, { timestampMs });
   const ends = await at(client, partitions, 'latest');
@@ -109,7 +109,7 @@ async function since({ client, partitions, output }: ResetRequest, timestampMs: 
   });
 }
 
-/** An offset outside the log becomes its nearest end. */
+/** Clamps offsets to the range of the log. */
 export async function withinLog(
   { client, output }: Pick<ResetRequest, 'client' | 'output'>,
   offsets: readonly CommittedOffset[],

@@ -7,7 +7,7 @@ import { GroupCommandFailure } from './failure.ts';
 
 export interface TopicArgument {
   readonly topic: string;
-  /** Null: all that the topic has. */
+  /** Null for all of the topic's partitions. */
   readonly partitions: readonly number[] | null;
 }
 
@@ -25,7 +25,7 @@ export function parseTopicArgument(text: string): TopicArgument {
   return { topic, partitions };
 }
 
-/** Throws OptionError, and GroupCommandFailure for topics that there are not. */
+/** Throws OptionError, or GroupCommandFailure for unknown topics. */
 export async function partitionsToReset(client: Client, topics: readonly string[]): Promise<TopicPartition[]> {
   const found = topics.map(parseTopicArgument).map(async ({ topic, partitions }) => {
     const numbers = partitions ?? (await knownTopic(client, topic)).partitions.map(({ partition }) => partition);

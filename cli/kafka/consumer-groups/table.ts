@@ -1,14 +1,14 @@
-/** Cells side by side as Java's `%-15s %s` has them: padded to their columns' widths, with a space between. */
+/** Pads cells to their column widths and joins them with a space, like Java's `%-15s %s`. */
 export function tableRow(cells: readonly (string | number)[], widths: readonly number[]): string {
   return cells.map((cell, index) => String(cell).padEnd(widths[index] ?? 0)).join(' ');
 }
 
-/** The longest cell of a column, or `least`. */
+/** The length of a column's longest cell, but at least `min`. */
 export function columnWidth(cells: Iterable<string>, min = 15): number {
   let width = min;
   for (const cell of cells) width = Math.max(width, cell.length);
   return width;
 }
 
-/** What stands for a value that there is not. */
+/** The placeholder for a missing value. */
 export const absent = '-';

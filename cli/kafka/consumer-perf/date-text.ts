@@ -1,7 +1,7 @@
 const month = new Intl.DateTimeFormat('en', { month: 'short' });
 const day = new Intl.DateTimeFormat('en', { weekday: 'short' });
 
-/** A time in the machine's zone, by the letters of Java's SimpleDateFormat that stand for numbers, `MMM` and `EEE`. */
+/** Formats a local time. Supports the numeric patterns of Java's SimpleDateFormat, plus `MMM` and `EEE`. */
 export function dateText(ms: number, format: string): string {
   const date = new Date(ms);
   const parts: Readonly<Record<string, number>> = {

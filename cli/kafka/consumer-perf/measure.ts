@@ -1,4 +1,4 @@
-/** What the command lines of `kafka-consumer-perf-test.sh` and `kafka-share-consumer-perf-test.sh` have in common. */
+/** Options shared by `kafka-consumer-perf-test.sh` and `kafka-share-consumer-perf-test.sh`. */
 import { CommandError } from '../../kit/command-error.ts';
 import { type Option, OptionError, type ParsedOptions, refuseBeside } from '../../kit/option-parser.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
@@ -40,7 +40,7 @@ export const measureOptions: readonly Option[] = [
   { name: 'consumer.config', value: 'file' },
 ];
 
-/** With the properties of the consumer. Throws CommandError. */
+/** Also returns the consumer properties. Throws CommandError. */
 export function measureOf(
   parsed: ParsedOptions,
   say: (line: string) => void,

@@ -1,4 +1,4 @@
-/** The lines of `kafka-consumer-perf-test.sh`, which benchmark scripts read. */
+/** The output of `kafka-consumer-perf-test.sh`, which benchmark scripts parse. */
 import { dateText } from './date-text.ts';
 
 export const megabyte = 1024 * 1024;
@@ -15,7 +15,7 @@ interface ProgressOptions {
   readonly dateFormat: string;
 }
 
-/** Times are those of the clock on the wall, in milliseconds. */
+/** Times are wall-clock milliseconds. */
 export class PerfReport {
   count = 0;
   private bytes = 0;
@@ -30,7 +30,7 @@ export class PerfReport {
     this.say = say;
   }
 
-  /** The group has given this member its partitions. */
+  /** Called when this member receives its assignment. */
   joined(nowMs: number): void {
     this.joinedMs ??= nowMs;
   }
@@ -58,7 +58,7 @@ export class PerfReport {
     return metricsTable('consumer-fetch-manager-metrics', this.bytes, this.count);
   }
 
-  /** Totals so far, and rates of a time, of which a part went by before there was anything to fetch from. */
+  /** The running totals, and the rates over `ms`, of which `joinMs` was spent joining the group. */
   private cells(bytes: number, count: number, ms: number, joinMs: number): (string | number)[] {
     const rate = (amount: number, ofMs: number): string => decimal((amount * 1000) / ofMs);
     const fetchMs = ms - joinMs;

@@ -18,7 +18,7 @@ export interface SharePerfOptions extends Measure {
   readonly showsConsumers: boolean;
 }
 
-/** No broker lets a share group have more members. */
+/** The largest share group size that any broker allows. */
 const maxConsumers = 1000;
 
 const program: OptionProgram = {

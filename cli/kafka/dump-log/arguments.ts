@@ -64,7 +64,7 @@ export interface DumpPlan {
   readonly files: readonly string[];
   readonly isDeep: boolean;
   readonly skipsMetadata: boolean;
-  /** Null shows no keys and values. */
+  /** Null omits keys and values. */
   readonly decoder: RecordDecoder | null;
   readonly maxBytes: number | null;
   readonly maxMessageBytes: number;

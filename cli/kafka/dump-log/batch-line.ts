@@ -17,10 +17,9 @@ import { CommandError } from '../../kit/command-error.ts';
 import type { StoredBatch } from '../../kit/stored-batches.ts';
 import { int64Text, movedInt64Text } from './numbers.ts';
 
-/** By their number in a batch. */
+/** Indexed by the compression type in the batch attributes. */
 const codecNames = Object.keys(compressionCodec);
 
-/** What the attributes of a batch say about its records' times. */
 export function timestampType({ header, magic }: StoredBatch): string {
   if (magic === 0) return 'NoTimestampType';
   return (attributesOf(header, magic) & batchAttributes.logAppendTime) === 0 ? 'CreateTime' : 'LogAppendTime';
@@ -30,7 +29,7 @@ function attributesOf(header: Uint8Array, magic: number): number {
   return header[magic < magicV2 ? oldBatchLayout.attributes : batchLayout.attributes + 1];
 }
 
-/** The line of a batch, without its end. Throws CommandError for a codec that does not exist. */
+/** Formats a batch, without a trailing newline. Throws CommandError for an unknown codec. */
 export function batchLine(batch: StoredBatch, isValid: boolean): string {
   const { header, magic, position, sizeBytes } = batch;
   const isOld = magic < magicV2;
@@ -48,7 +47,7 @@ function oldTimestamp(header: Uint8Array, magic: number): string {
   return magic === 0 ? '-1' : int64Text(header, oldBatchLayout.timestamp);
 }
 
-/** What only batches of magic 2 have. */
+/** The fields that exist only in magic 2 batches. */
 function newPart(header: Uint8Array): string {
   const horizon = batchHasDeleteHorizon(header, 0)
     ? `OptionalLong[${int64Text(header, batchLayout.baseTimestamp)}]`

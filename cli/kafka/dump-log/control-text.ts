@@ -50,7 +50,7 @@ const described: Readonly<Record<number, Described>> = {
   },
 };
 
-/** What a control record says. Throws CommandError if it is none. */
+/** Formats a control record. Throws CommandError if it is invalid. */
 export function controlText(record: RecordFields): string {
   const { bytes, offset, keyAt, keyLength, valueAt, valueLength } = record;
   const type = readControlRecordType(bytes, keyAt, keyLength);

@@ -16,7 +16,7 @@ export interface Decoded {
   readonly payload: string | null;
 }
 
-/** What a record's key and value say. Throws CommandError where going on would make no sense. */
+/** Decodes a record's key and value. Throws CommandError if the dump cannot continue. */
 export type RecordDecoder = (record: RecordFields) => Decoded;
 
 export const textDecoder: RecordDecoder = ({ bytes, keyAt, keyLength, valueAt, valueLength }) => ({
@@ -73,7 +73,7 @@ function coordinatorDecoder(
   };
 }
 
-/** Values of which some fields are shown in words. */
+/** Value types with custom formatting for some fields. */
 const special: Readonly<Record<string, ((version: number, message: object) => string) | undefined>> = {
   GroupMetadataValue: groupMetadataJson,
   TransactionLogValue: transactionJson,

@@ -8,15 +8,15 @@ import { besides, startOffset } from './file-name.ts';
 import { IndexFile } from './index-file.ts';
 
 export interface IndexOptions {
-  /** Only what a node checks when it starts. */
+  /** Runs only the checks that a broker runs at startup. */
   readonly isSanityCheck: boolean;
-  /** Compares with the log, and prints no entry. */
+  /** Verifies the index against the log without printing entries. */
   readonly isVerifyOnly: boolean;
-  /** How much of the log is looked at for an entry. */
+  /** The number of log bytes examined per entry. */
   readonly maxMessageBytes: number;
 }
 
-/** An `.index` beside its `.log`. Returns what is wrong with it, line by line. Throws CommandError. */
+/** Dumps an `.index` and checks it against its `.log`. Returns the problems as lines. Throws CommandError. */
 export async function dumpOffsetIndex(path: string, options: IndexOptions, output: TextOutput): Promise<string[]> {
   const baseOffset = startOffset(path);
   using log = new FileWindow(besides(path, '.log'));

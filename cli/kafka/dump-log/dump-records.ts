@@ -26,7 +26,7 @@ export interface RecordOptions {
   readonly decoder: RecordDecoder | null;
 }
 
-/** A line for each record of a batch. Throws CommandError where the records make no sense. */
+/** Prints a line per record of a batch. Throws CommandError for malformed records. */
 export async function dumpRecords(
   batch: StoredBatch,
   bytes: Uint8Array,

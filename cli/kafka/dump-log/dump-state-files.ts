@@ -12,7 +12,7 @@ const producersAt = 10;
 const producerBytes = 46;
 
 /**
- * Both return what is wrong with the file, line by line, where others can be dumped all the same. Throw CommandError.
+ * Both dump functions return the problems that do not prevent dumping other files, and otherwise throw CommandError.
  */
 export async function dumpTransactionIndex(path: string, output: TextOutput): Promise<string[]> {
   startOffset(path);
@@ -31,7 +31,7 @@ export async function dumpTransactionIndex(path: string, output: TextOutput): Pr
   return [];
 }
 
-/** A `.snapshot`: what was known of producers at an offset. */
+/** Dumps a `.snapshot`, the producer state at an offset. */
 export async function dumpProducerSnapshot(path: string, output: TextOutput): Promise<string[]> {
   using file = new FileWindow(path);
   const fault = faultOf(file);
@@ -74,7 +74,7 @@ function producerLine(entry: Uint8Array): string {
   if (readInt64(entry, 14) < 0) return line;
   const lastSequence = readInt32(entry, 10);
   const delta = readInt32(entry, 22);
-  // Sequences run from 0 to 2^31 - 1 and start again.
+  // Sequence numbers wrap around to 0 after 2^31 - 1.
   const firstSequence = lastSequence < delta ? lastSequence - delta + 0x8000_0000 : lastSequence - delta;
   return (
     `${line} firstSequence: ${firstSequence} lastSequence: ${lastSequence} lastOffset: ${int64Text(entry, 14)}` +

@@ -9,14 +9,14 @@ import type { IndexOptions } from './dump-offset-index.ts';
 import { besides, startOffset } from './file-name.ts';
 import { IndexFile } from './index-file.ts';
 
-/** What is wrong with a `.timeindex`, line by line. */
+/** The problems found in a `.timeindex`, as output lines. */
 interface Problems {
   readonly mismatches: string[];
   readonly disorder: string[];
   readonly notFound: string[];
 }
 
-/** A `.timeindex` beside its `.log` and `.index`. Returns what is wrong with it. Throws CommandError. */
+/** Dumps a `.timeindex` and checks it against its `.log` and `.index`. Returns the problems. Throws CommandError. */
 export async function dumpTimeIndex(path: string, options: IndexOptions, output: TextOutput): Promise<string[]> {
   const baseOffset = startOffset(path);
   using log = new FileWindow(besides(path, '.log'));

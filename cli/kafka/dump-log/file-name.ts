@@ -2,7 +2,7 @@ import { basename, dirname, join } from 'node:path';
 import { bootstrapFileName } from '#engine/quorum/bootstrap-checkpoint.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
-/** The offset that a segment's file begins with, which its name tells. Throws CommandError. */
+/** Parses the base offset from a segment file's name. Throws CommandError. */
 export function startOffset(path: string): number {
   const [digits = ''] = basename(path).split('.');
   const offset = Number(digits);
@@ -12,7 +12,7 @@ export function startOffset(path: string): number {
   return offset;
 }
 
-/** What a snapshot of metadata is of. Throws CommandError. */
+/** Describes a metadata snapshot from its file name. Throws CommandError. */
 export function snapshotLine(path: string): string {
   const name = basename(path);
   if (name === bootstrapFileName) return 'KRaft bootstrap snapshot';
@@ -25,7 +25,7 @@ export function snapshotLine(path: string): string {
   return `Snapshot end offset: ${Number(match[1])}, epoch: ${Number(match[2])}`;
 }
 
-/** The file of the same segment with another ending. */
+/** The path of the same segment's file with another suffix. */
 export function besides(path: string, suffix: string): string {
   return join(dirname(path), `${basename(path).split('.')[0]}${suffix}`);
 }

@@ -13,7 +13,7 @@ import { Reader } from '#engine/protocol/reader.ts';
 import type { MessageShape } from '#engine/protocol/types.ts';
 import { JsonText, messageJson } from '../../kit/message-json.ts';
 
-/** In a group of consumers, what members subscribe to and are assigned is shown, not its bytes. */
+/** For consumer groups, subscriptions and assignments are decoded instead of shown as bytes. */
 export function groupMetadataJson(version: number, message: object): string {
   const group = message as GroupMetadataValue;
   if (group.protocolType !== 'consumer') return messageJson(recordShapes.GroupMetadataValue, version, group);
@@ -36,7 +36,7 @@ const assignment = readable(
   newestAssignment,
 );
 
-/** Clients may write anything there: what is no such message stays as it is. */
+/** Clients can write arbitrary bytes here, so undecodable data is left unchanged. */
 function readable(
   shape: MessageShape,
   decode: (reader: Reader, version: number) => object,

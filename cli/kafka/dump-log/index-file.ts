@@ -2,8 +2,8 @@ import { readInt32, readInt64 } from '#engine/protocol/records/big-endian.ts';
 import { FileWindow } from '../../kit/file-window.ts';
 
 /**
- * The entries of a segment's `.index` or `.timeindex`, as they are in the file. A node that runs, or that crashed, has
- * files with zeros after the last entry: there the reading ends.
+ * The raw entries of a segment's `.index` or `.timeindex`. A running or crashed node leaves zeros after the last entry,
+ * so reading stops there.
  */
 export class IndexFile implements Disposable {
   readonly path: string;
@@ -27,7 +27,7 @@ export class IndexFile implements Disposable {
     return this.file.view(index * this.entryBytes, this.entryBytes);
   }
 
-  /** Of a `.timeindex`. */
+  /** Only for a `.timeindex`. */
   timestampAt(index: number): number {
     return readInt64(this.entry(index), 0);
   }
@@ -36,12 +36,12 @@ export class IndexFile implements Disposable {
     return this.baseOffset + readInt32(this.entry(index), this.entryBytes === 12 ? 8 : 0);
   }
 
-  /** Of an `.index`. */
+  /** Only for an `.index`. */
   positionAt(index: number): number {
     return readInt32(this.entry(index), 4);
   }
 
-  /** Of an `.index`: where a search for `offset` begins. */
+  /** The log position at which a search for `offset` starts. Only for an `.index`. */
   positionFor(offset: number): number {
     let low = 0;
     let high = this.count;

@@ -1,7 +1,7 @@
-/** More are counted, and not kept: a compacted log can have millions. */
+/** Further gaps are only counted, because a compacted log can have millions. */
 const keptGaps = 1_000_000;
 
-/** The places in a file where a record does not follow the one before it. */
+/** Collects the non-consecutive offsets in a file. */
 export class OffsetGaps {
   private readonly pairs: number[] = [];
   private lastOffset = -1;

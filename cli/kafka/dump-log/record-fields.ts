@@ -1,6 +1,6 @@
 import type { OldRecord } from '#engine/protocol/records/upgrade-old-batch.ts';
 
-/** Where a record's key and value lie: a RecordCursor has these fields too. */
+/** The positions of a record's key and value. RecordCursor has the same fields. */
 export interface RecordFields {
   readonly bytes: Uint8Array;
   readonly offset: number;
@@ -24,7 +24,7 @@ export function fieldsOfOldRecord({ bytes, offset, key, value }: OldRecord): Rec
   };
 }
 
-/** Bytes as text in UTF-8; what is none becomes U+FFFD. */
+/** Decodes UTF-8, replacing invalid sequences with U+FFFD. */
 export function textOf(bytes: Uint8Array, at: number, length: number): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset + at, length).toString('utf8');
 }

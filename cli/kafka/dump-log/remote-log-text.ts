@@ -5,7 +5,7 @@ import type { RemotePartitionDeleteMetadataRecord } from '#engine/protocol/gener
 
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 
-/** By their numbers in the records of `__remote_log_metadata`. */
+/** Indexed by the state IDs in `__remote_log_metadata` records. */
 const segmentStates = [
   'COPY_SEGMENT_STARTED',
   'COPY_SEGMENT_FINISHED',
@@ -18,7 +18,7 @@ type Segment = RemoteLogSegmentMetadataRecord['remoteLogSegmentId'];
 type Partition = Segment['topicIdPartition'];
 type Details = RemoteLogSegmentMetadataRecord | RemoteLogSegmentMetadataSnapshotRecord;
 
-/** By the api key of the record. They throw ProtocolError for what Apache Kafka would not write. */
+/** Formatters by record API key. They throw ProtocolError for values that Apache Kafka would not write. */
 export const remoteLogTexts: Readonly<Record<number, (record: never) => string>> = {
   0: (record: RemoteLogSegmentMetadataRecord) =>
     `RemoteLogSegmentMetadata{remoteLogSegmentId=${segment(record.remoteLogSegmentId)}, ${range(record)}, ` +
@@ -64,7 +64,7 @@ function partition({ id, name, partition: number }: Partition): string {
   return `${id}:${name}-${number}`;
 }
 
-/** Its meaning is known only to the plugin that wrote it. */
+/** Custom metadata is opaque to everything but the plugin that wrote it. */
 function custom(metadata: Uint8Array | null): string {
   return metadata === null ? 'Optional.empty' : `Optional[CustomMetadata{${metadata.length} bytes}]`;
 }

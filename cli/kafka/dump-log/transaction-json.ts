@@ -3,7 +3,7 @@ import type { TransactionLogValue } from '#engine/protocol/generated/transaction
 import { transactionStates } from '#engine/protocol/transaction-calls.ts';
 import { JsonText, messageJson } from '../../kit/message-json.ts';
 
-/** The status is shown by its name; one that has none by its number, also in quotes. */
+/** Shows the status by name, or as a quoted number if it is unknown. */
 export function transactionJson(version: number, message: object): string {
   const value = message as TransactionLogValue;
   const status = transactionStates[value.transactionStatus] ?? value.transactionStatus;

@@ -47,7 +47,7 @@ const program: OptionProgram = {
   ],
 };
 
-/** In the order of the older command line, which has values only. */
+/** The argument order of the legacy positional command line. */
 const positional = ['bootstrap-server', 'topic', 'num-records', 'producer-acks', 'record-size', 'command-config'];
 const required = positional.slice(0, 5);
 

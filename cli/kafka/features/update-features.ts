@@ -9,7 +9,7 @@ import { parseFeatureLevel, releaseMetadataVersion } from '../../kit/storage/fea
 
 export type Change = 'upgrade' | 'downgrade' | 'disable';
 
-/** As the request numbers them (KIP-584). */
+/** The UpdateFeatures upgrade types (KIP-584). */
 const upgradeType = { upgrade: 1, safeDowngrade: 2, unsafeDowngrade: 3 } as const;
 const timeoutMs = 60_000;
 
@@ -41,7 +41,7 @@ function levelsOfRelease(change: Change, metadataVersion: number): ReadonlyMap<s
   return new Map([[metadataVersionFeature, metadataVersion], ...wanted]);
 }
 
-/** Says what became of each feature. Throws CommandError if one was refused, and KafkaError. */
+/** Prints the result for each feature. Throws CommandError if an update was rejected, or KafkaError. */
 export async function updateFeatures(
   client: Client,
   change: Change,
@@ -53,7 +53,6 @@ export async function updateFeatures(
   const downgrade = flags.isUnsafe ? upgradeType.unsafeDowngrade : upgradeType.safeDowngrade;
   const type = change === 'upgrade' ? upgradeType.upgrade : downgrade;
   const featureUpdates = [...levels].map(([feature, maxVersionLevel]) => {
-    // The second field is what version 0 has in place of the third.
     return { feature, maxVersionLevel, upgradeType: type };
   });
   const request = { timeoutMs, featureUpdates, validateOnly: flags.isDryRun };
@@ -71,7 +70,7 @@ export async function updateFeatures(
   if (failureCount > 0) throw new CommandError(`${failureCount} out of ${levels.size} operation(s) failed.`);
 }
 
-/** Newer versions respond once for all features. */
+/** Newer versions return a single error for all features. */
 function errorOf({ errorCode, errorMessage: text, results }: UpdateFeaturesResponse, name: string): string | null {
   const own = results.find(({ feature }) => feature === name);
   const [code, said] = errorCode !== 0 || own === undefined ? [errorCode, text] : [own.errorCode, own.errorMessage];

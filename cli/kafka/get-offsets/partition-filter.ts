@@ -1,4 +1,4 @@
-/** Which partitions `kafka-get-offsets.sh` is to look at. */
+/** Selects the partitions for `kafka-get-offsets.sh`. */
 import { CommandError } from '../../kit/command-error.ts';
 import { namePattern } from '../../kit/name-pattern.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
@@ -34,7 +34,9 @@ function parseIds(text: string): ReadonlySet<number> {
   return new Set(ids.map(Number));
 }
 
-/** `topic`, `topic:3`, `topic:2-5` without 5, `topic:2-`, `topic:-5`; without a topic all of them are meant. */
+/**
+ * Parses `topic`, `topic:3`, `topic:2-5` (excluding 5), `topic:2-` or `topic:-5`. An empty topic matches all topics.
+ */
 function parseRule(rule: string): PartitionFilter {
   const parsed = /^([^:]*)(?::(?:(\d{0,9})|(\d{0,9})-(\d{0,9})))?$/.exec(rule);
   if (parsed === null) throw new CommandError(`Invalid rule specification: ${rule}`);

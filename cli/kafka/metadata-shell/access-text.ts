@@ -4,7 +4,7 @@ import type { ClientQuotaRecord } from '#engine/protocol/generated/client-quota-
 import type { DelegationTokenRecord } from '#engine/protocol/generated/delegation-token-record.js';
 import type { UserScramCredentialRecord } from '#engine/protocol/generated/user-scram-credential-record.js';
 
-/** By their numbers in ACLs. */
+/** Indexed by the codes in ACL records. */
 const resourceTypes = ['UNKNOWN', 'ANY', 'TOPIC', 'GROUP', 'CLUSTER', 'TRANSACTIONAL_ID', 'DELEGATION_TOKEN', 'USER'];
 const patternTypes = ['UNKNOWN', 'ANY', 'MATCH', 'LITERAL', 'PREFIXED'];
 const operations = [
@@ -31,7 +31,7 @@ export function credentialText({ salt, storedKey, serverKey, iterations }: UserS
   return `ScramCredentialData(salt=${hex(salt)}, storedKey=${hex(storedKey)}, serverKey=${hex(serverKey)}, iterations=${iterations})`;
 }
 
-/** With brackets as Apache Kafka sets them. */
+/** The parentheses match Apache Kafka's output. */
 export function tokenText(token: DelegationTokenRecord): string {
   return (
     `DelegationTokenDatatokenId=${token.tokenId}(owner=${token.owner}(tokenRequester=${token.requester}` +

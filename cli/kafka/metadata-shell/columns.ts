@@ -1,4 +1,4 @@
-/** Names in as many columns as fit into `width` characters, read from top to bottom; a line each where it is not known. */
+/** Lays out names top to bottom in as many columns as fit `width`, or one per line if the width is unknown. */
 export function* columns(names: readonly string[], width: number | null): Generator<string> {
   const widths = width === null ? [0] : bestWidths(names, width);
   const lineCount = Math.ceil(names.length / widths.length);
@@ -15,7 +15,7 @@ export function* columns(names: readonly string[], width: number | null): Genera
 const gap = 2;
 const minWidth = 4;
 
-/** The widths of the columns, of which there are at least one. */
+/** Returns the column widths; there is always at least one column. */
 function bestWidths(names: readonly string[], width: number): number[] {
   const max = Math.min(names.length, Math.floor(width / minWidth));
   for (let count = max; count > 1; count--) {

@@ -2,13 +2,13 @@ import { type MetadataDirectory, type MetadataNode, sortedNames } from './metada
 
 export interface Found {
   readonly node: MetadataNode;
-  /** From the root, without slashes. */
+  /** The path components from the root. */
   readonly path: readonly string[];
 }
 
 /**
- * The nodes that `path` names, seen from the directory `from`. Each part of it may have `*`, `?` and groups such as
- * `{a,b}`; a backslash before these makes them plain.
+ * The nodes that match `path`, relative to `from`. Components may contain `*`, `?` and groups such as `{a,b}`, which a
+ * backslash escapes.
  */
 export function* find(root: MetadataDirectory, from: readonly string[], path: string): Generator<Found> {
   const parts: Part[] = path.startsWith('/') ? [] : from.map((name) => [name]);
@@ -19,7 +19,7 @@ export function* find(root: MetadataDirectory, from: readonly string[], path: st
   yield* findIn(root, parts, []);
 }
 
-/** A pattern, or the names to try, of which the first that exists counts. */
+/** A pattern, or candidate names of which the first existing one is used. */
 type Part = RegExp | readonly string[];
 
 function* findIn(node: MetadataNode, [part, ...rest]: readonly Part[], path: readonly string[]): Generator<Found> {
@@ -48,7 +48,7 @@ function partOf(text: string): Part {
   return pattern ?? [text, text.replace(/\\(.)/g, '$1')];
 }
 
-/** Null for a text without wildcards, and for one with a group that does not end or is within another. */
+/** Returns null if the text has no wildcards, or has an unterminated or nested group. */
 function patternOf(text: string): RegExp | null {
   let source = '';
   let isInGroup = false;

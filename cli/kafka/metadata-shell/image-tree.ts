@@ -43,7 +43,7 @@ export function imageTree(metadata: ReadMetadata): MetadataDirectory {
   });
 }
 
-/** The records of one kind that count now, by a name. */
+/** The live records of one type, by name. */
 export function retained<T>(state: ImageState, apiKey: number, nameOf: (message: T) => string): Map<string, T> {
   const found = new Map<string, T>();
   for (const record of state.retained.committed.values()) {
@@ -52,7 +52,7 @@ export function retained<T>(state: ImageState, apiKey: number, nameOf: (message:
   return found;
 }
 
-/** A time without a fraction has none, and zeros at the end of one are left out. */
+/** Trailing zeros in the fractional seconds are omitted. */
 function provenanceText({ offset, epoch, timestampMs }: ReadMetadata): string {
   const time = new Date(timestampMs).toISOString().replace(/\.?0*Z$/, 'Z');
   return `offset ${offset}, epoch ${epoch}, time ${time}[UTC]`;

@@ -31,7 +31,7 @@ export async function runInteractive(root: MetadataDirectory, { stdin, stdout }:
     prompt,
     completer: (line: string) => completions(session, line),
   });
-  // The last commands of a pipe come when it has ended.
+  // Piped commands can still be pending after the input has closed.
   let hasEnded = false;
   lines.once('close', () => {
     hasEnded = true;
@@ -42,7 +42,7 @@ export async function runInteractive(root: MetadataDirectory, { stdin, stdout }:
   };
   lines.on('SIGINT', () => {
     stdout.write('^C\n');
-    // Forgets what was typed.
+    // Clear the current line.
     lines.write(null, { ctrl: true, name: 'e' });
     lines.write(null, { ctrl: true, name: 'u' });
     lines.prompt();
@@ -50,7 +50,7 @@ export async function runInteractive(root: MetadataDirectory, { stdin, stdout }:
   ask();
   for await (const line of lines) {
     const words = splitLine(line);
-    // As in a Unix shell, a line that begins with a space leaves no trace.
+    // As in a Unix shell, a line that starts with a space is kept out of the history.
     if (/^\S/.test(line) && line.trim() !== history.at(-1)) history.push(line.trim());
     if (words.length === 1 && words[0] === 'exit') break;
     for (const each of runShellCommand(session, words)) {
@@ -63,7 +63,7 @@ export async function runInteractive(root: MetadataDirectory, { stdin, stdout }:
   lines.close();
 }
 
-/** What the Tab key offers for the last word of a line, and that word: for `node:readline`. */
+/** The `node:readline` completer: returns the completions of the line's last word, and that word. */
 function completions({ root, directory }: ShellSession, line: string): [offers: string[], word: string] {
   const word = /\S*$/.exec(line)![0];
   if (word.length === line.trimStart().length) {
@@ -78,7 +78,7 @@ function completions({ root, directory }: ShellSession, line: string): [offers: 
   return [offers.map((name) => `${before}${name}${node.child(name)?.isDirectory === true ? '/' : ''}`), word];
 }
 
-/** The words of a typed line. Quotes keep spaces within a word, and a backslash keeps the character after it. */
+/** Splits a line into words. Quotes preserve spaces, and a backslash escapes the next character. */
 function splitLine(line: string): string[] {
   const words: string[] = [];
   for (const [word] of line.matchAll(/(?:"[^"]*"?|'[^']*'?|\\.|[^\s"'\\]|\\$)+/g)) {

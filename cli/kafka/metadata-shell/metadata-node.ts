@@ -1,4 +1,4 @@
-/** The tree that the shell walks, in which directories are made as they are looked at. */
+/** The tree that the shell browses. Directories are built lazily. */
 export interface MetadataFile {
   readonly isDirectory: false;
   readonly text: string;
@@ -6,7 +6,7 @@ export interface MetadataFile {
 
 export interface MetadataDirectory {
   readonly isDirectory: true;
-  /** In any order. A directory may have children that it does not name. */
+  /** Unordered. Hidden children are not listed. */
   names(): Iterable<string>;
   child(name: string): MetadataNode | null;
 }
@@ -17,7 +17,7 @@ export function file(text: string | number | bigint | boolean): MetadataFile {
   return { isDirectory: false, text: String(text) };
 }
 
-/** A directory of fixed children; of `hidden` ones only those that ask by name hear. */
+/** A directory with fixed children. The `hidden` ones are not listed, but can be opened by name. */
 export function directory(
   children: Readonly<Record<string, () => MetadataNode | null>>,
   hidden: typeof children = {},

@@ -5,7 +5,7 @@ import { CommandError } from '../../kit/command-error.ts';
 
 export interface MetadataSource {
   readonly path: string;
-  /** Records before it are in an earlier source. */
+  /** Records before this offset come from an earlier source. */
   readonly fromOffset: number;
 }
 
@@ -14,13 +14,13 @@ const snapshotName = /^(\d{20})-\d{10}\.checkpoint$/;
 
 interface Stored {
   readonly path: string;
-  /** The first offset of a segment; the first that a snapshot does not contain. */
+  /** A segment's base offset, or a snapshot's exclusive end offset. */
   readonly offset: number;
 }
 
 /**
- * The files to read for `path`: a snapshot or the first segment alone, a later segment with what came before it, and all
- * of a directory. Throws CommandError.
+ * The files to read for `path`. A snapshot or the first segment is read alone, a later segment with its predecessors,
+ * and a directory in full. Throws CommandError.
  */
 export function metadataSources(path: string): readonly MetadataSource[] {
   if (!existsSync(path)) throw new CommandError(`${path}: No such file or directory`);

@@ -22,20 +22,19 @@ import type { MetadataSource } from './metadata-sources.ts';
 
 export interface ReadMetadata {
   readonly state: ImageState;
-  /** The last batch of records: -1 in each without any. */
+  /** The position of the last batch. All three fields are -1 if there is none. */
   readonly offset: number;
   readonly epoch: number;
   readonly timestampMs: number;
   /** The last leader that the log names. */
   readonly leader: { readonly id: number; readonly epoch: number } | null;
-  /** What could not be read, in words. */
+  /** Descriptions of the read errors. */
   readonly problems: readonly string[];
 }
 
-/** More would help nobody. */
 const maxProblems = 20;
 
-/** Everything that the files say, in their order. Throws CommandError. */
+/** Replays the files in order. Throws CommandError. */
 export async function readMetadata(sources: readonly MetadataSource[]): Promise<ReadMetadata> {
   const reading = new MetadataReading(await loadMetadataRecordCodec());
   for (const source of sources) reading.read(source);
@@ -51,7 +50,7 @@ class MetadataReading implements ReadMetadata {
   readonly problems: string[] = [];
   private readonly codec: MetadataRecordCodec;
   private readonly reader = new Reader(new Uint8Array(0));
-  /** The records of an open transaction, each a copy: they count only when it ends (KIP-868). */
+  /** Copies of the open transaction's records, which are applied only when it ends (KIP-868). */
   private open: { readonly bytes: Uint8Array; readonly offset: number }[] | null = null;
 
   constructor(codec: MetadataRecordCodec) {
@@ -82,7 +81,7 @@ class MetadataReading implements ReadMetadata {
       if (!isKnown) throw error;
       this.report(`${file.path}: the batch at position ${batch.position} cannot be read: ${error.message}`);
     }
-    // Changes are gathered for brokers that publish them.
+    // Discard the accumulated changes, which only a publishing broker needs.
     this.state.changes.take(-1, -1);
   }
 

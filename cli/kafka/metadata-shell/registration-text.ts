@@ -1,4 +1,4 @@
-/** What is known of brokers, controllers and partitions, as Apache Kafka's shell writes it. */
+/** Formats broker, controller and partition registrations as Apache Kafka's shell does. */
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 import type { BrokerState, ControllerState, Endpoint, SupportedRange } from '#engine/metadata/image/states.ts';
 

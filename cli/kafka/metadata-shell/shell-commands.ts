@@ -3,24 +3,24 @@ import { columns } from './columns.ts';
 import { type Found, find } from './glob.ts';
 import { type MetadataDirectory, type MetadataNode, sortedNames } from './metadata-node.ts';
 
-/** What the commands of one shell share. */
+/** State shared by the commands of a shell session. */
 export interface ShellSession {
   readonly root: MetadataDirectory;
-  /** The names that lead to the working directory. */
+  /** The path components of the working directory. */
   directory: readonly string[];
   /** The lines that were typed, or null for a single command. */
   readonly history: readonly string[] | null;
-  /** Characters in a line of the terminal. */
+  /** The terminal width in characters. */
   readonly width: number | null;
 }
 
 interface ShellCommand {
   readonly summary: string;
-  /** As the usage names them. */
+  /** The arguments as shown in the usage. */
   readonly words: string;
   readonly min: number;
   readonly max: number;
-  /** Makes sense only where more commands follow. */
+  /** Only useful in an interactive session. */
   readonly isForSession?: true;
   run(session: ShellSession, words: readonly string[]): Iterable<string>;
 }
@@ -77,7 +77,7 @@ export const shellCommands: Readonly<Record<string, ShellCommand>> = {
   },
 };
 
-/** The words of one command line. */
+/** Runs one command line, given as words. */
 export function runShellCommand(session: ShellSession, line: readonly string[]): Iterable<string> {
   const [typed, ...words] = line;
   if (typed === undefined || line.every((word) => word === '')) return [];
@@ -96,7 +96,7 @@ export function runShellCommand(session: ShellSession, line: readonly string[]):
   return words.length < command.min ? ['too few arguments'] : command.run(session, words);
 }
 
-/** What a path names, or null if nothing. */
+/** Yields the nodes that match a path, or null if there are none. */
 function* found({ root, directory }: ShellSession, path: string): Generator<Found | null> {
   let isFound = false;
   for (const each of find(root, directory, path)) {
@@ -106,7 +106,7 @@ function* found({ root, directory }: ShellSession, path: string): Generator<Foun
   if (!isFound) yield null;
 }
 
-/** Paths that are not empty; the working directory without any. */
+/** The non-empty paths, or the working directory by default. */
 function paths(words: readonly string[]): readonly string[] {
   const given = words.filter((word) => word !== '');
   return given.length === 0 ? ['.'] : given;

@@ -22,7 +22,7 @@ export interface PerfOptions {
   readonly connect: ConnectSettings;
   readonly producer: ProducerSettings;
   readonly recordCount: number;
-  /** Records a second; infinite for no limit. */
+  /** Records per second; Infinity for no limit. */
   readonly throughput: number;
   readonly warmupCount: number;
   readonly intervalMs: number;
@@ -31,7 +31,7 @@ export interface PerfOptions {
   readonly key: PartOfRecord;
 }
 
-/** Enough to keep brokers busy. More would only wait, and count as latency. */
+/** Enough to keep brokers busy. A larger buffer would only add queueing latency. */
 const bufferBytes = 8 * 1024 * 1024;
 
 const programName = 'kafka-producer-perf-test';

@@ -2,15 +2,15 @@
 import { readFileSync } from 'node:fs';
 import { CommandError } from '../../kit/command-error.ts';
 
-/** Of one record, by its number. */
+/** Returns the key or value of the record with this index. */
 export type PartOfRecord = (index: number) => Uint8Array | null;
 
 const letterA = 65;
 const letters = 26;
-/** Payloads are pieces of so many random letters: they differ, and cost next to nothing. */
+/** Payloads are slices of a pool of random letters, so they vary at almost no cost. */
 const poolBytes = 4 * 1024 * 1024;
 
-/** Numbers from 0 up to 2^32, the same for the same seed: Mulberry32. */
+/** Mulberry32: a seeded generator of numbers from 0 up to 2^32. */
 export function randomNumbers(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -31,7 +31,7 @@ export function randomPayloads(sizeBytes: number, count: number, random: () => n
   };
 }
 
-/** Any of the parts of a file. Throws CommandError. */
+/** Picks payloads at random from a delimited file. Throws CommandError. */
 export function payloadsOfFile(
   path: string,
   delimiter: string,

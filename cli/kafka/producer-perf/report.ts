@@ -1,4 +1,4 @@
-/** The lines of `kafka-producer-perf-test.sh`, which benchmark scripts read. */
+/** The output of `kafka-producer-perf-test.sh`, which benchmark scripts parse. */
 import { Latencies } from '../../kit/latencies.ts';
 
 const megabyte = 1024 * 1024;
@@ -23,7 +23,7 @@ class Window {
   }
 }
 
-/** What was sent since a moment, up to the end. */
+/** Statistics from a start time to the end of the run. */
 class Total {
   readonly latencies = new Latencies();
   readonly startMs: number;
@@ -72,7 +72,7 @@ export class Report {
     return this.total.latencies.count;
   }
 
-  /** Takes a record that a broker has acknowledged. */
+  /** Counts an acknowledged record. */
   add(sentAtMs: number, nowMs: number, bytes: number): void {
     const latencyMs = Math.trunc(nowMs - sentAtMs);
     this.total.add(latencyMs, bytes);

@@ -9,7 +9,7 @@ import { anyDirectory, type PlacedPartition } from './plan.ts';
 
 export type DescribedTopics = ReadonlyMap<string, DescribedTopic>;
 
-/** Those that exist, by name. Throws KafkaError. */
+/** Returns the existing topics by name. Throws KafkaError. */
 export async function findTopics(client: Client, names: Iterable<string>): Promise<DescribedTopics> {
   const found = new Map<string, DescribedTopic>();
   for await (const topic of describeTopics(client, [...new Set(names)].sort())) found.set(topic.name, topic);
@@ -24,7 +24,7 @@ export function replicasIn(
   return topics.get(topic)?.partitions[partition]?.replicas;
 }
 
-/** Where partitions are, in their order. Throws KafkaError if one does not exist. */
+/** Returns the partitions' current assignments, in input order. Throws KafkaError if one does not exist. */
 export async function findPlaces(client: Client, partitions: readonly TopicPartition[]): Promise<PlacedPartition[]> {
   const topics = await findTopics(
     client,

@@ -37,7 +37,7 @@ export function replicasOf(
   );
 }
 
-/** What a plan says of log directories. */
+/** The log directory moves in a plan. */
 export function directoryMoves(plan: readonly PlacedPartition[]): DirectoryMove[] {
   return plan.flatMap(({ directories, ...placed }) =>
     replicasOf([placed]).flatMap((replica, index) => {
@@ -47,7 +47,7 @@ export function directoryMoves(plan: readonly PlacedPartition[]): DirectoryMove[
   );
 }
 
-/** In the order of the replicas; those on brokers that do not respond are not known. Throws KafkaError. */
+/** Results are in replica order. Directories on unresponsive brokers are unknown. Throws KafkaError. */
 export async function findDirectories(client: Client, replicas: readonly Replica[]): Promise<FoundDirectories[]> {
   const up = new Set(await client.admin.nodes());
   const current = new Map<string, string>();
@@ -79,8 +79,8 @@ function requestTopics(replicas: readonly Replica[]) {
 }
 
 /**
- * Asks brokers to move replicas to these directories. Returns those that must be asked again, as the broker does not
- * have the replica yet. Throws CommandError for a move that is refused.
+ * Requests the directory moves, and returns those to retry because the broker does not have the replica yet. Throws
+ * CommandError if a move is rejected.
  */
 export async function moveDirectories(client: Client, moves: readonly DirectoryMove[]): Promise<DirectoryMove[]> {
   const byBroker = [...Map.groupBy(moves, ({ broker }) => broker)];

@@ -1,4 +1,4 @@
-/** Begins to move partitions as a plan says. */
+/** Starts the reassignments in a plan. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
@@ -62,7 +62,7 @@ export async function execute(
   await beginMoves(client, moves, options.integer('timeout') ?? defaultTimeoutMs, say);
 }
 
-/** A replica that is new on a broker can be moved there only once the broker has heard of it. Throws CommandError. */
+/** Retries until each broker has learned of its new replica and can move it. Throws CommandError. */
 export async function beginMoves(
   client: Client,
   moves: readonly DirectoryMove[],

@@ -83,7 +83,7 @@ const allowed: Readonly<Record<ReassignmentAction, readonly string[]>> = {
 
 const always = ['bootstrap-server', 'bootstrap-controller', 'command-config'];
 
-/** Throws OptionError for options that do not go together. */
+/** Throws OptionError for conflicting options. */
 export function checkOptions(given: ParsedOptions): ReassignmentAction {
   const action = requireOneAction(given, actions);
   const servers = ['bootstrap-server', 'bootstrap-controller'].filter((name) => given.has(name));

@@ -1,4 +1,4 @@
-/** The files that say which partitions are to be where. */
+/** Reassignment plan files. */
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { CommandError } from '../../kit/command-error.ts';
@@ -14,13 +14,13 @@ export interface PlacedPartition extends TopicPartition {
 
 export const anyDirectory = 'any';
 
-/** By topic and partition; of a partition that is named twice, the last place counts. Throws CommandError. */
+/** Sorted by topic and partition. The last entry of a duplicated partition wins. Throws CommandError. */
 export function parsePlan(text: string): PlacedPartition[] {
   const partitions = new Map(readPartitions(text).map((each) => [partitionName(each), each]));
   return [...partitions.values()].sort(inOrder);
 }
 
-/** As `parsePlan`, and refuses what cannot be carried out. Throws CommandError. */
+/** Like `parsePlan`, but rejects plans that cannot be executed. Throws CommandError. */
 export function parsePlanToExecute(text: string): PlacedPartition[] {
   const partitions = readPartitions(text);
   if (partitions.length === 0) throw new CommandError('Partition reassignment list cannot be empty');

@@ -1,4 +1,4 @@
-/** Shows how far the moves of a plan are, and cancels them. */
+/** Verifies and cancels a plan's reassignments. */
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { alterReassignments, listReassignments } from '../../../client/reassignments.ts';
@@ -83,12 +83,12 @@ export async function cancel(
   }
   const moves = directoryMoves(plan);
   const found = await findDirectories(client, moves);
-  /** A move ends when the replica is sent where it is. */
+  /** Moving a replica to its current directory cancels the move. */
   const back = moves.flatMap((move, index) => {
     const { current, future } = found[index]!;
     return current === null || future === null ? [] : { ...move, directory: current };
   });
-  // Apache Kafka's command ends no line here.
+  // Apache Kafka's command prints no newline here.
   if (back.length === 0) write('None of the specified partition moves are active.');
   await beginMoves(client, back, timeoutMs, say);
   if (!preservesThrottles) await endThrottles(client, plan, say);

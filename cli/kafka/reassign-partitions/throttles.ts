@@ -1,4 +1,4 @@
-/** Throttles of moves (KIP-73, KIP-113): rates on brokers, and the replicas that they hold for on topics. */
+/** Reassignment throttles (KIP-73, KIP-113): rates in broker configs, and throttled replicas in topic configs. */
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
@@ -17,7 +17,7 @@ interface Move extends TopicPartition {
   readonly to: readonly number[];
 }
 
-/** What is being moved, and what a plan adds to it. */
+/** The ongoing moves plus those in the plan. */
 function allMoves(
   ongoing: ReadonlyMap<string, OngoingReassignment>,
   plan: readonly PlacedPartition[],
@@ -36,9 +36,9 @@ function allMoves(
 }
 
 /**
- * Bounds what moves between brokers may take. Throws KafkaError.
+ * Throttles moves between brokers. Throws KafkaError.
  *
- * @param current where the partitions of the plan are, in its order.
+ * @param current the current assignments, in plan order.
  */
 export async function throttleMoves(
   client: Client,
@@ -65,7 +65,7 @@ function replicaList(partitions: Parameters<typeof replicasOf>[0]): string {
   return replicas.map(({ partition, broker }) => `${partition}:${broker}`).join(',');
 }
 
-/** Bounds what moves between log directories may take. Throws KafkaError. */
+/** Throttles moves between log directories. Throws KafkaError. */
 export async function throttleDirectories(
   client: Client,
   brokers: Iterable<number>,
@@ -74,7 +74,7 @@ export async function throttleDirectories(
   await alterBrokers(client, brokers, { set: new Map([[directoryRate, String(bytesPerSecond)]]) });
 }
 
-/** Ends all throttles on the brokers that are up, on those of the plan, and on its topics. Throws KafkaError. */
+/** Removes all throttles from the live brokers, and from the plan's brokers and topics. Throws KafkaError. */
 export async function endThrottles(
   client: Client,
   plan: readonly PlacedPartition[],

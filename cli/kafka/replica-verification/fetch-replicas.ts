@@ -3,7 +3,7 @@ import { NoResponse, throwIfError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { FetchedReplica, PartitionReplicas } from './partition-replicas.ts';
 
-/** In place of a replica's id: such a reader may ask any replica, and counts as none. */
+/** This replica ID may fetch from any replica without being treated as a follower. */
 const debuggingReplica = -2;
 
 export interface ReplicaFetchSettings {
@@ -12,7 +12,10 @@ export interface ReplicaFetchSettings {
   readonly maxBytes: number;
 }
 
-/** What the replicas on a broker have, by partition. Nothing from a broker that does not respond. Throws KafkaError. */
+/**
+ * Fetches from a broker's replicas, by partition. The result is empty if the broker does not respond. Throws
+ * KafkaError.
+ */
 export async function fetchReplicas(
   client: Client,
   node: number,

@@ -8,11 +8,9 @@ import type { FetcherSettings } from './fetcher.ts';
 import type { FetcherPartitions, FollowedEntry } from './fetcher-partitions.ts';
 import type { FollowerPosition } from './follower.ts';
 
-/**
- * This version has topic ids, diverging epochs in responses, and the follower's state with its registration's epoch.
- */
+/** This version has topic IDs, diverging epochs in responses, and the follower's broker epoch in ReplicaState. */
 export const fetchVersion = 17;
-/** What a follower without room fetches: enough for a dozen transaction markers. */
+/** The fetch size of a follower with a full disk: enough for a dozen transaction markers. */
 const pausedMaxBytes = 1024;
 
 interface TopicPartitions<T> {
@@ -20,12 +18,12 @@ interface TopicPartitions<T> {
   readonly partitions: T[];
 }
 
-/** All requests of a thread share its memory. */
+/** One buffer is reused for all of a thread's requests. */
 const requests = new Writer();
 
 /**
- * The follower's side of an incremental fetch session (KIP-227): a request names only the partitions that are new or
- * changed since the last one, and those that are not fetched any more.
+ * The follower's side of an incremental fetch session (KIP-227). A request lists only the partitions that were added,
+ * changed or removed since the last one.
  */
 export class FetcherSession {
   /** The number of partitions in the session. */
@@ -43,8 +41,8 @@ export class FetcherSession {
   }
 
   /**
-   * The next request, given the changed entries that are to be fetched, and those that leave the session. It waits no
-   * longer than until the next backoff ends. Null: there is nothing to fetch.
+   * Builds the next request from the changed entries and those leaving the session. Its max wait ends no later than the
+   * next backoff. Returns null if there is nothing to fetch.
    */
   request(
     wanted: readonly FollowedEntry[],
@@ -112,7 +110,7 @@ export class FetcherSession {
     return sent?.endOffset === endOffset && sent.lastEpoch === lastEpoch;
   }
 
-  /** A leader that has no room for sessions responds with 0. Then each request names everything. */
+  /** A leader whose session cache is full returns session ID 0. Every request is then a full fetch. */
   onResponse(sessionId: number): void {
     this.id = sessionId;
     if (sessionId === 0) this.restart();
@@ -128,7 +126,7 @@ export class FetcherSession {
     this.size = 0;
   }
 
-  /** The whole request was rejected. True if the reason was the session, and a new one may be started. */
+  /** Handles a top-level error. Returns true for a session error, after which a new session may be started. */
   refused(code: number): boolean {
     this.restart();
     const isUnknown = code === errorCode.FETCH_SESSION_ID_NOT_FOUND;

@@ -43,7 +43,7 @@ export interface FetcherSettings {
 export interface FetcherOptions {
   readonly nodeId: NodeId;
   readonly leader: NodeId;
-  /** The epoch of this broker's registration; -1 if it has none. */
+  /** This broker's epoch; -1 if it is not registered. */
   brokerEpoch(): number;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -53,7 +53,7 @@ export interface FetcherOptions {
   readonly quota: ReplicationQuota;
 }
 
-/** An interruption costs a request that names the whole session, so it needs one change for this many partitions. */
+/** An interruption forces a full fetch, so it requires at least one change per this many partitions. */
 const partitionsPerInterruptingChange = 64;
 
 /** The backoff of a rejected partition doubles from this up to `replica.fetch.backoff.ms`. */
@@ -72,7 +72,7 @@ export class Fetcher {
   private readonly options: FetcherOptions;
   private readonly partitions = new FetcherPartitions();
   private readonly session: FetcherSession;
-  /** Grows with each request; a response to any but the last one is ignored. */
+  /** Incremented for each request, so that stale responses can be ignored. */
   private requestNumber = 0;
   private inFlight: 'nothing' | 'fetch' | 'offsets' | 'copying' = 'nothing';
   private failures = 0;
@@ -191,7 +191,7 @@ export class Fetcher {
       if (this.isWanted(entry)) wanted.push(entry);
       else if (entry.sent !== undefined) leaving.push(entry);
       if (entry.backoff !== undefined || !this.obeysQuota(entry)) continue;
-      // Nothing announces a change of the quota, so the next request looks again.
+      // Quota changes trigger no event, so the next request checks again.
       partitions.markChanged(entry);
       wakeMs = Math.min(wakeMs, nowMs + settings.backoffMs);
     }
@@ -273,7 +273,7 @@ export class Fetcher {
   private beginAppends(): { left: number; readonly ended: () => void } {
     this.inFlight = 'copying';
     const appends = {
-      // The caller counts as one.
+      // The caller holds one count.
       left: 1,
       ended: (): void => {
         appends.left -= 1;

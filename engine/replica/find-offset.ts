@@ -2,7 +2,7 @@ import { lookupTimestamp, searchesRecord } from '../log/offset-lookup.ts';
 import type { Partition } from './partition.ts';
 import { missingTier, type OffsetOrError } from './tier.ts';
 
-/** Looks up a time or a special position of ListOffsets, on disk and in the tier. `timeoutMs` 0: the broker's limit. */
+/** Resolves a ListOffsets timestamp, locally and in tiered storage. A `timeoutMs` of 0 uses the broker's limit. */
 export function findOffset(
   partition: Partition,
   timestampMs: number,

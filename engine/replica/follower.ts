@@ -37,7 +37,7 @@ export interface TierStart {
 /** The log of one partition as its fetcher sees it, in one epoch of the leader. */
 export interface FollowedLog {
   position(): FollowerPosition;
-  /** Calls `onChanged` when the position or a property changes without a call of the fetcher, as through retention. */
+  /** Calls `onChanged` when something other than the fetcher, such as retention, changes the position or a property. */
   watch(onChanged: () => void): void;
   /** False if its directory has failed. It must then stop fetching, so that the leader does not consider it in sync. */
   readonly isOnline: boolean;
@@ -62,7 +62,7 @@ export interface FollowedLog {
   /** The log is empty, and replicates only what the tier does not have yet (KIP-1023). */
   readonly skipsTieredRecords: boolean;
   /**
-   * Restarts the log, empty, after a tiered segment, if the fetcher `isWanted` still when the segment's state has been
+   * Restarts the log, empty, after a tiered segment, provided that `isWanted` still holds once the segment's state is
    * read.
    */
   beginAfterTier(start: TierStart, isWanted: () => boolean, done: (outcome: ReplicationOutcome) => void): void;
@@ -123,7 +123,7 @@ export class FollowedPartition implements FollowedLog {
     });
   }
 
-  /** Another fetcher may take over in the same epoch. What this one has not begun is left to that one. */
+  /** Stops following. Another fetcher may take over the remaining work in the same epoch. */
   end(): void {
     this.hasEnded = true;
     this.waiter?.end();

@@ -5,7 +5,7 @@ import { assert } from '../base/assert.ts';
  * new role waits for replicated batches that are still being written. They pass in arrival order.
  */
 export class Gate {
-  /** What waits; undefined while the gate is open. */
+  /** The queued actions; undefined while the gate is open. */
   private waiting: (() => void)[] | undefined = [];
   isHeld = false;
   /** How many writes and truncations of a follower are in flight. */

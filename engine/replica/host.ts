@@ -13,7 +13,7 @@ import type { AlterPartitionResult, BrokerStates, ProposedChange } from './leade
 import type { ThrottledPartitions } from './throttle.ts';
 import type { ReplicaTier } from './tier.ts';
 
-/** A topic's effective configuration, as its partitions need it. Made again when it changes. */
+/** A topic's effective configuration, as its partitions need it. Rebuilt when it changes. */
 export interface TopicSettings {
   readonly log: LogConfig;
   /** Each partition adds its own `topicPartition`. */
@@ -55,7 +55,7 @@ export interface BatchJobs {
   ): void;
 }
 
-/** Writes to dead-letter topics, on whichever broker. */
+/** Produces to dead-letter topics, whichever broker leads them. */
 export interface DeadLetterSink {
   /** `problem` is null when all dead letters are committed. Otherwise it says why not; some may be written anyway. */
   write(
@@ -81,16 +81,18 @@ export interface ReplicationHost {
   /** replica.lag.time.max.ms */
   lagTimeMaxMs(): number;
   /**
-   * Requests a change of the ISR. `done` is called once, with the controller's response. `current` is called whenever
-   * the request is made (again). If it returns null, no change is wanted any more, and `done` is not called.
+   * Requests an ISR change. `done` is called once, with the controller's response. `current` is called before each
+   * attempt; if it returns null, the change is dropped and `done` is not called.
    */
   alterPartition(current: () => IsrChange | null, done: (asked: IsrChange, result: AlterPartitionResult) => void): void;
   /** Counts bytes replicated from leaders. */
   countReplicated(bytes: number): void;
   countIsrChange(what: 'shrinks' | 'expands' | 'failedUpdates'): void;
-  /** Counts a log that has lost records, a leader's demand to truncate committed records, or its corrupt batch. */
+  /**
+   * Counts a log that has lost records, a refused truncation of committed records, or a corrupt batch from a leader.
+   */
   countLoss(what: 'damagedLogs' | 'refusedTruncations' | 'corruptReplicaFetches'): void;
-  /** For log lines that may be due for thousands of partitions at once. */
+  /** For messages that thousands of partitions may log at once. */
   readonly lines: PartitionLines;
 }
 
@@ -119,12 +121,12 @@ export interface ReplicaHost {
   readonly compression: Compression;
   readonly recordWalk: RecordWalk;
   readonly logger: Logger;
-  /** For lines that clients can cause; it writes a few of them a minute. */
+  /** A rate-limited logger (a few lines a minute) for messages that clients can trigger. */
   readonly clientLog: Logger;
   readonly jobs: BatchJobs;
   readonly replication: ReplicationHost;
   readonly moves: MoveBounds;
-  /** For retry topics. Where there is none, their dead letters wait. */
+  /** Used by retry topics. Without it, their dead letters stay pending. */
   readonly deadLetters?: DeadLetterSink;
   /** Absent unless tiered storage is on. */
   readonly tier?: ReplicaTier | undefined;
@@ -134,15 +136,15 @@ export interface ReplicaHost {
   /** The broker's `file.delete.delay.ms`, for files that outlive their topic. */
   fileDeleteDelayMs(): number;
   /**
-   * Asks for the directories' checkpoint files to be written, all or those of log starts. Calls `done` when they
-   * contain what the runtime columns say now, or something newer.
+   * Writes all checkpoint files, or only those for log start offsets. Calls `done` once they are at least as recent as
+   * the runtime columns are now.
    */
   writeCheckpoints(which: CheckpointFiles, done: () => void): void;
   /**
    * A log is unusable although its directory works. The controller is notified soon, so that it elects another leader.
    */
   logLost(row: PartitionRow): void;
-  /** Has the segment with `offset` verified and repaired; with -1, the whole log. */
+  /** Requests verification and repair of the segment that contains `offset`, or of the whole log for -1. */
   suspectLog?(log: { readonly topic: string; readonly partition: number }, offset: number): void;
   /** Absent if free space cannot be measured. */
   readonly volumeSpace?: ((root: string, done: (space: VolumeSpace | undefined) => void) => void) | undefined;

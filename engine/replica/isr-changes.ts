@@ -52,7 +52,7 @@ const finalCodes: ReadonlySet<number> = new Set([
   errorCode.OPERATION_NOT_ATTEMPTED,
 ]);
 
-/** Collects the ISR changes that this thread's partitions want, and sends them all in one request at a time. */
+/** Batches this thread's ISR changes into AlterPartition requests, with one in flight at a time. */
 export class IsrChanges {
   private readonly options: IsrChangesOptions;
   private pendingChanges: PendingIsrChange[] = [];

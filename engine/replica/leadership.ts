@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId } from '../base/brands.ts';
 
-/** What the committed image says about a partition that this node leads. */
+/** The committed metadata of a partition that this node leads. */
 export interface Assignment {
   readonly replicas: readonly NodeId[];
   readonly isr: readonly NodeId[];
@@ -11,7 +11,7 @@ export interface Assignment {
 
 /** What a leader knows about the other brokers. */
 export interface BrokerStates {
-  /** The epoch of the broker's registration; undefined if it has none, is fenced, or is shutting down. */
+  /** The broker epoch; undefined if the broker is unregistered, fenced or shutting down. */
   activeEpoch(id: NodeId): number | undefined;
   /** Whether the broker is registered and not fenced. */
   isAlive(id: NodeId): boolean;
@@ -60,7 +60,7 @@ export interface AlterPartitionResult {
   readonly partitionEpoch: number;
 }
 
-/** The leader's state in the form in which it is transferred between threads. */
+/** The leader's state, serialized for transfer between threads. */
 export interface LeadershipData
   extends Pick<Leadership, 'leaderEpoch' | 'partitionEpoch' | 'epochStartOffset' | 'isr'> {
   readonly followers: readonly FollowerState[];
@@ -127,7 +127,7 @@ export class Leadership {
     assert(assignment.replicas.includes(this.nodeId), 'partition: a leader must be one of the replicas');
     if (assignment.partitionEpoch < this.partitionEpoch || assignment.leaderEpoch < this.leaderEpoch) return false;
     const isNewEpoch = assignment.leaderEpoch > this.leaderEpoch;
-    // A response from the controller has already reported this state, which says nothing about later proposals.
+    // An AlterPartition response already reported this state, so it must not clear a later proposal.
     if (!isNewEpoch && assignment.partitionEpoch === this.partitionEpoch) return true;
     // Each leader has its own epoch. If one was skipped here, another node may have led in it, and followers may have
     // truncated their logs to match that node.
@@ -143,8 +143,8 @@ export class Leadership {
         beginEpoch(follower, isNewLeader, isInSync ? nowMs : longAgo, endOffset);
       }
     } else {
-      // The controller has removed it from the ISR, for example because its disk failed, so the high watermark does not
-      // wait for it.
+      // The high watermark must not wait for a follower that the controller removed from the ISR, as after a disk
+      // failure.
       for (const follower of this.followers.values()) {
         if (this.isr.includes(follower.id) && !assignment.isr.includes(follower.id)) follower.lastCaughtUpMs = longAgo;
       }
@@ -156,10 +156,7 @@ export class Leadership {
     return true;
   }
 
-  /**
-   * A follower fetches from `offset`, so it has everything before. False: it is not a follower, or the fetch is from
-   * before the broker's restart.
-   */
+  /** Records a follower's fetch offset. Returns false if the broker is not a follower, or its broker epoch is stale. */
   fetched(
     id: NodeId,
     offset: number,
@@ -184,7 +181,10 @@ export class Leadership {
     return true;
   }
 
-  /** The leader's own log was truncated, as only a mirror's is. Followers with more must truncate and fetch again. */
+  /**
+   * Called when the leader's own log is truncated, which happens only in a mirror. Followers ahead of it must truncate
+   * too.
+   */
   truncated(endOffset: number): void {
     this.epochStartOffset = Math.min(this.epochStartOffset, endOffset);
     for (const follower of this.followers.values()) {
@@ -201,7 +201,7 @@ export class Leadership {
     for (const id of this.followers.keys()) this.wasCaughtUpAt(id, heardMs(id));
   }
 
-  /** An in-sync follower had the whole log at that time, although no fetch named the partition. */
+  /** Records that an in-sync follower was caught up at that time, although its fetch did not list the partition. */
   wasCaughtUpAt(id: NodeId, atMs: number): void {
     const follower = this.followers.get(id);
     if (follower === undefined || !this.maximalIsr.includes(id)) return;
@@ -231,8 +231,8 @@ export class Leadership {
   }
 
   /**
-   * The offset below which no live replica has records. -1: one of them has not fetched yet. `logStartOffset`: the
-   * leader's own.
+   * The lowest log start offset of the live replicas, or -1 if one has not fetched yet. `logStartOffset` is the
+   * leader's.
    */
   lowWatermark(logStartOffset: number): number {
     let lowest = logStartOffset;
@@ -323,13 +323,13 @@ export class Leadership {
     return { leaderEpoch, partitionEpoch, isr };
   }
 
-  /** For a member that has not fetched from this leader yet, the epoch of its registration counts. */
+  /** Falls back to the registered broker epoch for a replica that has not fetched from this leader yet. */
   private knownEpoch(id: NodeId): number | undefined {
     const epoch = this.followers.get(id)?.brokerEpoch ?? -1;
     return epoch === -1 ? this.brokers.activeEpoch(id) : epoch;
   }
 
-  /** The controller said for certain that the change was not made. */
+  /** Withdraws a change that the controller has definitely rejected. */
   withdraw(asked: ProposedChange): void {
     if (!this.isAbout(asked)) return;
     for (const follower of this.followers.values()) {

@@ -5,7 +5,7 @@ export interface LogDirectory {
   readonly disk: Disk;
   /** Whether the last process closed the directory properly, so that its logs need no recovery. */
   readonly isClean: boolean;
-  /** `logs[0]`: how many logs lie in it, counted over all shards. Shared memory. */
+  /** `logs[0]` counts the directory's logs across all shards, in shared memory. */
   readonly logs: Int32Array;
 }
 

@@ -13,12 +13,12 @@ import { beginsBefore, isValidBatch, truncationOffsetFor } from './replicated-ba
 
 /**
  * The result of a step.
- * - more: there may be more to copy at once.
- * - caught-up: the future log lacks no more than one read, since the current log may never stop growing. Everything
- *   that it had when it first came this far is durable.
- * - unreadable: the current log cannot be read now.
- * - target-full: the other directory has no room now.
- * - source-lost: the current log can never be read again in this process.
+ * - more: there may be more to copy immediately.
+ * - caught-up: the future log is at most one read behind, since the current log may never stop growing. Everything that
+ *   it held when it first caught up is durable.
+ * - unreadable: the current log is temporarily unreadable.
+ * - target-full: the target directory is full.
+ * - source-lost: the current log is unreadable for the rest of this process.
  * - target-lost: the future log cannot be written.
  */
 export type MoveStep = 'more' | 'caught-up' | 'unreadable' | 'target-full' | 'source-lost' | 'target-lost';
@@ -36,9 +36,7 @@ export class LogMove implements MovingLog {
   readonly directory: number;
   readonly disk: Disk;
   readonly future: PartitionLog;
-  /**
-   * The controller is being told of the new directory. Everything that the log had when that began is durable there.
-   */
+  /** The new directory is being reported to the controller. All records from before that point are durable there. */
   isPromoting = false;
   /** The move is over. */
   isEnded = false;
@@ -103,7 +101,7 @@ export class LogMove implements MovingLog {
     else this.alignStarts(buffer, done);
   }
 
-  /** Truncates what the current log does not have, as a follower does using its leader's epochs. */
+  /** Truncates the future log where it diverges from the current one, using leader epochs as a follower does. */
   private truncateToCurrent(done: StepDone): void {
     const { future, truncationCount } = this;
     const { log } = this.partition;

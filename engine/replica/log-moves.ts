@@ -25,7 +25,7 @@ export interface LogMovesOptions {
   readonly retirement: LogRetirement;
   /** Whether the row still belongs to the partition. */
   isCurrent(partition: Partition): boolean;
-  /** Whether the controller knows that the partition's log lies in the directory, or does not have to know. */
+  /** Whether the controller has the replica assigned to this directory, or does not need to know. */
   isAssigned(row: PartitionRow, directory: number): boolean;
 }
 
@@ -35,7 +35,7 @@ interface Tracked {
   isBusy: boolean;
   /** There was nothing to do at the last check. */
   isIdle: boolean;
-  /** Monotonic: the earliest time of the next step. */
+  /** The earliest monotonic time for the next step. */
   notBeforeMs: number;
 }
 
@@ -64,9 +64,9 @@ export class LogMoves {
   }
 
   /**
-   * Begins to move a partition whose log is open and lies in another directory. The caller holds the lock of its name.
-   * The log may have been in the new directory before: after a crash, old lines of the checkpoint files there must not
-   * be applied to the future log.
+   * Starts moving an open log from another directory. The caller holds its name lock. Checkpoints are rewritten first:
+   * the log may have been in the target directory before, and stale entries must not be applied to the future log after
+   * a crash.
    */
   begin(partition: Partition, directory: number, begun: (code: number) => void): void {
     this.options.host.writeCheckpoints('all', () => {
@@ -80,10 +80,9 @@ export class LogMoves {
   }
 
   /**
-   * Continues a move whose future log was found. The caller holds the lock of its name. `isClosedHere`: this process
-   * closed the log. A log that was not closed is verified as a whole: the crash may have come while it was being
-   * truncated, and may have left a hole below offsets that had been durable. In a compacted log such a hole would look
-   * like a gap from cleaning, so a compacted log is copied again.
+   * Resumes a move whose future log was found. The caller holds its name lock. `isClosedHere` means that this process
+   * closed the log. An unclosed log is fully verified, since a crash during truncation may have left a hole below
+   * durable offsets. In a compacted log, such a hole would look like a compaction gap, so the log is copied again.
    */
   resume(partition: Partition, isClosedHere: boolean, done: () => void): void {
     const { runtime, directories } = this.options;
@@ -109,8 +108,8 @@ export class LogMoves {
   }
 
   /**
-   * Cancels a move and retires its future log. The caller holds the lock of its name. Calls `done` when the future
-   * log's directory is renamed.
+   * Cancels a move and retires its future log. The caller holds its name lock. Calls `done` once the future log is
+   * renamed.
    */
   cancel(partition: Partition, done: () => void): void {
     const tracked = this.moves.get(partition.identity.row);
@@ -153,7 +152,7 @@ export class LogMoves {
     );
   }
 
-  /** The image says something new about the partition. */
+  /** Called when the partition's metadata changes. */
   imageChanged(row: PartitionRow): void {
     const tracked = this.moves.get(row);
     if (tracked === undefined) return;
@@ -190,7 +189,7 @@ export class LogMoves {
       { disk, environment, config, highWatermark: 0, hasNoGaps: true, ...identity, ...found },
       (error, future) => {
         if (error instanceof LogError && !isAgain) {
-          // The directory there holds no log, or another partition's: the future log is created again.
+          // The existing directory holds no log, or another partition's, so recreate the future log.
           disk.removeDirectory(name, (removeError) => {
             if (removeError !== null) failed(removeError);
             else this.open(partition, directory, { ...found, cleanShutdown: false, recoveryPoint: 0 }, opened, true);
@@ -273,7 +272,7 @@ export class LogMoves {
     tracked.isBusy = false;
     if (this.moves.size > 0) this.buffers.push(buffer);
     else this.buffers.length = 0;
-    // Other moves have their turn in between.
+    // Yield to the other moves.
     this.later(0);
   }
 
@@ -337,8 +336,8 @@ export class LogMoves {
   }
 
   /**
-   * The future log has the plain name by now. Nothing is appended to it before the old log has lost that name: if a
-   * crash leaves two logs of a partition, each is complete.
+   * The future log has already been renamed. Nothing is appended to it until the old log is retired, so if a crash
+   * leaves two logs for the partition, both are complete.
    */
   private switchLogs(tracked: Tracked, done: () => void): void {
     const { retirement, host, directories, runtime } = this.options;

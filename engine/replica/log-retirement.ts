@@ -15,7 +15,7 @@ export class LogRetirement {
     this.random = random;
   }
 
-  /** Renames a log that is not open. `name`: that of its directory. */
+  /** Renames a closed log, whose directory is `name`. */
   retireClosed(disk: Disk, name: string, removed: RemovedPartition, retired: LogDone<string | null>): void {
     const target = deletedDirectoryName(removed.topic, removed.partition, this.randomHex());
     disk.rename(name, target, (error) => {
@@ -33,7 +33,7 @@ export class LogRetirement {
     });
   }
 
-  /** The log was renamed, or could not be. */
+  /** Handles the result of the rename. */
   retired(log: string, disk: Disk | undefined, error: Error | null, renamed: string | null): void {
     const { logger } = this.host;
     if (error !== null) logger.error({ err: error, log }, 'a deleted log could not be renamed');

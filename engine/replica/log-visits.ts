@@ -6,13 +6,13 @@ import type { ShardReplicas } from './shard-replicas.ts';
 import type { RowQueue } from './sleep/row-queue.ts';
 
 /**
- * Opens logs that are not in use, a few of each directory at a time, passes each to `visit`, and closes it again unless
- * it is in use by then. So a walk over all logs of a shard never holds more than these few open. A partition that
- * already has an object is passed as it is; one whose log cannot be opened is skipped. Other events come in between.
+ * Opens unused logs, a few per directory at a time, passes each to `visit`, and closes it again unless it has come into
+ * use. An already open partition is passed as is, and one whose log cannot be opened is skipped. The walk yields to
+ * other events.
  *
  * @param atOnce how many logs of one directory are open at a time.
- * @param directoryDone called for each directory when all of its logs were visited, even if it has none.
- * @param first by directory: rows that are visited out of turn. More may be added during the walk.
+ * @param directoryDone called for each directory once all its logs are visited, even if it has none.
+ * @param first the rows to visit first, by directory. More may be added during the walk.
  */
 export function visitLogs(
   replicas: ShardReplicas,
@@ -58,7 +58,7 @@ function visitOne(
   next: () => void,
 ): void {
   const { partitions, runtime } = replicas.metadata;
-  // Since the rows were gathered, they may have been given to other partitions, and logs may have been deleted.
+  // Rows may have been reused, and logs deleted, since the list was built.
   if (!partitions.isLive(row) || runtime.logDirectory(row) < 0 || !replicas.owns(row)) {
     next();
     return;

@@ -1,4 +1,4 @@
-/** What the leader of a mirrored partition does for AlterMirroredLogs (docs/decisions/0054). */
+/** Handles AlterMirroredLogs on the leader of a mirrored partition (docs/decisions/0054). */
 
 import { joinedBytes } from '../base/joined-bytes.ts';
 import { markerEpochOf } from '../base/mirror.ts';
@@ -23,7 +23,7 @@ type Request = Omit<AlterMirroredLogsRequest, 'partitions'>;
 
 const replicationCheckMs = 20;
 
-/** The partition is open, online and led by this broker. */
+/** The partition must be open, online and led by this broker. */
 export function alterMirroredLog(partition: Partition, request: Request, change: MirroredLogChange, done: Done): void {
   const { action } = request;
   const error = errorOf(partition, request);
@@ -42,7 +42,7 @@ function errorOf(partition: Partition, { mirror: name, action }: Request): Mirro
   if (code !== 0) return mirroredLogError(code);
   const { mirror } = partition;
   const isStop = action === mirrorAction.stop;
-  // Another command has opened the topic, so it has stopped this partition before.
+  // Another command has made the topic writable, so it has already stopped this partition.
   if (mirror === undefined && isStop) return stateOf(partition);
   const refuse = (message: string) => mirroredLogError(errorCode.NOT_ENOUGH_REPLICAS, message);
   if (mirror?.name !== name) return refuse(`The topic ${partition.identity.topic} does not belong to mirror ${name}.`);

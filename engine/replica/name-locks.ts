@@ -1,6 +1,6 @@
 /**
- * Runs the operations on each log's directory one at a time, in the order in which they were asked for. So a log is
- * opened only when its predecessor of the same name is closed, or renamed.
+ * Serializes operations on each log's directory, so that a log is opened only after its predecessor of the same name
+ * has been closed or renamed.
  */
 export class NameLocks {
   /** Names in use, and the operations that wait for them. */

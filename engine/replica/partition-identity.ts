@@ -1,7 +1,7 @@
 import type { PartitionRow, TopicId, TopicRow } from '../base/brands.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 
-/** Identifies a partition; nothing of it changes during the object's life. */
+/** The immutable identity of a partition. */
 export interface PartitionIdentity {
   readonly row: PartitionRow;
   readonly topicRow: TopicRow;

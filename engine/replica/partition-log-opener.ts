@@ -20,7 +20,7 @@ export interface PartitionLogOpenerOptions {
   readonly damaged: DamagedLogs;
 }
 
-/** Opens the logs of partitions with what the runtime columns know about them. */
+/** Opens partition logs, using their state in the runtime columns. */
 export class PartitionLogOpener {
   private readonly options: PartitionLogOpenerOptions;
 
@@ -89,7 +89,7 @@ export class PartitionLogOpener {
       const logDirectory = runtime.logDirectory(row);
       runtime.open(row, { logDirectory, logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes });
     }
-    // Records that replace durable ones are verified after a crash only if the checkpoint file says so.
+    // Checkpoint the lower recovery point, or records that replace the lost ones would not be verified after a crash.
     if (hasLostRecords) host.writeCheckpoints('all', done);
     else done();
   }

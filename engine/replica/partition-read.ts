@@ -24,7 +24,7 @@ export type FileSender = 'none' | 'thisThread' | 'otherThread';
 
 /** Reads the records for the entries of one `FetchGroup`, partition by partition, into chunks or as file regions. */
 export class PartitionReads {
-  /** Something was not read because there was no memory. */
+  /** A read was skipped for lack of memory. */
   isStarved = false;
   /** A read failed, and its entry has the error. */
   hasFailed = false;
@@ -32,7 +32,7 @@ export class PartitionReads {
   private readonly reader: FetchReader;
   private readonly memory: FetchMemory;
   private readonly isFromFollower: boolean;
-  /** The memory that was taken since `begin`. */
+  /** The memory allocated since `begin`. */
   takenBytes = 0;
   /** The file regions that are sent with sendfile, by entry. */
   private pinnedRegions: Map<number, FileRegion> | undefined;
@@ -139,7 +139,7 @@ export class PartitionReads {
     return chunk;
   }
 
-  /** The records stay in their file. */
+  /** Attaches a file region to the entry instead of copying the records. */
   private take(at: number, partition: Partition, range: FileRegion): void {
     const { words } = this;
     words[at + fetchEntry.chunk] = fileRegionChunk;
@@ -178,7 +178,7 @@ export class PartitionReads {
     });
   }
 
-  /** False: there was no memory for them. */
+  /** Returns false if there is no memory for the list. */
   private putAborted(at: number, aborted: readonly AbortedTransaction[]): boolean {
     if (aborted.length === 0) return true;
     const { memory, words } = this;

@@ -173,7 +173,8 @@ export class PartitionReplication {
   /** The batches are in the log. `offlineCode` is 0 unless the partition has gone offline meanwhile. */
   written(appends: readonly Append[], offlineCode: number): void {
     if (this.currentRole !== 'leader') {
-      // This node stopped leading meanwhile, so the new leader decides whether they stay. Without other replicas they do.
+      // Leadership was lost meanwhile, so the new leader decides whether the batches survive. With a single replica,
+      // they do.
       for (const append of appends) append.fail(errorCode.NOT_LEADER_OR_FOLLOWER);
       if (this.isAlone) this.advanceHighWatermark();
       else this.partition.logChanged('end');
@@ -213,7 +214,7 @@ export class PartitionReplication {
     if (log.highWatermark > before) partition.waiters.notify();
   }
 
-  /** No live replica has records below it, and neither has a future log in another directory. */
+  /** The lowest log start offset of the live replicas and of any future log. */
   private get lowWatermark(): number {
     const { log, move } = this.partition;
     const own = Math.min(log.logStartOffset, move?.logStartOffset ?? Number.POSITIVE_INFINITY);

@@ -1,11 +1,11 @@
-/** In place of the time of the last use: only other replicas have needed the partition, which does not keep it open. */
+/** A last-use time for partitions that only other replicas have needed, which does not keep them open. */
 export const usedByReplicasMs = -Number.MAX_VALUE;
 
 /** When a partition was last needed, which decides when it is closed as idle. Times are monotonic, to the second. */
 export class PartitionUsage {
   /** The last request for the partition. */
   lastUsedMs = Number.NEGATIVE_INFINITY;
-  /** Maintenance has kept the partition open since then, for producers that may retry unacknowledged batches. */
+  /** Since when maintenance has kept the partition open for producers that may retry unacknowledged batches. */
   keptSinceMs = Number.NEGATIVE_INFINITY;
 
   /** False while only maintenance has opened the partition. */

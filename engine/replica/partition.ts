@@ -67,7 +67,7 @@ export class Partition implements AppendTarget {
   private futureLog: MovingLog | null = null;
   private delayedRecords: PartitionDelays | null = null;
   private nextAssignment: Assignment | null = null;
-  /** 0, or why the partition takes no requests: its directory is offline, or the partition is gone. */
+  /** The error for all requests once the directory is offline or the partition is removed; otherwise 0. */
   private errorCode = 0;
   private hasLostRecords = false;
   private hasOtherWriter: boolean;
@@ -230,7 +230,7 @@ export class Partition implements AppendTarget {
       const change = this.configureLog(log);
       if (this.role === 'leader') this.replication.beginLeaderEpoch();
       else this.logChanged('end');
-      // Only now, because a leader that wakes must know its followers.
+      // This comes last, because a leader must know its followers before it wakes.
       this.logChanged(change);
       this.sleepState.check();
     }
@@ -288,7 +288,7 @@ export class Partition implements AppendTarget {
     this.delayedRecords ??= new PartitionDelays(this, this.queue, this.host, state);
   }
 
-  /** Whether a read of `log` failed only because the partition has another log by now. */
+  /** Whether a read of `log` failed only because the partition has since switched to another log. */
   hasLeft(log: PartitionLog, error: Error): boolean {
     const isClosed = error instanceof LogError && (error.reason === 'gone' || error.reason === 'closed');
     return isClosed && this.openLog !== log && this.isOnline;
@@ -300,8 +300,8 @@ export class Partition implements AppendTarget {
   }
 
   /**
-   * The same, but first waits for replication and truncation in flight, perhaps for an earlier leader. Nothing else
-   * starts until then.
+   * Like `whenOpen`, but first waits for in-flight replication and truncation, possibly for an earlier leader. Nothing
+   * else starts until then.
    */
   whenReplicationIdle(action: () => void): void {
     this.gate.closeForReplication();
@@ -361,7 +361,7 @@ export class Partition implements AppendTarget {
     this.host.countAppended(topicRow, topicGeneration, bytes, records);
   }
 
-  /** A follower has staged a batch of its leader's. */
+  /** Counts a batch that a follower has staged. */
   countReplicated(bytes: number): void {
     this.host.replication.countReplicated(bytes);
   }
@@ -389,7 +389,7 @@ export class Partition implements AppendTarget {
     if (this.isOnline && this.role === 'leader' && this.gate.isOpen) this.replication.advanceHighWatermark();
   }
 
-  /** The metadata says that this node leads, or still leads. */
+  /** Becomes or remains the leader. */
   lead(assignment: Assignment): void {
     if (assignment.leaderEpoch < this.leaderEpoch) return;
     if (this.gate.isReplicating) {
@@ -404,7 +404,7 @@ export class Partition implements AppendTarget {
     else this.fireWatches();
   }
 
-  /** Another node leads. Waiting requests fail, and staged batches are written, to be kept or truncated later. */
+  /** Becomes a follower. Waiting requests fail, and staged batches are written, to be kept or truncated later. */
   follow(leaderEpoch: number): void {
     if (leaderEpoch < this.leaderEpoch) return;
     this.nextAssignment = null;
@@ -463,7 +463,7 @@ export class Partition implements AppendTarget {
     this.goOffline(code);
   }
 
-  /** Ends appends: no new ones are taken, and staged batches are on their way to disk when this returns. */
+  /** Stops accepting appends. Staged batches have been submitted to disk when this returns. */
   endAppends(code: number): void {
     this.queue.submit();
     this.goOffline(code);

@@ -4,7 +4,7 @@ import type { PartitionLog } from '../log/partition-log.ts';
 import type { PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import type { LogChange } from './partition.ts';
 
-/** What a partition publishes about its log to all threads, in the shared runtime columns. */
+/** Publishes a log's state to all threads through the shared runtime columns. */
 export class PublishedLog {
   private ownsRow = true;
   private readonly row: PartitionRow;
@@ -80,7 +80,7 @@ export class PublishedLog {
     return !this.isForgotten && this.log.recoveryPoint < this.runtime.recoveryPoint(this.row);
   }
 
-  /** Publishes everything about a log that lies in the directory. */
+  /** Publishes the log's directory and all its offsets. */
   all(logDirectory: number): void {
     if (this.isForgotten) return;
     const { logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes } = this.log;

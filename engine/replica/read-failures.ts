@@ -10,7 +10,7 @@ const unreadableIntervalMs = 10_000;
 /** A replica that fetches the same records this often, and for this long, is rejecting them. */
 const stuckFetches = 3;
 const stuckMs = 500;
-/** So many I/O errors suggest a bad sector. */
+/** This many I/O errors suggest a bad sector. */
 const suspiciousIoErrors = 3;
 const suspicionIntervalMs = 1000;
 
@@ -20,7 +20,7 @@ interface LastFetch {
   repeatedAtMs: number;
 }
 
-/** Failures of reads of one partition's log. */
+/** Handles read failures in one partition's log. */
 export class ReadFailures {
   private readonly partition: Partition;
   private saysUnreadableAtMs = Number.NEGATIVE_INFINITY;
@@ -55,8 +55,8 @@ export class ReadFailures {
   }
 
   /**
-   * A follower or mirror is sent the records at `offset`. Fetch has no field for rejecting a batch, but every release
-   * and Apache Kafka then ask for it again.
+   * Tracks the offsets that a follower or mirror fetches. Fetch has no field for rejecting a batch, but every Millrace
+   * release and Apache Kafka then fetch the same offset again.
    */
   fetched(replicaId: number, offset: number): void {
     this.lastFetches ??= new Map();
@@ -80,7 +80,7 @@ export class ReadFailures {
     partition.host.suspectLog?.(partition.identity, offset);
   }
 
-  /** A leader that misses a file twice yields to an in-sync replica. */
+  /** A leader that finds a file missing twice hands over to an in-sync replica. */
   private fileMissed(): void {
     const { partition } = this;
     const { host, leadership, name } = partition;

@@ -23,7 +23,7 @@ const sequenceModulus = 0x8000_0000;
  * reject the retried one as out of order. Clients treat that as delivered, so the records would be lost.
  */
 export class RefusedProducers {
-  /** By producer id, the one that was refused longest ago first. */
+  /** By producer ID, oldest rejection first. */
   private readonly batches = new Map<ProducerKey, RefusedBatch>();
   private readonly clock: Clock;
 
@@ -56,7 +56,7 @@ export class RefusedProducers {
     }
   }
 
-  /** Whether a batch has to wait until an earlier, refused batch of its producer comes again. */
+  /** Whether a batch must wait until its producer has retried an earlier, rejected batch. */
   holdsBack({ bytes, from }: Append, known: ProducerState): boolean {
     if (this.batches.size === 0) return false;
     const producerId = readProducerKey(bytes, from + batchLayout.producerId);

@@ -18,7 +18,7 @@ import type { ShardReplicas, ShardReplicasOptions } from './shard-replicas.ts';
  */
 export type Readiness = 'ready' | 'busy' | 'replicating' | 'pinned';
 
-/** An open replica in the form in which it is transferred between shards. */
+/** An open replica, serialized for transfer between shards. */
 interface OpenReplica {
   readonly row: PartitionRow;
   readonly log: LogData;

@@ -11,7 +11,7 @@ import type { Partition } from './partition.ts';
 import { PartitionLogOpener } from './partition-log-opener.ts';
 import type { ShardReplicas, ShardReplicasOptions } from './shard-replicas.ts';
 
-/** What `ReplicaStorage` shares with the replicas of its shard. */
+/** The state that `ReplicaStorage` shares with `ShardReplicas`. */
 interface StorageTables {
   readonly partitions: Map<PartitionRow, Partition>;
   readonly closedHere: ReadonlySet<PartitionRow>;
@@ -91,7 +91,7 @@ export class ReplicaStorage {
       Atomics.add(directory.logs, 0, 1);
     }
     const isClosedHere = this.tables.closedHere.has(row);
-    // Files in the place of a new log were left by a shard that died while it removed them.
+    // Any files found for a new log were left by a shard that died while removing them.
     const isClosedWell = !isNew && (directory.isClean || isClosedHere);
     this.opener.open(directory, partition, isNew, isClosedWell, (error, log) => {
       if (error !== null) {

@@ -85,7 +85,7 @@ function beginningFault(
   return decodeProducerSnapshot(tiered.producerSnapshot, checksum) === null ? 'the producer snapshot is damaged' : null;
 }
 
-/** Followers are told that the leader does not have their offset, and begin there too. */
+/** Followers find their offset out of range, and restart at the same offset. */
 function begin(partition: Partition, step: RestoreBatchesRequest, done: Done): void {
   const localLogStartOffset = step.beginOffset;
   const bare = { logStartOffset: localLogStartOffset, epochs: [], producerSnapshot: null };

@@ -7,8 +7,8 @@ const longestWaitMs = 1000;
 const checkIntervalMs = 10;
 
 /**
- * Makes a batch wait if its schema is not known here, because another node may have registered it a moment ago. If the
- * schema does not come, later batches do not wait for it until some schema changes.
+ * Delays a batch with an unknown schema, which another node may have just registered. If the wait times out, later
+ * batches do not wait for that schema until the registry changes.
  */
 export class SchemaWait {
   private readonly clock: Clock;
@@ -21,7 +21,7 @@ export class SchemaWait {
     this.clock = clock;
   }
 
-  /** Returns whether the batch is to wait. If so, `again` is called once, when it is to be checked again. */
+  /** Returns whether the batch must wait. If so, `again` is called once, to revalidate it. */
   begin(append: Append, unknown: string, { ids: memory }: SchemaCheck, again: () => void): boolean {
     const { clock } = this;
     const ids = new SchemaIds(memory);

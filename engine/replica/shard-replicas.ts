@@ -41,7 +41,7 @@ export interface ShardReplicasOptions {
 
 /** Replicates partitions that other nodes lead. */
 export interface Followers {
-  /** `leader` -1: there is none now. Called again when the leader, its epoch or the ISR changed. */
+  /** `leader` is -1 if there is none. Called again whenever the leader, its epoch or the ISR changes. */
   follow(partition: Partition, leader: NodeId, isInIsr: boolean): void;
   remove(row: PartitionRow): void;
   /** Whether the replica keeps committed records that its leader lacks. */
@@ -53,7 +53,7 @@ export interface Followers {
  * and reassignments require. A partition without traffic is only a row of the shared tables.
  */
 export class ShardReplicas implements PartitionSource {
-  /** The monotonic time by which idle partitions are found; set about once a second. */
+  /** The monotonic time used to detect idle partitions, updated about once a second. */
   nowMs = 0;
   /** A partition is idle after this time; set with `nowMs`. */
   idleMs = Number.POSITIVE_INFINITY;
@@ -64,7 +64,7 @@ export class ShardReplicas implements PartitionSource {
   private readonly closedHere = new Set<PartitionRow>();
   /** Logs that a dead process left open. Their replicas are opened after recovery, or when a request names them. */
   private readonly unrecovered = new Set<PartitionRow>();
-  /** By directory: those of them that their leaders have woken. */
+  /** The unrecovered replicas that their leaders have woken, by directory. */
   readonly recoverFirst: readonly RowQueue[];
   readonly names = new NameLocks();
   readonly choice: DirectoryChoice;
@@ -72,7 +72,7 @@ export class ShardReplicas implements PartitionSource {
   readonly handoff: ReplicaHandoff;
   private readonly storage: ReplicaStorage;
   private readonly damaged: DamagedLogs;
-  /** Dropped partitions whose logs are being closed, and callbacks for when the last of them is. */
+  /** Dropped partitions whose logs are closing, and the callbacks to run once all have closed. */
   private readonly closing = new Set<Partition>();
   private closeWaiters: (() => void)[] = [];
   /** Directories in which a dropped partition's log could not be closed. */
@@ -119,7 +119,7 @@ export class ShardReplicas implements PartitionSource {
     return this.options.metadata;
   }
 
-  /** Partitions that have an object now. */
+  /** The currently instantiated partitions. */
   live(): MapIterator<Partition> {
     return this.partitions.values();
   }
@@ -136,7 +136,7 @@ export class ShardReplicas implements PartitionSource {
     return this.partitions.get(row);
   }
 
-  /** Whether it is known where the row's log lies, and partitions may be opened without a request. */
+  /** Whether the row's log has been located, so that the partition may be opened without a request. */
   hasStarted(row: PartitionRow): boolean {
     return row < this.startedRows && !this.isClosing;
   }
@@ -184,7 +184,8 @@ export class ShardReplicas implements PartitionSource {
   }
 
   append(row: PartitionRow, topicGeneration: number, append: Append): void {
-    // A partition that does not lead rejects the batch itself, and remembers that, because it may lead a moment later.
+    // A non-leader rejects the batch itself and remembers the producer, because it may become the leader a moment
+    // later.
     const partition = this.findReplica(row, topicGeneration);
     if (typeof partition === 'number') append.fail(partition);
     else partition.append(append);
@@ -197,9 +198,9 @@ export class ShardReplicas implements PartitionSource {
   }
 
   /**
-   * The node's logs were found. Opens those with other replicas, to compare them with these, and those that were being
-   * moved. Logs that need recovery wait for their turn (`recovered`). `directoryIds`: the ids of the log directories,
-   * as far as they are known. This is work for `Slices`.
+   * Runs in `Slices` once the node's logs are located. Opens the logs that must be reconciled with other replicas, and
+   * those that were being moved. Logs that need recovery wait for `recovered`. `directoryIds` holds the known log
+   * directory IDs.
    */
   *start(directoryIds: readonly (DirectoryId | undefined)[] = []): Generator<void> {
     if (this.startedRows > 0) return;
@@ -273,7 +274,9 @@ export class ShardReplicas implements PartitionSource {
     this.wake(row);
   }
 
-  /** Opens a replica, and has it fetch if it is a follower. An open one begins to lead only by `update`. */
+  /**
+   * Opens a replica, and starts fetching if it is a follower. An open replica becomes the leader only through `update`.
+   */
   wake(row: PartitionRow): void {
     const partition = this.mayOpen(row) ? this.openForReplicas(row) : undefined;
     if (partition === undefined) return;
@@ -281,7 +284,7 @@ export class ShardReplicas implements PartitionSource {
     if (term.leader !== this.options.nodeId) this.takeRole(partition, term);
   }
 
-  /** Like `wake`, for a replica that clients use: if its log needs recovery, that comes before the others. */
+  /** Like `wake`, for a replica that clients are using. If its log needs recovery, it is recovered first. */
   wakeFirst(row: PartitionRow): void {
     if (this.unrecovered.has(row)) this.recoverFirst[this.metadata.runtime.logDirectory(row)]?.add(row);
     else this.wake(row);
@@ -394,9 +397,8 @@ export class ShardReplicas implements PartitionSource {
   }
 
   /**
-   * Closes every log: writes snapshots and the ends of indexes, and flushes files. Passes on the directories in which a
-   * log could not be closed, or was never opened properly, because the next start has to check them. This is work for
-   * `Slices`.
+   * Closes every log, writing snapshots and index tails and flushing files. Reports the directories in which a log
+   * could not be closed or was never opened properly, since the next start must check them. Runs in `Slices`.
    */
   *close(done: (failedDirectories: ReadonlySet<number>) => void): Generator<void> {
     this.isClosing = true;
@@ -439,7 +441,7 @@ export class ShardReplicas implements PartitionSource {
       this.sleepManager?.inheritedBy(row),
     );
     this.partitions.set(row, partition);
-    // Retention or a request may open the log before recovery comes to it.
+    // Retention or a request may open the log before recovery reaches it.
     if (this.unrecovered.delete(row)) partition.whenOpen(() => this.recovered(partition));
     this.sleepManager?.made(partition);
     const term = metadata.partitions.leaderAndIsrOf(row);

@@ -1,4 +1,4 @@
-/** The records of a partition below its local start, as readers on a shard get them. */
+/** Gives a shard's readers access to the records below the local log start offset. */
 import type { Checksum } from '../base/codec.ts';
 import type { LogBeginning } from '../log/beginning.ts';
 import type { OffsetAndTimestamp } from '../log/offset-lookup.ts';
@@ -29,17 +29,19 @@ export interface ReplicaTier {
    * result.
    */
   page(partition: Partition, offset: number, maxBytes: number, readsCommitted: boolean): TierPage | number | null;
-  /** A reader has got the page up to `nextOffset`. */
+  /** Records that a reader has consumed the page up to `nextOffset`. */
   served(partition: Partition, page: TierPage, nextOffset: number): void;
   /** The log was truncated, so other records may get these offsets. */
   forget(partition: Partition): void;
-  /** ListOffsets for a time, the greatest time, or the end of the tier. `timeoutMs` 0: the broker's limit. */
+  /**
+   * ListOffsets for a timestamp, the max timestamp, or the end of the tier. A `timeoutMs` of 0 uses the broker's limit.
+   */
   lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: OffsetOrError) => void): void;
   /** The greatest timestamp of the segment with this offset; -1 if it is not known. */
   timeAround(partition: Partition, offset: number, done: (timestampMs: number) => void): void;
   /**
-   * The state with which a log starts after the segment in which `offset` has this epoch. A string says why it is not
-   * known.
+   * The state for starting a log after the segment that contains `offset` in this epoch, or a string that explains why
+   * it is unavailable.
    */
   beginning(
     partition: Partition,
@@ -53,7 +55,7 @@ export interface ReplicaTier {
 
 export type OffsetOrError = OffsetAndTimestamp | number;
 
-/** As `ReplicaTier.page`, on any node. */
+/** Like `ReplicaTier.page`, but also works on a node without tiered storage. */
 export function tierPage(
   partition: Partition,
   offset: number,
@@ -64,7 +66,7 @@ export function tierPage(
   return tier === undefined ? missingTier(partition) : tier.page(partition, offset, maxBytes, readsCommitted);
 }
 
-/** The error code for records in the tier on a node that has none. */
+/** The error code for tiered records on a node with tiered storage disabled. */
 export function missingTier({ host, name }: Partition): number {
   host.clientLog.error(
     { partition: name },
@@ -73,7 +75,7 @@ export function missingTier({ host, name }: Partition): number {
   return errorCode.KAFKA_STORAGE_ERROR;
 }
 
-/** What one reader gets of a page. */
+/** The part of a page that one reader receives. */
 export interface PagePart {
   /** Whole batches; empty if not even the first one fits. */
   readonly bytes: Uint8Array;
@@ -101,7 +103,7 @@ export function partOf(page: TierPage, offset: number, maxBytes: number, minOneB
   return { bytes: bytes.subarray(start, end), nextOffset, firstBatchBytes, aborted };
 }
 
-/** Copies a part as consumers get it, without records that once waited, and returns its length. */
+/** Copies a part for a consumer, omitting the hidden originals of delayed records. Returns its length. */
 export function copyVisible(
   page: TierPage,
   part: PagePart,

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../base/clock.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Append } from './append.ts';
 
-/** Written batches of acks=all above the high watermark, in the order of their offsets. */
+/** Written acks=all batches above the high watermark, in offset order. */
 export class WaitingAppends {
   private readonly clock: Clock;
   private appends: Append[] = [];

@@ -33,7 +33,7 @@ export class WaitingDeletions {
     return this.waiting.length === 0;
   }
 
-  /** `done` is called once: when the low watermark has reached `offset`, or the time is over. */
+  /** `done` is called once, when the low watermark reaches `offset` or the wait times out. */
   add(offset: number, timeoutMs: number, done: DeletionDone): void {
     const lowWatermark = this.lowWatermark();
     if (lowWatermark >= offset) done(0, lowWatermark);

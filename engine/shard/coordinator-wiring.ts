@@ -14,7 +14,7 @@ import type { TopicMachinesOptions } from './topic-machines/topic-machines.ts';
 import { ShardTransactions } from './transactions/shard-transactions.ts';
 
 export interface CoordinatorParts {
-  /** It is still being constructed, so the parts that it creates later are read through functions. */
+  /** The shard is still being constructed, so its later parts are accessed through functions. */
   readonly shard: Shard;
   readonly start: ShardStart;
   readonly environment: ShardEnvironment;

@@ -19,7 +19,7 @@ interface Evidence {
   readonly range: OffsetSpan;
   /** The corrupt bytes. */
   readonly local: Uint8Array;
-  /** What the other replicas have of the range, and what they cannot read. */
+  /** The other replicas' batches for the range, and the offsets that they cannot read. */
   readonly batches: readonly Uint8Array[];
   readonly missing: readonly OffsetSpan[];
 }

@@ -1,4 +1,4 @@
-/** Batches that a repair makes without another replica. */
+/** Batches that a repair builds without another replica. */
 import type { Checksum } from '../../base/codec.ts';
 import type { OffsetSpan } from '../../log/scrub/verification.ts';
 import { batchHeaderBytes, batchLayout, logOverheadBytes } from '../../protocol/batch-layout.ts';
@@ -21,7 +21,10 @@ function writeFraming(batch: Uint8Array, baseOffset: number, leaderEpoch: number
   return batch;
 }
 
-/** Restores a batch of which only those fields are corrupt. Null unless its CRC and its offset count prove that. */
+/**
+ * Restores a batch whose corruption is confined to the fields outside the CRC. Null unless its CRC and offset count
+ * prove that.
+ */
 export function withRestoredHeader(
   corrupt: Uint8Array,
   range: OffsetSpan,
@@ -34,7 +37,7 @@ export function withRestoredHeader(
   return fillsRange && isIntactStoredBatch(batch, 0, checksum) ? batch : null;
 }
 
-/** A batch without records, as compaction leaves them, which takes consumers and followers past the range. */
+/** An empty batch, like those that compaction leaves, which advances consumers and followers past the range. */
 export function emptyBatchFor(
   { firstOffset, nextOffset }: OffsetSpan,
   leaderEpoch: number,

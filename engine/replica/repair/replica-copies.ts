@@ -26,7 +26,7 @@ const maxProbes = 256;
 
 /** The copies of a partition's records on its other replicas. Every batch is verified here, on arrival. */
 export class ReplicaCopies {
-  /** The replicas that could not say whether they have a record. */
+  /** The replicas that gave no conclusive response. */
   readonly unavailable = new Set<NodeId>();
   /** The replicas whose batches were used. */
   readonly sources = new Set<NodeId>();

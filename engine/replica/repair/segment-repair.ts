@@ -1,4 +1,4 @@
-/** Repairs what one verification of a segment has found (docs/decisions/0056). */
+/** Repairs the corruption that one verification of a segment has found (docs/decisions/0056). */
 
 import { LogError } from '../../log/log-error.ts';
 import type { LogRepair } from '../../log/scrub/log-repair.ts';
@@ -30,14 +30,14 @@ export interface RepairContext {
   readonly partition: Partition;
   readonly log: LogRepair;
   readonly fetch: FetchCopy;
-  /** The offsets that an operator has given up. */
+  /** The offsets whose loss an operator has accepted. */
   readonly acceptedLoss: OffsetSpan | null;
   replicaSet(): ReplicaSet;
 }
 
 export interface RepairOutcome extends OffsetSpan, Pick<Corruption, 'state' | 'detail'> {}
 
-/** What the other replicas have of a corrupt range. */
+/** The other replicas' copy of a corrupt range. */
 interface Copy {
   readonly range: CorruptRange;
   /** The corrupt bytes, up to `maxOverwriteBytes`. */
@@ -51,7 +51,7 @@ interface Copy {
   hasTransactions: boolean;
 }
 
-/** A repair takes one step. If `hasChanged`, the segment must be verified again. */
+/** Performs one repair step. If `hasChanged` is set, the segment must be verified again. */
 export class SegmentRepair {
   readonly outcomes: RepairOutcome[] = [];
   hasChanged = false;

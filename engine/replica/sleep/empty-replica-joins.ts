@@ -10,7 +10,7 @@ class Joining implements IsrPartition {
   readonly identity: IsrPartition['identity'];
   readonly name: string;
   readonly isOnline = true;
-  /** The partition epoch that the change was asked for in. */
+  /** The partition epoch in which the change was proposed. */
   readonly partitionEpoch: number;
   /** Null once the change is forgotten. */
   leadership: Leadership | null;
@@ -79,7 +79,7 @@ export class EmptyReplicaJoins {
     this.joining.delete(row);
   }
 
-  /** This is work for `Slices`. */
+  /** Runs in `Slices`. */
   *checkAll(): Generator<void> {
     for (const row of this.joining.keys()) {
       this.check(row);

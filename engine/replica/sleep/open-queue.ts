@@ -24,7 +24,7 @@ export class OpenQueue {
     return [...this.running.keys()];
   }
 
-  /** A row that waits already keeps its place. */
+  /** An already queued row keeps its position. */
   add(row: PartitionRow): void {
     this.running.delete(row);
     this.waiting.add(row);

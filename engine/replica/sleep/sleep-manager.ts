@@ -45,17 +45,17 @@ export class SleepManager implements SleepStateHost {
     this.emptyReplicaJoins = new EmptyReplicaJoins(parts.metadata, parts.host);
   }
 
-  /** What the next object of a partition must know from the time when it was closed. */
+  /** The state that a reopened partition inherits. */
   inheritedBy(row: PartitionRow): InheritedState {
     return { leadership: this.emptyReplicaJoins.leadershipOf(row), markersKnownSinceMs: this.lastMarkerMs };
   }
 
-  /** The partition has a new object, which has no role yet. */
+  /** Called when a Partition is created, before it has a role. */
   made(partition: Partition): void {
     partition.sleepState.begin(this);
   }
 
-  /** The object of an idle partition is dropped. */
+  /** Called when an idle Partition is dropped. */
   closed({ sleepState, hasOtherReplicas }: Partition): void {
     assert(sleepState.isAsleep || !hasOtherReplicas, 'sleep: a replicated partition must be asleep when it is closed');
     this.lastMarkerMs = Math.max(this.lastMarkerMs, sleepState.neededMs);

@@ -5,9 +5,9 @@ import type { FetcherSettings, LeaderConnection } from '../fetcher.ts';
 /** What a shard's replicas need to sleep. */
 export interface SleepOptions {
   slices(): Slices;
-  /** A new connection, whose responses stay valid while later ones come. */
+  /** Opens a connection whose response buffers stay valid after later responses arrive. */
   connectionTo(leader: NodeId): LeaderConnection;
-  /** The epoch of the broker's registration; -1 if it has none. */
+  /** The broker's epoch; -1 if it is not registered. */
   brokerEpochOf(id: NodeId): number;
   settings(): FetcherSettings;
 }

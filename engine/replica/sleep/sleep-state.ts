@@ -104,7 +104,7 @@ export class SleepState {
     return this.lastNeededMs !== longAgo;
   }
 
-  /** A follower's fetch has named the partition; `nowMs` is the shard's time. */
+  /** Records that a follower's fetch included the partition. `nowMs` is the shard's time. */
   fetched(nowMs: number): void {
     this.fetchedMs = nowMs;
   }

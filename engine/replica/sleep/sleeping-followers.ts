@@ -12,7 +12,7 @@ import { WakeListener } from './wake-listener.ts';
 
 interface Leader {
   readonly listener: WakeListener;
-  /** The epoch of the broker's registration when the listener began. */
+  /** The broker's epoch when the listener started. */
   epoch: number;
 }
 
@@ -32,13 +32,13 @@ export class SleepingFollowers {
   private readonly nodeId: NodeId;
   private readonly leaders = new Map<NodeId, Leader>();
   private readonly opening = new OpenQueue(sleepLimits.openedAtOnce);
-  /** Those of them whose logs may still be opening, here or at the leader, with the time at which that began. */
+  /** The started rows whose logs may still be opening, here or on the leader, with their start times. */
   private readonly awaitingLeader = new Map<PartitionRow, number>();
   /** Replicas without a log that ask to join the ISR. */
   private readonly joining = new OpenQueue(sleepLimits.joinsAtOnce);
   /** Caches the last result, because adjacent partitions mostly have the same replicas and directories. */
   private lastPlace = { replicas: -1, directories: -1, isGone: false };
-  /** Lets an open replica sleep if it may, which also ends its turn. */
+  /** Puts an open replica to sleep if possible, which also frees its slot in the queue. */
   private readonly check: (partition: Partition) => void;
   private isPlanned = false;
   private isTurnCheckPlanned = false;
@@ -58,8 +58,8 @@ export class SleepingFollowers {
   }
 
   /**
-   * Whether a replica is to be opened now; if it has to be opened later, that is planned. `isInitialCheck`: this thread has
-   * not compared the replica with the others yet.
+   * Whether to open a replica now. If it must be opened later, it is queued. `isInitialCheck` means that this thread
+   * has not yet compared the replica with the others.
    */
   mustOpen(row: PartitionRow, isInitialCheck: boolean): boolean {
     const listener = this.listenerFor(row);
@@ -73,8 +73,8 @@ export class SleepingFollowers {
   }
 
   /**
-   * Whether an open follower sleeps on in a new state of its partition. That holds where a closed one would stay closed:
-   * otherwise the loss of a broker would wake every replica that was used recently.
+   * Whether an open follower stays asleep after a metadata change. It does whenever a closed one would stay closed;
+   * otherwise losing a broker would wake every recently used replica.
    */
   staysAsleep(partition: Partition, { leader, isr }: PartitionLeaderAndIsr): boolean {
     if (!partition.sleepState.isAsleep || partition.role !== 'follower' || partition.isBecomingLeader) return false;
@@ -82,7 +82,7 @@ export class SleepingFollowers {
     return listener?.state === 'listening' && !listener.isOnWakeList(partition.identity);
   }
 
-  /** The replica is open, and does what the image says. */
+  /** Called once the replica is open and has taken its role from the metadata. */
   opened(row: PartitionRow): void {
     this.joining.remove(row);
     this.listenerFor(row);
@@ -189,7 +189,7 @@ export class SleepingFollowers {
     return this.host.clock.monotonicMs();
   }
 
-  /** A replica in a directory that is gone needs a log, so that the controller is told of another directory. */
+  /** A replica assigned to a missing directory needs a log, so that a new directory is reported to the controller. */
   private isEmptyReplica(row: PartitionRow): boolean {
     const { partitions, runtime } = this.replicas.metadata;
     if (runtime.logDirectory(row) !== -1) return false;

@@ -72,7 +72,10 @@ export class WakeList {
     for (const waiter of [...this.waiters]) if (this.waiters.delete(waiter)) waiter.moved();
   }
 
-  /** Calls `moved` once, when the follower has something to read, which may be at once. The result ends the wait. */
+  /**
+   * Calls `moved` once, possibly immediately, when the follower has entries to read. The returned function cancels the
+   * wait.
+   */
   wait(follower: NodeId, cursor: WakeListCursor, moved: () => void): (() => void) | undefined {
     if (cursor.generation !== this.generation || cursor.position !== this.entries.length) {
       moved();

@@ -24,7 +24,7 @@ export interface WakeListenerOptions {
   readonly nodeId: NodeId;
   readonly clock: Clock;
   readonly connection: LeaderConnection;
-  /** The epoch of this broker's registration; -1 if it has none. */
+  /** This broker's epoch; -1 if it is not registered. */
   brokerEpoch(): number;
   settings(): FetcherSettings;
   lagTimeMaxMs(): number;
@@ -56,7 +56,7 @@ export class WakeListener {
   /** The partitions on the wake list, each with the leader's shard that listed it. */
   private readonly wanted = new TopicPartitionMap<number>();
   private cursors: WakeListCursor[] = [];
-  /** Grows when the listener begins again; responses to earlier requests are ignored. */
+  /** Incremented when the listener restarts, so that stale responses are ignored. */
   private round = 0;
   private failures = 0;
   private timer: Timer | undefined;

@@ -71,7 +71,7 @@ export function isTight(round: FetchRound): boolean {
 /** Whether the first batch may be larger than its partition's limit, and so count for more than that limit. */
 export function mayExceed(round: FetchRound): boolean {
   const { call } = round;
-  // One byte is enough, and there is always one.
+  // Any batch satisfies a min_bytes of one.
   if (call.minBytes <= 1) return false;
   let first = true;
   let exceeds = false;

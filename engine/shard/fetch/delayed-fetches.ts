@@ -8,7 +8,7 @@ import type { FetchRoundOutcome, RoundOwner } from './fetch-round.ts';
 import type { FetchRouter } from './fetch-router.ts';
 import { type Subscription, Subscriptions } from './subscriptions.ts';
 
-/** How often other shards hear of a follower's fetches within `replica.lag.time.max.ms`. */
+/** How many times per `replica.lag.time.max.ms` other shards are notified of a follower's fetches. */
 const heartbeatsPerLagTime = 30;
 
 export interface DelayedFetchesOptions {
@@ -138,7 +138,7 @@ export class DelayedFetches implements FetchPort {
     this.options.ensureTurn();
   }
 
-  /** A step of every turn, after its appends, so that one response has the records of all of them. */
+  /** Runs every turn after the appends, so that one response includes all their records. */
   serveQueued(): void {
     if (this.queued.length === 0) return;
     const { queued } = this;
@@ -152,7 +152,9 @@ export class DelayedFetches implements FetchPort {
     this.options.router.failPeer(link);
   }
 
-  /** Fetches that this thread leads, and parts of fetches and files that it shares with other threads. */
+  /**
+   * Counts the fetches that this thread coordinates, and the fetch parts and files that it shares with other threads.
+   */
   counts(): { readonly calls: number; readonly peerFetches: number } {
     return { calls: this.size, peerFetches: this.options.router.sharedCount };
   }

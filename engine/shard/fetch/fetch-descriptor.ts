@@ -7,7 +7,7 @@ export const fetchArgument = {
   /** Bits: see `putReader`. */
   reader: 8,
   replicaId: 9,
-  /** Wide. */
+  /** Takes two words. */
   brokerEpoch: 10,
   rack: 12,
   supportsSendfile: 13,

@@ -156,8 +156,8 @@ export class FetchRound {
   private afterRead(): FetchStep {
     if ((!this.isStarved && this.state === 'reading') || this.hasResponseData()) return 'complete';
     if (!this.isStarved) return this.probe();
-    // An empty response would make the client ask again at once. The fetch holds no memory while it waits, or two
-    // fetches that each have a part of what they need could wait for each other.
+    // An empty response would make the client fetch again at once. The fetch releases its memory while it waits, or two
+    // partly served fetches could deadlock.
     this.isStarved = false;
     return 'retryLater';
   }

@@ -107,7 +107,7 @@ export class FetchRouter {
     this.fileRegions.failPeer(link);
   }
 
-  /** Goes by the offsets that the owners last published to all threads. */
+  /** Uses the offsets that the owners last published to all threads. */
   private firstWithRecords(targets: readonly FetchPartition[], reader: FetchReader): FetchPartition | undefined {
     const { runtime } = this;
     return targets.find(
@@ -152,7 +152,7 @@ export class FetchRouter {
       return;
     }
     if (!link.takesFetch) {
-      // There is no credit at the moment; the next turns bring one.
+      // No credit is available, so retry in a later turn.
       this.clock.schedule(1, () => this.send(part, link, step));
       return;
     }
@@ -196,7 +196,7 @@ export class FetchRouter {
     round.fetch.onRoundEnded(isHandedOff ? 'handedOff' : outcome);
   }
 
-  /** Whether a shard may have refused a partition only because it is another shard's by now. */
+  /** Whether a shard may have rejected a partition only because it was handed off. */
   private wasRacedByHandoff({ targets, placementVersion }: FetchRound): boolean {
     const { placement } = this;
     const hasMoved = ({ row, shard }: FetchPartition): boolean =>
@@ -305,7 +305,7 @@ export class FetchRouter {
   }
 }
 
-/** Whether the owner hears of the request for the first time, and before it has waited. */
+/** Whether this is the owner's first message about a request that has not waited yet. */
 function isNewRequest({ round, wasAsked }: FetchPart): boolean {
   return round.fetch.isFirstRound && !wasAsked;
 }

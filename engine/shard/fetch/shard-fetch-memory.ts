@@ -6,9 +6,7 @@ import type { MemoryShortage } from '../../threads/memory-shortage.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import type { HeapBudget } from '../shard-ingress.ts';
 
-/**
- * Blocks on the heap have names from here downwards; the names above denote chunks, no chunk, and the oversize region.
- */
+/** Heap blocks are numbered downwards from here. Higher numbers denote chunks, no chunk, and the oversize region. */
 const firstHeapBlock = -3;
 
 /**

@@ -6,9 +6,9 @@ import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
 import type { Link, Mesh } from '../../threads/mesh.ts';
 
-/** A session's end of its watches, on this shard and on others. */
+/** The session's side of its watches, on this shard and on others. */
 export class Subscription implements SessionSubscription {
-  /** Names the session to other shards. */
+  /** Identifies the session to other shards. */
   readonly id: number;
   readonly localWatches: SessionWatches;
   /** The other shards that have been asked for a partition. */
@@ -32,7 +32,7 @@ export class Subscription implements SessionSubscription {
     if (this.session.onWatchFired(watchId)) this.fetch?.wake();
   }
 
-  /** A follower's fetch keeps it in the ISRs of the idle partitions too, so their owners hear of it now and then. */
+  /** A follower's fetch also keeps it in the ISRs of idle partitions, so their owners are notified periodically. */
   onFollowerFetch(heartbeatMs: number): void {
     const nowMs = this.session.lastUsedMs;
     this.localWatches.lastFetchMs = nowMs;

@@ -32,7 +32,7 @@ function configOf(values: ConfigValues, own: ReadonlyMap<string, string> | undef
 
 type Policy = ConsumerGroupConfig['migrationPolicy'];
 
-/** Makes `range` of `org.apache.kafka.coordinator.group.assignor.RangeAssignor`. */
+/** Turns `org.apache.kafka.coordinator.group.assignor.RangeAssignor` into `range`. */
 function assignorName(name: string): string {
   return /(\w+)Assignor$/.exec(name)?.[1]?.toLowerCase() ?? name;
 }

@@ -1,10 +1,7 @@
 import { type Patterns, patternLimits } from '../../base/patterns.ts';
 import type { TopicDirectory } from '../../metadata/columns/topic-directory.ts';
 
-/**
- * The names of all visible topics that match each expression. This thread only collects the names if there are many
- * topics.
- */
+/** The visible topics that match each expression. With many topics, this thread only collects the names. */
 export async function topicsOfPatterns(
   expressions: readonly string[],
   topics: TopicDirectory,

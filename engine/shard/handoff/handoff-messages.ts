@@ -5,7 +5,7 @@ import type { ReleasedReplicas } from '../../replica/replica-handoff.ts';
 export interface Flow {
   /** `Peer.id`; `noConnection` for the work of a follower. */
   readonly connection: number;
-  /** `noSlot` for the work of a request as such. */
+  /** `noSlot` for per-request overhead. */
   readonly slot: Slot;
   /** In bytes: see `scalingLimits.requestBytes`. */
   readonly cost: number;

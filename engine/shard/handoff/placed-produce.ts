@@ -5,8 +5,8 @@ import type { ProduceCall, ProducePort } from '../../broker/ports.ts';
 import type { ShardPlacement, Slot } from '../../metadata/columns/shard-placement.ts';
 
 /**
- * Gives each batch of a Produce request its partition's owner at the moment when it is sent, and holds the request back
- * while one of them is being handed off. No request overtakes one that is held for the same partition.
+ * Resolves the owner of each Produce batch at send time, and holds the request while any of its partitions is being
+ * handed off. No request overtakes a held one for the same partition.
  */
 export class PlacedProduce implements ProducePort {
   private readonly router: ProducePort;

@@ -42,7 +42,7 @@ export class ShardHandoffs {
         break;
       }
       case 'adoptSlots':
-        // Requests for these slots are read in a later event, when the replicas are there.
+        // Requests for these slots are read in a later event, after the replicas have been adopted.
         for (const slot of command.slots) replicas.metadata.placement.assign(slot, self, slotState.settled);
         replicas.handoff.adopt(command.replicas);
         report({ kind: 'slotsAdopted', slots: command.slots });
@@ -52,7 +52,7 @@ export class ShardHandoffs {
     }
   }
 
-  /** Directories are known by name, because they may belong to a deleted partition, or to one that will come. */
+  /** Directories are tracked by name, because their partition may be deleted or not yet created. */
   private busySlots(): ReadonlySet<Slot> {
     const { names, choice, metadata } = this.options.replicas;
     const ofDirectories = [...names.locked(), ...choice.preferredNames()].map((name) => {

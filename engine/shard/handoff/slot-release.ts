@@ -13,7 +13,7 @@ export interface SlotReleaseOptions {
   readonly clock: Clock;
   readonly replicas: ShardReplicas;
   readonly requests: ShardRequests;
-  /** Slots in which something is under way that their replicas do not know of. */
+  /** Slots with work in progress that their replicas do not track. */
   busySlots(): ReadonlySet<Slot>;
   /** Whether another part of the shard keeps state for the partition. */
   isPinned(row: PartitionRow): boolean;
@@ -31,7 +31,7 @@ export class SlotRelease {
   /** The slots that are still draining, with their replicas on this node. */
   private readonly draining = new Map<Slot, PartitionRow[]>();
   private readonly startedMs: number;
-  /** When each slot was last seen waiting for followers. Its `drainMs` count from then. */
+  /** When each slot was last seen waiting for followers. `drainMs` is measured from then. */
   private readonly replicatingMs = new Map<Slot, number>();
   /** Shards that have not passed the barrier. One that dies never does. */
   private behindBarrier: number;

@@ -19,8 +19,8 @@ interface Range {
 }
 
 /**
- * The APIs of a node in lines, each with the newest version that both sides know, or why there is no response. Throws
- * anything that does not come from a node or from the lack of one.
+ * Lists a node's APIs with the highest mutually supported versions, or the reason why the request failed. Rethrows
+ * anything but Kafka and connection errors.
  */
 export async function apiVersionsText(client: Client, node: Node): Promise<string> {
   const name = `${node.host}:${node.port} (id: ${node.id} rack: ${node.rack} isFenced: ${node.isFenced})`;

@@ -1,6 +1,6 @@
 /**
- * Command lines as the newer ones of Apache Kafka's commands take them (kafka-storage, kafka-metadata-quorum,
- * kafka-features ...): subcommands, `-h`, required arguments, and errors that begin with the usage.
+ * Parses the command lines of Apache Kafka's newer tools (kafka-storage, kafka-metadata-quorum, kafka-features ...):
+ * subcommands, `-h`, required arguments, and errors that begin with the usage.
  */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 import { TextRequested, UsageError } from './command-error.ts';
@@ -10,12 +10,12 @@ export interface Argument {
   /** Without dashes. */
   readonly name: string;
   readonly short?: string;
-  /** What the value is; an argument without it takes no value. */
+  /** The value's placeholder. Omit it for a flag. */
   readonly value?: string;
   readonly required?: true;
   /** May be given several times. */
   readonly multiple?: true;
-  /** Takes all words up to the next argument: `--props a=1 b=2`. Goes with `multiple`. */
+  /** Consumes all values up to the next argument: `--props a=1 b=2`. Use with `multiple`. */
   readonly takesMany?: true;
   readonly help: string;
 }
@@ -25,18 +25,18 @@ export interface Subcommand {
   readonly arguments: readonly Argument[];
   /** At most one argument of each group may be given; of a group that is `required`, exactly one. */
   readonly exclusive?: readonly { readonly names: readonly string[]; readonly required?: true }[];
-  /** What stands after the arguments, such as `FILE`; without it such words are refused. */
+  /** The placeholder for positional arguments, such as `FILE`. Without it, they are rejected. */
   readonly words?: string;
 }
 
 export interface Program<Name extends string> {
-  /** As the usage names it: `kafka-storage`. */
+  /** The name shown in the usage, such as `kafka-storage`. */
   readonly name: string;
   readonly summary: string;
   readonly commands: Readonly<Record<Name, Subcommand>>;
-  /** Arguments that stand before the subcommand or after it. */
+  /** Arguments that may appear before or after the subcommand. */
   readonly common?: readonly Argument[];
-  /** Of `common`. */
+  /** Mutually exclusive groups within `common`. */
   readonly exclusive?: Subcommand['exclusive'];
 }
 
@@ -93,11 +93,11 @@ export function parseProgram<Name extends string>(program: Program<Name>, parame
   return { command, arguments: parseArguments(program.name, all, rest, command) };
 }
 
-/** Apache Kafka's commands of this kind refuse it; the others have it. */
+/** Apache Kafka's tools of this kind reject `--version`, although its other tools support it. */
 const asksForVersion = ([word, ...more]: readonly string[]): boolean => word === '--version' && more.length === 0;
 const asksForHelp = (word: string): boolean => word === '-h' || word === '--help';
 
-/** Where the subcommand stands: after the common arguments with their values. */
+/** The index of the subcommand, after the common arguments and their values. */
 function commandIndex(common: readonly Argument[], parameters: readonly string[]): number {
   let index = 0;
   while (index < parameters.length && parameters[index]!.startsWith('-')) {
@@ -151,7 +151,7 @@ export function parseArguments(
   return new Arguments(values, positionals);
 }
 
-/** Puts the name of an argument that takes many words in front of each of them. */
+/** Repeats the name of a `takesMany` argument before each of its values. */
 function withNames(known: readonly Argument[], parameters: readonly string[]): string[] {
   const named: string[] = [];
   let current: Argument | undefined;
@@ -164,7 +164,7 @@ function withNames(known: readonly Argument[], parameters: readonly string[]): s
   return named;
 }
 
-/** `parseArgs` takes the `-1` of `--throughput -1` for an option; written as `--throughput=-1` it is a value. */
+/** `parseArgs` mistakes the `-1` in `--throughput -1` for an option, so rewrite it as `--throughput=-1`. */
 function withNegativeNumbers(known: readonly Argument[], parameters: readonly string[]): string[] {
   const joined: string[] = [];
   for (const word of parameters) {

@@ -2,7 +2,7 @@ import { CommandError } from './command-error.ts';
 
 const address = /^(?:\[[0-9a-f:.%\w]+\]|[^:[\]/,\s]+):\d{1,5}$/i;
 
-/** The value of `--bootstrap-server` where a command cannot do without it. Throws CommandError. */
+/** Validates a required `--bootstrap-server` value. Throws CommandError. */
 export function requireAddresses(text: string | undefined): string {
   if (text === undefined || text.trim() === '')
     throw new CommandError('Error while validating the bootstrap address\n');

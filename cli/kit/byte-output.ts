@@ -1,8 +1,8 @@
 import type { Writable } from 'node:stream';
 
-/** Bytes for standard output from a command that has work to do after its reader is gone: `kafka-console-consumer.sh | head`. */
+/** Standard output for commands that must clean up after the pipe closes, as in `kafka-console-consumer.sh | head`. */
 export class ByteOutput implements Disposable {
-  /** Set once the reader is gone. */
+  /** Set once the pipe is closed. */
   isClosed = false;
   private readonly stream: Writable;
   private readonly failed = (error: NodeJS.ErrnoException): void => {
@@ -12,11 +12,11 @@ export class ByteOutput implements Disposable {
 
   constructor(stream: Writable) {
     this.stream = stream;
-    // With a listener of its own the command goes on: see run-command.ts.
+    // This listener keeps run-command.ts from exiting the process.
     stream.on('error', this.failed);
   }
 
-  /** Resolves when the stream has taken the bytes, or its reader is gone. */
+  /** Resolves when the bytes are written or the pipe is closed. */
   async write(parts: readonly Uint8Array[]): Promise<void> {
     if (parts.length === 0 || this.isClosed) return;
     await new Promise<void>((resolve) => {

@@ -23,7 +23,7 @@ interface Controller {
   readonly listeners: readonly { readonly name: string; readonly host: string; readonly port: number }[];
 }
 
-/** Adds the controller whose configuration this is. Returns what was done. Throws KafkaError, CommandError. */
+/** Adds the controller that `properties` configures, and returns a summary. Throws KafkaError or CommandError. */
 export async function addController(
   client: Client,
   properties: ReadonlyMap<string, string>,
@@ -70,7 +70,7 @@ function directoryIdOf(directory: string): string {
   throw new CommandError(`No directory id found in ${directory}`);
 }
 
-/** As others reach them: `advertised.listeners` counts before `listeners`. */
+/** The advertised endpoints: `advertised.listeners` takes precedence over `listeners`. */
 function listenersOf(properties: ReadonlyMap<string, string>, names: readonly string[]): Controller['listeners'] {
   const entries = ['listeners', 'advertised.listeners'].flatMap((key) => {
     return (properties.get(key) ?? '')
@@ -97,11 +97,11 @@ export interface Removal {
   readonly id: number;
   readonly directoryId: string;
   readonly isDryRun: boolean;
-  /** Also takes its registration away. */
+  /** Also unregisters the controller. */
   readonly unregisters: boolean;
 }
 
-/** Returns what was done, line by line. Throws KafkaError, CommandError. */
+/** Yields a line per completed step. Throws KafkaError or CommandError. */
 export async function* removeController(client: Client, removal: Removal): AsyncGenerator<string> {
   const { id, directoryId, isDryRun, unregisters } = removal;
   if (id < 0) throw new CommandError(`Invalid negative --controller-id: ${id}`);

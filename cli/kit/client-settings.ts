@@ -25,14 +25,14 @@ const codecs: Readonly<Record<string, keyof typeof compressionCodec>> = {
 
 type Given<Settings> = { -readonly [Key in keyof Settings]?: Settings[Key] | undefined };
 
-/** Without the settings that are undefined, so that defaults hold for them. */
+/** Drops undefined settings, so that their defaults apply. */
 function givenOnly<Settings extends object>(settings: Given<Settings>): Settings {
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined)) as Settings;
 }
 
 /**
- * Apache Kafka's producer has five small batches on their way where ours has one, which may be larger. Brokers take a
- * megabyte unless they are told otherwise.
+ * Apache Kafka's producer keeps five small batches in flight, while ours keeps one larger batch. Brokers accept a
+ * megabyte by default.
  */
 const maxBatchBytes = 512 * 1024;
 
@@ -68,7 +68,7 @@ const assignorsByClass: ReadonlyMap<string, AssignorName> = new Map([
   ['org.apache.kafka.clients.consumer.RoundRobinAssignor', 'roundrobin'],
 ]);
 
-/** Throws CommandError for classes that the client has no equal of. */
+/** Throws CommandError for assignor classes that the client does not implement. */
 function assignorsOf(properties: PropertyValues): readonly AssignorName[] | undefined {
   const text = properties.get('partition.assignment.strategy');
   return text?.split(',').map((name) => {
@@ -84,7 +84,7 @@ const resets: ReadonlyMap<string, Place | null> = new Map([
   ['none', null],
 ] as const);
 
-/** Where a reader begins for which no offset is committed; null for `none`. Throws CommandError. */
+/** Where to start without a committed offset; null for `none`. Throws CommandError. */
 function offsetReset(properties: PropertyValues): Place | null | undefined {
   const text = properties.get('auto.offset.reset')?.trim().toLowerCase();
   const duration = /^by_duration:(.*)$/.exec(text ?? '')?.[1];
@@ -116,7 +116,7 @@ export function readerSettings(properties: PropertyValues): ReaderSettings {
 }
 
 const acquireModes = { batch_optimized: 'batch_optimized', record_limit: 'record_limit' } as const;
-/** A share group has these in its own configuration, or not at all. */
+/** Consumer properties that are either group configs or unsupported for share groups. */
 const notOfShareGroups = [
   'auto.offset.reset',
   'enable.auto.commit',

@@ -2,7 +2,7 @@ import { CommandError } from '../../operations/command-error.ts';
 
 export { CommandError };
 
-/** Settings that make no sense, found before the command did anything. */
+/** Invalid settings, detected before the command has done anything. */
 export class SettingsError extends CommandError {}
 
 /** An invalid command line; the usage is shown with the message. */

@@ -7,5 +7,5 @@ export interface Streams {
   readonly stderr: Writable;
 }
 
-/** Runs a command to its end and returns its exit status. Throws CommandError for what the user must know. */
+/** Runs a command and returns its exit status. Throws CommandError for user-facing errors. */
 export type Command = (parameters: readonly string[], streams: Streams) => Promise<number>;

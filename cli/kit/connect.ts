@@ -9,13 +9,13 @@ import { ConfigError } from '../../engine/metadata/config/types.ts';
 import { CommandError, SettingsError } from './command-error.ts';
 import { readPropertiesFile } from './properties-file.ts';
 
-/** The servers that a command talks to: one of the two. */
+/** The servers that a command connects to. Exactly one field is set. */
 export interface Servers {
   readonly bootstrap?: string | undefined;
   readonly bootstrapControllers?: string | undefined;
 }
 
-/** Settings of a client, as `--command-config FILE` and properties on the command line give them. Throws SettingsError. */
+/** Builds client settings from `--command-config FILE` and command-line properties. Throws SettingsError. */
 export function clientSettings(properties: ReadonlyMap<string, string>): ConnectSettings {
   try {
     return connectSettings(properties, () => jaasOf(properties));
@@ -25,16 +25,15 @@ export function clientSettings(properties: ReadonlyMap<string, string>): Connect
 }
 
 export type ConnectOptions = ConnectSettings & {
-  /** For texts that users see while a command waits. */
+  /** Receives progress messages while the command waits. */
   readonly stderr?: Writable;
-  /** How long servers that do not listen yet are waited for. By default as long as a call may take. */
+  /** How long to wait for the servers to start listening. Defaults to the call timeout. */
   readonly waitMs?: number | undefined;
 };
 
 /**
- * Connects with the settings of a properties file, if one is named. Servers that do not listen yet are waited for,
- * because scripts start a broker and use it in the next line. Throws SettingsError, or CommandError if nothing
- * responds.
+ * Connects using an optional properties file. Waits for the servers to listen, because scripts often use a broker right
+ * after starting it. Throws SettingsError, or CommandError if nothing responds.
  */
 export async function connectTo(
   { bootstrap, bootstrapControllers }: Servers,
@@ -64,10 +63,10 @@ export async function connectTo(
   }
 }
 
-/** Between two attempts at servers that do not listen yet. */
+/** The backoff between connection attempts. */
 const pauseMs = 250;
 
-/** A name that is not known will hardly become known, and what is no Kafka broker will hardly become one. */
+/** Retrying is pointless if the host name does not resolve or the server is not a Kafka broker. */
 function mayListenSoon(error: NoResponse): boolean {
   const cause = error.cause as NodeJS.ErrnoException | undefined;
   return error.reason !== 'malformed' && error.reason !== 'insecure' && cause?.syscall !== 'getaddrinfo';

@@ -1,4 +1,4 @@
-/** The options that tell a command where to connect, and how. Both kinds of command lines take them. */
+/** Connection options, shared by both command-line parsers. */
 import type { Servers } from './connect.ts';
 
 export const bootstrapServer = {

@@ -4,10 +4,10 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { DescribeClusterResponse } from '../../engine/protocol/generated/describe-cluster-response.js';
 import type { Servers } from './connect.ts';
 
-/** As the request numbers what it asks for (KIP-919). */
+/** The DescribeCluster endpoint types (KIP-919). */
 const endpointType = { brokers: 1, controllers: 2 } as const;
 
-/** What the servers that the client is connected to say: brokers of brokers, and controllers of controllers. */
+/** Describes the brokers or the controllers, depending on which the client is connected to. */
 export async function describeCluster(
   client: Client,
   { bootstrapControllers }: Servers,

@@ -3,7 +3,7 @@ import { CommandError } from './command-error.ts';
 const dayMs = 86_400_000;
 const form = /^([+-]?)P(?:([+-]?\d+)D)?(?:T(?:([+-]?\d+)H)?(?:([+-]?\d+)M)?(?:([+-]?\d+(?:[.,]\d{0,9})?)S)?)?$/i;
 
-/** A duration of ISO 8601 in milliseconds, in the form that Java reads: `PnDTnHnMnS`. Throws CommandError. */
+/** Parses an ISO 8601 duration in Java's `PnDTnHnMnS` form into milliseconds. Throws CommandError. */
 export function durationMs(text: string): number {
   const parts = form.exec(text);
   if (parts === null || !/\d/.test(text) || /T$/i.test(text)) {

@@ -3,7 +3,7 @@
 import { errorCode, errorMessage, errorName } from '#engine/protocol/errors.ts';
 import { KafkaError, NoResponse } from '../../client/errors.ts';
 
-/** Names that do not follow from the error's own. */
+/** Exception names that cannot be derived from the error name. */
 const irregular: Readonly<Record<number, string>> = {
   [errorCode.UNKNOWN_SERVER_ERROR]: 'UnknownServerException',
   [errorCode.CORRUPT_MESSAGE]: 'CorruptRecordException',
@@ -46,7 +46,7 @@ export function exceptionText(code: number, text?: string | null): string {
   return `${exceptionClass(code)}: ${text ?? errorMessage(code)}`;
 }
 
-/** The same for what a call threw. Throws anything that does not come from a broker or from the lack of one. */
+/** Formats a thrown error like `exceptionText`. Rethrows anything but Kafka and connection errors. */
 export function thrownText(error: unknown): string {
   if (error instanceof KafkaError) return exceptionText(error.code, error.text);
   if (error instanceof NoResponse && error.reason === 'insecure') {

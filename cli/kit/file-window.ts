@@ -3,10 +3,10 @@ import { CommandError } from './command-error.ts';
 
 const pieceBytes = 1_048_576;
 
-/** A file that is read from its beginning to its end, or at places near each other, through one piece of memory. */
+/** Reads a file through a single buffer, for sequential or nearby access. */
 export class FileWindow implements Disposable {
   readonly path: string;
-  /** When the file was opened: it may grow while it is read. */
+  /** The size when the file was opened; it may have grown since. */
   readonly sizeBytes: number;
   private readonly descriptor: number;
   private bytes: Uint8Array = new Uint8Array(0);
@@ -29,7 +29,7 @@ export class FileWindow implements Disposable {
     this.sizeBytes = stat.size;
   }
 
-  /** The bytes at `position`, fewer where the file ends before. They are valid until the next call. */
+  /** The bytes at `position`, truncated at the end of the file. Valid until the next call. */
   view(position: number, length: number): Uint8Array {
     const wanted = Math.max(0, Math.min(length, this.sizeBytes - position));
     if (position < this.start || position + wanted > this.end) this.fill(position, wanted);

@@ -2,10 +2,10 @@ import type { Readable } from 'node:stream';
 import { CommandError } from './command-error.ts';
 import { LineSplitter } from './line-splitter.ts';
 
-/** A mark that some editors put at the beginning of a text file (latin1). */
+/** The UTF-8 byte order mark that some editors write, as latin1. */
 const byteOrderMark = '\u00ef\u00bb\u00bf';
 
-/** The lines of a text as it was saved, with bytes as characters: see LineSplitter. Throws CommandError. */
+/** Yields the lines of a text file as latin1 strings (see LineSplitter). Throws CommandError. */
 export async function* inputLines(input: Readable): AsyncGenerator<string, void, void> {
   const splitter = new LineSplitter();
   let isFirst = true;

@@ -1,12 +1,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The folder with bin/, config/ and package.json: two above this file, and two above the bundle in dist/cli/. */
+/**
+ * The folder with bin/, config/ and package.json. It is two levels above both this file and the bundle in dist/cli/.
+ */
 export const installation = join(import.meta.dirname, '../..');
 
 /**
- * The folder below which logs/ and data/ are made by default. An installation that brings its own list of contents is in
- * a folder of the system or in a cache (tools/release/installation.ts), so the working directory is taken then.
+ * The default parent of logs/ and data/. A packaged installation, recognized by its SBOM, lives in a system folder or a
+ * cache (tools/release/installation.ts), so it uses the working directory instead.
  */
 export function workFolder(): string {
   return existsSync(join(installation, 'sbom.cdx.json')) ? process.cwd() : installation;

@@ -18,7 +18,7 @@ export function dateTimeMs(text: string): number {
   const parts = form.exec(zoned);
   if (parts === null) throw new CommandError(`java.text.ParseException: Unparseable date: "${zoned}"`);
   const [year, month, day, hour, minute, second, ms] = parts.slice(1, 8).map(Number);
-  // Numbers beyond their range count on, as in Java.
+  // Out-of-range fields roll over, as in Java.
   const utcMs = Date.UTC(year!, month! - 1, day!, hour!, minute!, second!, ms!);
   const [, sign, hours, minutes = '0'] = /^([+-])(\d{2}):?(\d{2})?$/.exec(parts[8]!) ?? [];
   if (sign === undefined) return utcMs;

@@ -1,4 +1,4 @@
-/** Reads the JSON files that commands take, and refuses what is missing or of another type in Apache Kafka's words. */
+/** Reads the commands' JSON input files, and rejects missing or mistyped fields with Apache Kafka's messages. */
 import { readFileSync } from 'node:fs';
 import { CommandError } from './command-error.ts';
 
@@ -14,7 +14,7 @@ export class JsonFields {
     return Object.hasOwn(this.fields, name);
   }
 
-  /** Throws CommandError, as the others do. */
+  /** Like all accessors here, throws CommandError. */
   integer(name: string): number {
     return expect(this.value(name), '`Integer` value', Number.isSafeInteger) as number;
   }
@@ -49,7 +49,7 @@ export class JsonFields {
   }
 }
 
-/** Throws CommandError if the text is no JSON. */
+/** Throws CommandError for invalid JSON. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

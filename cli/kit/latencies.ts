@@ -1,4 +1,4 @@
-/** Times in whole milliseconds, counted by value: exact percentiles in little memory. */
+/** A histogram with one bucket per millisecond, which gives exact percentiles in little memory. */
 export class Latencies {
   count = 0;
   sumMs = 0;
@@ -22,7 +22,7 @@ export class Latencies {
     return this.sumMs / this.count;
   }
 
-  /** The value at this part of all, from 0 to 1, in their order. */
+  /** The latency at quantile `part`, from 0 to 1. */
   percentile(part: number): number {
     const index = Math.min(this.count - 1, Math.floor(part * this.count));
     let passed = 0;
@@ -34,5 +34,5 @@ export class Latencies {
   }
 }
 
-/** Longer times count as this one: some 17 minutes. */
+/** Latencies are capped at about 17 minutes. */
 const maxMs = 2 ** 20 - 1;

@@ -1,14 +1,14 @@
 import { CommandError } from './command-error.ts';
 
-/** A longer line is refused: no broker takes a record of this size. */
+/** Longer lines are rejected, since no broker accepts a record this large. */
 const maxLineBytes = 256 * 1024 * 1024;
 
 const lineFeed = 10;
 const carriageReturn = 13;
 
 /**
- * Splits chunks of bytes into lines as Java does: at `\n`, `\r\n` and `\r`. A line is a string with one character for
- * each byte (latin1), so that bytes that are no UTF-8 stay what they are.
+ * Splits byte chunks into lines at `\n`, `\r\n` and `\r`, as Java does. Lines are latin1 strings, one character per
+ * byte, so that invalid UTF-8 is preserved.
  */
 export class LineSplitter {
   private parts: string[] = [];
@@ -38,7 +38,7 @@ export class LineSplitter {
     return lines;
   }
 
-  /** What follows the last line end, if anything does. */
+  /** Returns the final unterminated line, if any. */
   end(): string[] {
     return this.length > 0 ? [this.take()] : [];
   }

@@ -4,7 +4,7 @@ import { doubleText } from './double-text.ts';
 
 type Write = (value: never) => string;
 
-/** Stands in for a field of bytes or a number that is shown in another way. */
+/** Preformatted JSON that replaces a bytes or number field. */
 export class JsonText {
   private readonly text: string;
 
@@ -77,7 +77,7 @@ function isEmpty(value: unknown, empty: unknown): boolean {
   return typeof empty === 'object' && empty !== null ? isBlank(value) : value === empty;
 }
 
-/** Zero, the empty string, or made of nothing else. */
+/** True for zero, the empty string, and objects that contain only such values. */
 function isBlank(value: unknown): boolean {
   if (typeof value !== 'object') return !value;
   return value !== null && Object.values(value).every(isBlank);

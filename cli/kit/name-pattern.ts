@@ -4,14 +4,15 @@ import { PatternEffortError } from '#engine/base/java-pattern/run.ts';
 import type { NamePattern } from '../../client/reader.ts';
 import { CommandError } from './command-error.ts';
 
-/** A regular expression of Java for whole names of topics, as Apache Kafka's consumers take it. Throws CommandError. */
+/**
+ * Compiles a Java regular expression that must match the whole topic name, as in Apache Kafka's consumers. Throws
+ * CommandError.
+ */
 export function topicPattern(text: string): NamePattern {
   return wholeNames(text, (reason) => reason);
 }
 
-/**
- * Names that a user chose: regular expressions separated by commas, each for the whole name. Throws CommandError.
- */
+/** Compiles comma-separated regular expressions, each matching a whole name. Throws CommandError. */
 export function namePattern(text: string): NamePattern {
   const alternatives = text
     .trim()
@@ -21,7 +22,7 @@ export function namePattern(text: string): NamePattern {
   return wholeNames(alternatives, () => `${alternatives} is an invalid regex.`);
 }
 
-/** @param error what users read if the expression is invalid. */
+/** @param errorOf builds the message for an invalid expression. */
 function wholeNames(expression: string, errorOf: (reason: string) => string): NamePattern {
   const pattern = orRefuse(() => new JavaPattern(expression), errorOf);
   return {

@@ -6,7 +6,7 @@ import { type OldRecord, readOldRecords } from '#engine/protocol/records/upgrade
 import { compression } from '../../native-bindings/compression.ts';
 import type { StoredBatch } from './stored-batches.ts';
 
-/** What a batch may inflate to: more than any broker takes. */
+/** The decompressed size limit of a batch, higher than any broker's. */
 const inflatedBytes = 268_435_456;
 
 /** The records of a batch of magic 2. Throws CompressionError. */
@@ -21,7 +21,7 @@ export function openRecords(bytes: Uint8Array): RecordCursor {
   return cursor;
 }
 
-/** Those of a batch of magic 0 or 1. Throws CompressionError. */
+/** The records of a batch of magic 0 or 1. Throws CompressionError. */
 export function openOldRecords(bytes: Uint8Array): OldRecord[] {
   return readOldRecords(bytes, 0, compression, inflatedBytes);
 }

@@ -1,6 +1,6 @@
 /**
- * Command lines as most of Apache Kafka's commands take them: `--name value`, `--name=value`, a name shortened as long as
- * it stays unique, and one dash in place of two. The error texts are those that Apache Kafka's commands print.
+ * Parses the option syntax of most Apache Kafka commands: `--name value`, `--name=value`, unique prefixes, and one dash
+ * instead of two. The error messages match theirs.
  */
 import { CommandError } from './command-error.ts';
 
@@ -9,11 +9,11 @@ export interface Option {
   readonly name: string;
   /** Other names of the same option. */
   readonly aliases?: readonly string[];
-  /** What the value is, for the help text; an option without it takes no value. */
+  /** The value's placeholder in the help text. Omit it for a flag. */
   readonly value?: string;
   /** The value may be left out. */
   readonly isValueOptional?: true;
-  /** Shown in the help text; options without it are taken and not shown. */
+  /** The help text. Options without one are accepted but hidden. */
   readonly help?: string;
 }
 
@@ -21,9 +21,9 @@ export interface Option {
 export class OptionError extends CommandError {}
 
 export class ParsedOptions {
-  /** Words that are neither options nor their values. */
+  /** The positional arguments. */
   readonly words: readonly string[];
-  /** Names of the options as they stand on the command line. */
+  /** The option names in command-line order. */
   readonly order: readonly string[];
   private readonly given: ReadonlyMap<string, readonly string[]>;
 
@@ -41,7 +41,7 @@ export class ParsedOptions {
     return this.given.has(name);
   }
 
-  /** The value of an option that makes sense only once. Throws OptionError if it was given more often. */
+  /** The value of a single-valued option. Throws OptionError if the option is repeated. */
   value(name: string): string | undefined {
     const values = this.values(name);
     if (values.length > 1) {
@@ -50,7 +50,7 @@ export class ParsedOptions {
     return values[0];
   }
 
-  /** As `value`, for whole numbers. Throws OptionError. */
+  /** Like `value`, for integers. Throws OptionError. */
   integer(name: string): number | undefined {
     const text = this.value(name);
     if (text === undefined) return undefined;
@@ -122,7 +122,7 @@ function findOption(names: ReadonlyMap<string, Option>, name: string): Option | 
   return longer.size === 1 ? [...longer][0] : undefined;
 }
 
-/** Options of one letter each behind one dash. */
+/** Resolves combined single-letter options, such as `-ab`. */
 function letters(names: ReadonlyMap<string, Option>, text: string): Option[] {
   return [...text].map((letter) => {
     const option = names.get(letter);
@@ -144,7 +144,7 @@ export function refuseBeside(parsed: ParsedOptions, name: string, others: readon
   if (other !== undefined) throw new OptionError(`Option "[${name}]" can't be used with option "[${other}]"`);
 }
 
-/** Name and value on the left, the text on the right, as wide as a terminal. */
+/** Formats the options and their help in two columns, wrapped to `width`. */
 export function optionsHelp(options: readonly Option[], width = 100): string {
   const shown = options.filter(({ help }) => help !== undefined).sort((a, b) => (a.name < b.name ? -1 : 1));
   const rows = shown.map((option) => {

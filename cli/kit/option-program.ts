@@ -1,4 +1,4 @@
-/** Command lines of the commands whose options `option-parser.ts` reads: `--help`, `--version` and rejections. */
+/** Handles `--help`, `--version` and usage errors for the commands that use `option-parser.ts`. */
 import { CommandError, TextRequested } from './command-error.ts';
 import { type Option, OptionError, optionsHelp, type ParsedOptions, parseOptions } from './option-parser.ts';
 
@@ -17,8 +17,8 @@ const common: readonly Option[] = [
 ];
 
 /**
- * Throws TextRequested for `--version`. Throws CommandError, with the help text for `--help` and for a command line
- * without any words: Apache Kafka's commands end with status 1 there too.
+ * Throws TextRequested for `--version`. For `--help` or an empty command line, throws CommandError with the help text,
+ * because Apache Kafka's commands exit with status 1 there.
  */
 export function parseOptionProgram({ summary, options }: OptionProgram, parameters: readonly string[]): ParsedOptions {
   const known = [...options, ...common];

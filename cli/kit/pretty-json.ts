@@ -1,4 +1,4 @@
-/** JSON in lines, as Jackson's printer sets it: `"isr" : [ 1, 2 ]`. Takes JSON without spaces, and keeps its numbers. */
+/** Pretty-prints compact JSON in Jackson's style, `"isr" : [ 1, 2 ]`, leaving numbers unchanged. */
 export function prettyJson(json: string): string {
   let indent = '';
   let isInList = false;

@@ -26,7 +26,10 @@ export function readPropertiesFile(path: string): Map<string, string> {
   }
 }
 
-/** For what is passed on or shown, and so must not have the secrets of providers. Throws SettingsError. */
+/**
+ * Does not resolve config providers, so the result can be shown or passed on without their secrets. Throws
+ * SettingsError.
+ */
 export function readPropertiesAsWritten(path: string): Map<string, string> {
   try {
     return parseProperties(decodeProperties(readFileSync(path)));
@@ -36,7 +39,7 @@ export function readPropertiesAsWritten(path: string): Map<string, string> {
   }
 }
 
-/** The file may be gone while its node runs. Then only the node's command line describes it. */
+/** A running node's file may have been deleted, leaving only its command line to describe it. */
 export function readPropertiesIfThere(path: string): Map<string, string> {
   try {
     return readPropertiesAsWritten(path);

@@ -1,4 +1,4 @@
-/** Values of the properties that Apache Kafka's clients take, with the rejections that they print. */
+/** Parses the property values of Apache Kafka's clients, with the same error messages. */
 import { CommandError } from './command-error.ts';
 import { readPropertiesFile } from './properties-file.ts';
 
@@ -27,7 +27,7 @@ export function integerProperty(
   return value;
 }
 
-/** What stands for the value in `choices`. Throws CommandError for any other. */
+/** Looks up the value in `choices`. Throws CommandError if it is not listed. */
 export function choiceProperty<Choice>(
   properties: PropertyValues,
   key: string,
@@ -59,7 +59,7 @@ function keyValues(words: readonly string[]): Map<string, string> {
   );
 }
 
-/** The entries of a properties file, if one is named, with those of the command line over them. Throws CommandError. */
+/** Merges an optional properties file with command-line overrides. Throws CommandError. */
 export function fileAndValues(file: string | undefined, words: readonly string[]): Map<string, string> {
   return new Map([...(file === undefined ? [] : readPropertiesFile(file)), ...keyValues(words)]);
 }

@@ -3,14 +3,14 @@ import type { CodecLoaders, MessageCodec, MessageShape } from '#engine/protocol/
 
 type Names = Readonly<Record<number, keyof typeof recordShapes | undefined>>;
 
-/** The codec of one sort of record, with what turns its messages into JSON. */
+/** A record type's codec, and the shape used to format it as JSON. */
 export interface RecordCodec {
   readonly name: string;
   readonly shape: MessageShape;
   readonly codec: MessageCodec;
 }
 
-/** By the records' types or api keys. Loaded before the first record, because decoding does not wait. */
+/** Loads codecs by record type or API key. They are loaded up front because decoding is synchronous. */
 export async function loadRecordCodecs(loaders: CodecLoaders, names: Names): Promise<ReadonlyMap<number, RecordCodec>> {
   const loading = Object.entries(loaders).map(async ([key, loader]): Promise<[number, RecordCodec]> => {
     const name = names[Number(key)]!;

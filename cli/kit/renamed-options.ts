@@ -1,4 +1,4 @@
-/** Options with a newer name (KIP-1147): the older one is taken with a warning, and not beside the newer one. */
+/** Renamed options (KIP-1147). The old name is accepted with a warning, but not together with the new one. */
 import { OptionError, type ParsedOptions } from './option-parser.ts';
 
 export interface RenamedOption {

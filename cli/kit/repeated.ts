@@ -1,4 +1,4 @@
-/** What stands in a list more than once, each named once. */
+/** Returns the distinct duplicates. */
 export function repeated<Item>(items: readonly Item[]): Item[] {
   const seen = new Set<Item>();
   return [...new Set(items.filter((item) => seen.size === seen.add(item).size))];

@@ -25,8 +25,8 @@ export async function runProcess(command: Command, parameters = process.argv.sli
 }
 
 /**
- * `kafka-topics.sh --list | head -1` is no failure: the reader has seen enough. A command with a listener of its own
- * still has work to do, and ends by itself.
+ * A closed pipe, as in `kafka-topics.sh --list | head -1`, is not a failure. A command with its own error listener
+ * still has to clean up, and exits by itself.
  */
 function endWithReader(stdout: Writable): void {
   stdout.on('error', (error: NodeJS.ErrnoException) => {

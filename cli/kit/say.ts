@@ -1,8 +1,8 @@
-/** Lines for the user of a command. */
+/** Line-oriented command output. */
 import type { Writable } from 'node:stream';
 import type { Streams } from './command.ts';
 
-/** Writes a line, and the line feed after it. */
+/** Writes a line followed by a newline. */
 export type Say = (line: string) => void;
 
 export interface Output {

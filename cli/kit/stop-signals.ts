@@ -1,12 +1,12 @@
 import { constants } from 'node:os';
 
 const signals = ['SIGINT', 'SIGTERM'] as const;
-/** As shells and Java have it: 130 for Ctrl-C. */
+/** As in shells and Java, the exit status is 128 plus the signal number: 130 for Ctrl-C. */
 const statusBase = 128;
 
-/** Lets a command end in order when it is told to stop; a second signal ends the process at once. */
+/** Shuts a command down gracefully on the first signal. A second signal terminates the process. */
 export class CommandSignals implements Disposable {
-  /** Exit status for the signal that came, or 0. */
+  /** The exit status for the received signal, or 0. */
   status = 0;
   private readonly abort = new AbortController();
   private readonly stop = (name: (typeof signals)[number]): void => {
@@ -29,8 +29,8 @@ export class CommandSignals implements Disposable {
 }
 
 /**
- * Aborts when the terminal or the reader of the output is gone, as after a closed ssh session. SIGHUP may come twice,
- * from the kernel and from the shell, so a second one does not end the process.
+ * Aborts when the terminal or output pipe closes, as when an SSH session ends. Both the kernel and the shell may send
+ * SIGHUP, so a second one does not terminate the process.
  */
 export class HangUpSignal implements Disposable {
   private readonly abort = new AbortController();

@@ -5,9 +5,9 @@ import { checksum } from '../../native-bindings/checksum.ts';
 import { CommandError } from './command-error.ts';
 import type { FileWindow } from './file-window.ts';
 
-/** The larger ones are only looked at: Kafka's own limit is a megabyte unless somebody raises it. */
+/** Larger batches are inspected without being loaded. Kafka's default limit is a megabyte. */
 const largestLoadedBytes = 268_435_456;
-/** Without key and value, a record of magic 0 has so many bytes after its offset and size. */
+/** The size of an empty magic 0 record, excluding its offset and size fields. */
 const minOldBytes = 14;
 
 /** A batch of a log file, of any magic. */
@@ -15,14 +15,11 @@ export interface StoredBatch {
   readonly position: number;
   readonly sizeBytes: number;
   readonly magic: number;
-  /** With the functions of batch-view.ts or old-batches.ts. Valid until the next batch. */
+  /** Read it with batch-view.ts or old-batches.ts. Valid until the next batch. */
   readonly header: Uint8Array;
 }
 
-/**
- * The batches from `position` on, up to the first whose bytes are not all there before `end`. Throws CommandError at a
- * size that no batch has.
- */
+/** Yields the complete batches between `position` and `end`. Throws CommandError for an invalid batch size. */
 export function* storedBatches(file: FileWindow, position = 0, end = file.sizeBytes): Generator<StoredBatch> {
   const copy = new Uint8Array(batchHeaderBytes);
   let at = position;
@@ -45,7 +42,7 @@ export function* storedBatches(file: FileWindow, position = 0, end = file.sizeBy
   }
 }
 
-/** Whether the batch is what its checksum says. */
+/** Verifies the batch's checksum. */
 export function isIntact(file: FileWindow, { position, sizeBytes, magic, header }: StoredBatch): boolean {
   const isOld = magic < magicV2;
   if (sizeBytes < (isOld ? logOverheadBytes + minOldBytes : batchHeaderBytes)) return false;
@@ -61,7 +58,7 @@ export function isIntact(file: FileWindow, { position, sizeBytes, magic, header 
   return sum === claimed;
 }
 
-/** The whole batch. Throws CommandError where it is too large for that. */
+/** Loads the whole batch. Throws CommandError if it is too large. */
 export function loadBatch(file: FileWindow, { position, sizeBytes }: StoredBatch): Uint8Array {
   if (sizeBytes > largestLoadedBytes) {
     throw new CommandError(

@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
 
-/** Text that is collected before it is written: fewer writes than lines, and bounded memory. */
+/** The amount of text buffered before a write, which batches lines in bounded memory. */
 const fullCharacters = 65_536;
 
 /**
@@ -22,8 +22,8 @@ export class TextOutput {
   }
 
   /**
-   * Resolves when the stream has taken the text. If it never does, because its reader is gone, the stream's error event
-   * ends the process (run-command.ts).
+   * Resolves when the text is written. If the pipe is closed, the stream's error event exits the process instead
+   * (run-command.ts).
    */
   async flush(): Promise<void> {
     const { text } = this;

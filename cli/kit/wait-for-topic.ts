@@ -15,8 +15,8 @@ export interface TopicWait {
 }
 
 /**
- * Waits until a topic is there, as Apache Kafka's consumers do. Brokers that create topics by themselves create it.
- * Returns `late` if it was not there at first, and `never` when the time is over or the signal came. Throws KafkaError.
+ * Waits for a topic to exist, allowing auto-creation, as Apache Kafka's consumers do. Returns `late` if it appeared
+ * during the wait, and `never` on timeout or abort. Throws KafkaError.
  */
 export async function waitForTopic(
   client: Client,

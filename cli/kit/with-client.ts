@@ -5,8 +5,8 @@ import { type ConnectOptions, connectTo, type Servers } from './connect.ts';
 import { thrownText } from './exception-text.ts';
 
 /**
- * Connects for the time of `use`. A rejection, or no response, ends the command with the name of the exception that
- * Apache Kafka's commands show. Throws CommandError.
+ * Connects for the duration of `use`. Kafka and connection errors become a CommandError with the exception name that
+ * Apache Kafka's commands show.
  */
 export async function withClient<T>(
   servers: Servers,

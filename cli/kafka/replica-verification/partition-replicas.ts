@@ -8,7 +8,7 @@ export interface FetchedReplica {
   readonly records: Uint8Array;
 }
 
-/** The replicas of a partition have other offsets: no comparison can go on from there. */
+/** The replicas of a partition returned different offsets, so the comparison cannot continue. */
 export class OffsetMismatch extends Error {
   override readonly name = 'OffsetMismatch';
 }
@@ -19,9 +19,9 @@ export class PartitionReplicas {
   readonly topicId: string;
   readonly partition: number;
   readonly replicas: readonly number[];
-  /** Before it all replicas had the same. */
+  /** The replicas have been compared up to this offset. */
   offset: number;
-  /** How far the partition's end was from there. */
+  /** The distance from `offset` to the end of the partition. */
   lag = 0;
 
   constructor(place: Pick<PartitionReplicas, 'topic' | 'topicId' | 'partition' | 'replicas' | 'offset'>) {
@@ -37,8 +37,8 @@ export class PartitionReplicas {
   }
 
   /**
-   * Moves `offset` after what all replicas have, and returns the batches that differ. With the responses of only some
-   * replicas there is nothing to compare yet. Throws OffsetMismatch.
+   * Advances `offset` past the batches that all replicas have, and returns those that differ. Compares nothing unless
+   * every replica responded. Throws OffsetMismatch.
    */
   compare(responses: readonly FetchedReplica[]): string[] {
     const [first, ...others] = responses;
@@ -71,7 +71,7 @@ export class PartitionReplicas {
   }
 }
 
-/** Goes to the next batch, if the replica knows that it is committed. */
+/** Advances to the next batch, and returns whether it is below the replica's high watermark. */
 function isCommitted(walk: BatchWalk, { records, highWatermark }: FetchedReplica): boolean {
   return walk.next() && batchLastOffset(records, walk.at) < highWatermark;
 }

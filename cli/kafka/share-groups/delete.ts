@@ -9,7 +9,7 @@ import type { Output } from '../../kit/say.ts';
 import { columnWidth, tableRow } from '../consumer-groups/table.ts';
 import { groupStates } from './describe.ts';
 
-/** Brokers delete groups of any type by the same request, so the type is looked at first. */
+/** DeleteGroups deletes groups of any type, so check the type first. */
 export async function deleteShareGroups(client: Client, groups: readonly string[], { say }: Output): Promise<void> {
   const states = await groupStates(client);
   const deleted: string[] = [];
@@ -37,7 +37,7 @@ const ofGroups: ReadonlySet<number> = new Set([
   errorCode.GROUP_AUTHORIZATION_FAILED,
   errorCode.NON_EMPTY_GROUP,
 ]);
-/** The table tells of these. */
+/** Topic-level errors, which are reported in the table. */
 const ofTopics: ReadonlySet<number> = new Set([
   errorCode.TOPIC_AUTHORIZATION_FAILED,
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,

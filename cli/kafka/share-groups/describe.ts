@@ -7,7 +7,7 @@ import type { Output } from '../../kit/say.ts';
 import { assignmentText } from '../consumer-groups/members-table.ts';
 import { absent, columnWidth, tableRow } from '../consumer-groups/table.ts';
 
-/** A title, the least width, and the cell of a row. A column that is too narrow for a cell grows if `grows` says so. */
+/** A title, a minimum width and a cell getter. With `grows`, the column widens to fit its cells. */
 export type Column<Row> = readonly [
   title: string,
   width: number,
@@ -33,7 +33,7 @@ export async function groupStates(client: Client, type = 'share'): Promise<Map<s
   );
 }
 
-/** Throws OptionError for states that there are not. */
+/** Throws OptionError for unknown states. */
 export async function listGroupsInStates(
   client: Client,
   parsed: ParsedOptions,

@@ -20,7 +20,7 @@ export async function deleteStreamsGroups(
   const { say } = output;
   const states = await groupStates(client, 'streams');
   const failures: string[] = [];
-  /** With the topics to delete. */
+  /** Maps each deleted group to the topics to delete. */
   const deleted = new Map<string, readonly string[]>();
   for (const name of names) {
     let failure = stateFault(name, states.get(name));
@@ -49,7 +49,7 @@ function stateFault(name: string, state: string | undefined): string | null {
   return state === 'Empty' ? null : exceptionText(errorCode.NON_EMPTY_GROUP, `Streams group '${name}' is not EMPTY.`);
 }
 
-/** Returns what to say about it; null if there were no topics. */
+/** Returns the message to print, or null if there were no topics. */
 async function deleteTopicsOf(
   client: Client,
   groups: ReadonlyMap<string, readonly string[]>,

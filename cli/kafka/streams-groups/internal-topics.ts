@@ -7,7 +7,10 @@ import type { Output } from '../../kit/say.ts';
 const internalEnding =
   /-(changelog|repartition|subscription-(registration|response)-topic|KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic)$/;
 
-/** The internal topics that have the names which Kafka Streams gives them. Others may belong to somebody else. */
+/**
+ * Only internal topics that follow the Kafka Streams naming convention, because others may belong to another
+ * application.
+ */
 export function deletableTopics(group: DescribedGroup, { say }: Output): string[] {
   return [...internalTopicsOf(group)].filter((topic) => {
     if (topic.startsWith(`${group.groupId}-`) && internalEnding.test(topic)) return true;

@@ -45,7 +45,7 @@ export async function resetStreamsOffsets(
     const group = await describeStreamsGroup(client, name);
     const plan = await planFor(client, group, { parsed, output, fromFile });
     plans.set(name, plan ?? []);
-    // Without the reset, an application that has lost its state would go on in the middle of its input.
+    // Without the reset, an application that has lost its state would resume in the middle of its input.
     if (plan === null || !parsed.has('execute')) continue;
     if (plan.length > 0) await setGroupOffsets(client, name, plan);
     await deleteInternalTopics(client, group, parsed, output);
@@ -64,7 +64,7 @@ interface Asked {
   readonly fromFile: GroupPlans | null;
 }
 
-/** Null: the group cannot be reset like this, and that was said. */
+/** Returns null, after printing the reason, if the group cannot be reset as requested. */
 async function planFor(client: Client, group: DescribedGroup, asked: Asked): Promise<CommittedOffset[] | null> {
   const { parsed, output, fromFile } = asked;
   const { groupId: name, groupState: state } = group;
@@ -84,7 +84,7 @@ async function planFor(client: Client, group: DescribedGroup, asked: Asked): Pro
   return null;
 }
 
-/** Null if the group has no offset for one of them. */
+/** Returns null if the group has no offset for one of the partitions. */
 async function partitionsOf(
   client: Client,
   group: DescribedGroup,

@@ -10,7 +10,7 @@ import { repeated } from '../../kit/repeated.ts';
 import type { Say } from '../../kit/say.ts';
 import { matchingTopics } from './matching-topics.ts';
 
-/** How long a broker may wait until a change is carried out. */
+/** The request timeout for topic changes. */
 const waitMs = 30_000;
 const highestReplicationFactor = 32_767;
 const controller = { controller: true } as const;

@@ -12,7 +12,7 @@ import { CommandError } from '../../kit/command-error.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
 import { matchingTopics } from './matching-topics.ts';
 
-/** Topics whose configs are asked for at once. */
+/** The number of topics per DescribeConfigs request. */
 const batchSize = 500;
 
 type Test = (
@@ -21,7 +21,7 @@ type Test = (
   minInSyncReplicas: number,
 ) => boolean;
 
-/** Options that show the partitions with a problem alone. */
+/** Options that show only the partitions with a given problem. */
 const reports: Readonly<Record<string, Test>> = {
   'under-replicated-partitions': (partition, move) =>
     replicationFactor(partition, move) > partition.inSyncReplicas.length,
@@ -90,7 +90,7 @@ function describeTopic(
   return lines.join('');
 }
 
-/** Without the replicas that a move adds. */
+/** Excludes the replicas that a reassignment is adding. */
 function replicationFactor({ replicas }: DescribedPartition, move: OngoingReassignment | undefined): number {
   return move === undefined ? replicas.length : move.replicas.length - move.adding.length;
 }

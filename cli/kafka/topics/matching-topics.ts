@@ -9,8 +9,8 @@ import type { ParsedOptions } from '../../kit/option-parser.ts';
 type Topic = MetadataResponseTopic & { readonly name: string };
 
 /**
- * By name: the topics that `--topic` names, or all. Throws CommandError if it names none, unless `--if-exists` is given or
- * the command only lists.
+ * The topics matching `--topic`, or all topics, sorted by name. Throws CommandError if none matches, except with
+ * `--if-exists` or `--list`.
  */
 export async function matchingTopics(client: Client, options: ParsedOptions): Promise<Topic[]> {
   const asked = options.value('topic');

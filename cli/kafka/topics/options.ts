@@ -64,7 +64,7 @@ export const program: OptionProgram = {
 const except = (...allowed: readonly TopicAction[]): readonly string[] =>
   actions.filter((each) => !allowed.includes(each));
 
-/** Options, and those that they cannot stand beside. */
+/** Each option with the options that it conflicts with. */
 const excluded: readonly (readonly [option: string, others: readonly string[]])[] = [
   ['config', except('alter', 'create')],
   ['partitions', except('alter', 'create')],
@@ -80,7 +80,7 @@ const excluded: readonly (readonly [option: string, others: readonly string[]])[
   ['exclude-internal', except('list', 'describe')],
 ];
 
-/** Throws CommandError for options that do not go together. */
+/** Throws CommandError for conflicting options. */
 export function checkOptions(given: ParsedOptions): TopicAction {
   const action = requireOneAction(given, actions, '--list, --describe, --create, --alter or --delete');
   if (!given.has('bootstrap-server')) throw new CommandError('--bootstrap-server must be specified');

@@ -1,10 +1,10 @@
 import type { Arguments } from '../../kit/argument-parser.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
-/** Java's types, by their bits. */
+/** The bit widths of Java's integer types. */
 const bits = { Short: 16, Integer: 32, Long: 64 } as const;
 
-/** Throws CommandError for what is no whole number of that type. */
+/** Throws CommandError unless the value is an integer of that type. */
 export function longArgument(given: Arguments, name: string, type: keyof typeof bits = 'Long'): bigint | undefined {
   const text = given.value(name);
   if (text === undefined) return undefined;

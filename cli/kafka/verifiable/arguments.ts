@@ -1,4 +1,4 @@
-/** What the command lines of both verifiable clients share. */
+/** Arguments shared by the verifiable producer and consumer. */
 import { type Argument, type Arguments, parseArguments } from '../../kit/argument-parser.ts';
 import { UsageError } from '../../kit/command-error.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
@@ -45,7 +45,7 @@ export class VerifiableArguments {
     throw this.refuse(`argument --${name}: could not convert '${text}' to a whole number`);
   }
 
-  /** Infinite for a negative number and for none. */
+  /** Returns Infinity if the value is negative or missing. */
   limit(name: string): number {
     const value = this.integer(name) ?? -1;
     return value < 0 ? Number.POSITIVE_INFINITY : value;

@@ -11,7 +11,7 @@ import { CommandError } from '../command-error.ts';
 export interface ProcessLine {
   readonly pid: number;
   readonly words: readonly string[];
-  /** Undefined if the system does not tell. */
+  /** Undefined if the operating system does not report it. */
   readonly directory: string | undefined;
 }
 
@@ -28,7 +28,7 @@ export interface Wanted {
   readonly role: string | undefined;
 }
 
-/** The processes of this user and of others, as far as the system shows them. */
+/** Lists the visible processes of all users. */
 export function listProcesses(): ProcessLine[] {
   if (isPortable) return listByPs();
   const lines: ProcessLine[] = [];
@@ -38,7 +38,7 @@ export function listProcesses(): ProcessLine[] {
       const words = readFileSync(`/proc/${name}/cmdline`, 'utf8').split('\0').slice(0, -1);
       if (words.length > 1) lines.push({ pid: Number(name), words, directory: directoryOf(name) });
     } catch (error) {
-      // The process has ended meanwhile.
+      // The process has already exited.
       if (!['ENOENT', 'ESRCH', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
     }
   }
@@ -63,10 +63,10 @@ function listByPs(): ProcessLine[] {
 }
 
 /**
- * The nodes among the processes: Node with the launcher `launcher` (an absolute path).
+ * Selects the Node processes that run `launcher` (an absolute path).
  *
- * @param read the entries of a properties file, empty if the file no longer exists.
- * @param follow the file that a path leads to: npm and our image start the launcher through a link.
+ * @param read returns a properties file's entries, or none if it no longer exists.
+ * @param follow resolves symbolic links, through which npm and our image start the launcher.
  */
 export function nodesAmong(
   processes: readonly ProcessLine[],
@@ -100,7 +100,7 @@ function realPath(path: string): string {
   try {
     return realpathSync(path);
   } catch {
-    // It is gone, or not for our eyes: then it is known by its name alone.
+    // The file is missing or inaccessible, so use the unresolved path.
     return path;
   }
 }
@@ -134,7 +134,7 @@ export function readSignal(text: string): number {
   return number;
 }
 
-/** Sends the signal to all nodes, and returns a message for each that could not get it. */
+/** Signals all nodes, and returns a message for each failure. */
 export function signalNodes(
   nodes: readonly RunningNode[],
   signal: number,
@@ -146,7 +146,7 @@ export function signalNodes(
       return [];
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      // The process has ended meanwhile, as intended.
+      // The process has already exited, which was the goal.
       if (code === 'ESRCH') return [];
       if (code !== 'EPERM') throw error;
       return [`process ${pid} belongs to another user and was not signalled`];

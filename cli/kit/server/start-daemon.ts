@@ -9,12 +9,15 @@ import { installation, workFolder } from '../installation.ts';
 import { readBrokerConfig } from '../properties-file.ts';
 
 const usage = 'USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*';
-/** A node that cannot start says why and ends. One that has said something and still runs after this time is well. */
+/**
+ * A node that fails to start logs the reason and exits. It counts as started if it still runs this long after its first
+ * output.
+ */
 const watchMs = 1000;
-/** A node may have nothing to say for long, while it waits for others. */
+/** A node may log nothing for a long time while it waits for other nodes. */
 const silentMs = 5000;
 const lookAgainMs = 50;
-/** The part of the log's end in which the last line is searched for. */
+/** How much of the log's tail is searched for the last line. */
 const lastBytes = 64 * 1024;
 
 /** Takes the arguments of `kafka-server-start.sh`. Throws CommandError. */
@@ -44,7 +47,7 @@ export async function startDaemon([file, ...rest]: readonly string[]): Promise<v
   child.unref();
 }
 
-/** Resolves when the node is taken for well. It keeps no process running. */
+/** Resolves once the node counts as started. Does not keep the process alive. */
 async function isWell(log: string, sizeBefore: number): Promise<null> {
   const endMs = performance.now() + silentMs;
   while (statSync(log).size === sizeBefore && performance.now() < endMs)

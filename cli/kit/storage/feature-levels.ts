@@ -34,7 +34,7 @@ export function parseFeatureLevel(text: string): FeatureLevel {
 export function releaseMetadataVersion(name: string, highest: number = metadataVersions.at(-1)!.level): number {
   const level = metadataVersionLevel(name);
   const isShort = !name.includes('-IV');
-  // An unfinished release has no name yet, only its levels have.
+  // An unreleased version can only be named by its full level, such as `4.0-IV1`.
   if (level !== null && level <= (isShort ? latestMetadataVersion : highest)) return level;
   const names = metadataVersions.filter((row) => row.level <= highest).map((row) => row.name);
   throw new CommandError(`Unknown metadata.version '${name}'. Supported metadata.version are: ${names.join(', ')}`);

@@ -1,4 +1,4 @@
-/** Decides what `kafka-storage.sh format` must do, from the configuration and the flags alone. */
+/** Plans `kafka-storage.sh format` from the configuration and flags alone. */
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { QuorumFormat } from '#engine/quorum/kraft-storage.ts';
 import { CommandError } from '../command-error.ts';
@@ -55,7 +55,8 @@ function planQuorum(config: BrokerConfig, args: StorageArguments): QuorumFormat 
     throw new CommandError(
       'Because controller.quorum.voters is not set on this controller, you must specify one of the following: ' +
         '--standalone, --initial-controllers, or --no-initial-controllers.\n' +
-        // Ours: who takes the first offer for a node of a cluster that exists gets a new, empty one.
+        // Apache Kafka has no such hint. Following the first suggestion would create a new, empty cluster instead of
+        // joining one.
         'Hint: a node that joins an existing cluster needs --no-initial-controllers.',
     );
   }

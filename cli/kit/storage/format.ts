@@ -62,8 +62,8 @@ async function formatDirectories(
     return;
   }
   say(bootstrapLine(plan));
-  // The metadata directory comes first: with it the node counts as formatted, and the next start formats directories
-  // that are still empty.
+  // Format the metadata directory first. The node then counts as formatted, and formats any remaining empty directories
+  // at startup.
   empty.sort((a, b) => Number(b.root === metadataPath) - Number(a.root === metadataPath));
   const users = await Promise.all(plan.users.map(recordOfUser));
   for (const disk of empty) await formatOne(disk, config, disk.root === metadataPath, plan, users, environment, say);

@@ -15,7 +15,7 @@ import { CommandError } from '../command-error.ts';
 /** Only a few small files of each directory are read or written, one at a time. */
 const openFiles = 8;
 
-/** log.dirs and metadata.log.dir as absolute paths, sorted, each once. */
+/** log.dirs and metadata.log.dir as sorted, distinct absolute paths. */
 export function logDirectoryPaths(config: BrokerConfig): string[] {
   return [...new Set([...config.logDirs, config.metadataLogDir].map((path) => resolve(path)))].sort();
 }
@@ -40,7 +40,7 @@ export function makeDirectory(path: string): void {
   }
 }
 
-/** Null for a directory that is not formatted. Throws CommandError if that cannot be found out. */
+/** Returns null for an unformatted directory. Throws CommandError if its state cannot be determined. */
 export async function metaPropertiesOf(disk: Disk): Promise<MetaProperties | null> {
   try {
     return await readMetaProperties(disk);

@@ -1,4 +1,4 @@
-/** What a backup has of a cluster beside topics and groups. */
+/** Reads the cluster state that a backup holds besides topics and groups. */
 import { describeAcls } from '../../../client/acls.ts';
 import type { Client } from '../../../client/client.ts';
 import { throwIfError } from '../../../client/errors.ts';
@@ -28,7 +28,7 @@ export async function readAccess(client: Client, warn: (text: string) => void): 
   return { acls: await describeAcls(client), users, quotas: await allQuotas(client) };
 }
 
-/** The highest producer id that a transactional id has; -1 if there is none. Throws KafkaError. */
+/** The highest producer ID of any transactional ID, or -1. Throws KafkaError. */
 export async function highestTransactionalProducer(client: Client): Promise<bigint> {
   let highest = -1n;
   for (const node of await client.admin.nodes()) {

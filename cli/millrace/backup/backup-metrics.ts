@@ -1,4 +1,6 @@
-/** What Prometheus gets from `millrace backup create`: over HTTP, or as a file for node_exporter's textfile collector. */
+/**
+ * Prometheus metrics of `millrace backup create`, served over HTTP or written for node_exporter's textfile collector.
+ */
 import { once } from 'node:events';
 import { renameSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
@@ -6,7 +8,7 @@ import type { Manifest } from '../../../operations/backup/manifest.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
 export class BackupMetrics implements Disposable {
-  /** The newest backup of this series in the place. */
+  /** The newest backup of this series at the destination. */
   last: Manifest | null = null;
   failureCount = 0;
   private readonly labels: string;
@@ -47,7 +49,7 @@ export class BackupMetrics implements Disposable {
       .join('');
   }
 
-  /** Replaces the file in one step. Throws CommandError. */
+  /** Replaces the file atomically. Throws CommandError. */
   write(path: string): void {
     try {
       writeFileSync(`${path}.new`, this.text());

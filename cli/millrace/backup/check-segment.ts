@@ -1,4 +1,4 @@
-/** Reads one segment of a backup back, and compares it with what the manifest says. */
+/** Reads back a backup segment and verifies it against the manifest. */
 import { StoreError } from '../../../engine/base/object-store.ts';
 import type { SegmentStore, StoredSegment } from '../../../engine/base/segment-store.ts';
 import { OffsetIndex } from '../../../engine/log/offset-index.ts';
@@ -12,7 +12,7 @@ import { type Indexes, indexesChecksum } from './segment-builder.ts';
 
 class Fault extends Error {}
 
-/** What is wrong with the segment; null if nothing is. Throws StoreError if the store cannot be asked. */
+/** Returns the segment's defect, or null. Throws StoreError if the store is unavailable. */
 export async function checkSegment(
   store: SegmentStore,
   stored: StoredSegment,

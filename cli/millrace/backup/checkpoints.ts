@@ -14,9 +14,11 @@ import { sizeOf } from './reuse.ts';
 /** Between these limits, the interval is a tenth of the time that the backup has taken so far. */
 const minIntervalMs = 1000;
 const maxIntervalMs = 60_000;
-/** A large checkpoint is written so rarely that it takes at most this share of the time. */
+/** Large checkpoints are written less often, so that they take at most this fraction of the time. */
 const maxTimeShare = 0.05;
-/** An older checkpoint is not resumed: `--full` is also the cure for a log that changed under the same leader epoch. */
+/**
+ * Older checkpoints are not resumed, because `--full` is also the remedy for a log that changed within a leader epoch.
+ */
 const maxAgeMs = 86_400_000;
 
 /** A backup resumes only one of the same kind. */
@@ -37,7 +39,7 @@ export class Checkpoints {
   private lastWriteMs = 0;
   private isStored = false;
   private hasWarned = false;
-  /** No batch of the checkpoint has a higher one. */
+  /** An upper bound for the producer IDs in the checkpoint's batches. */
   highestProducerId = -1n;
 
   constructor(place: BackupDestination, { clusterId, selection, isFull }: BackupKind, note: (text: string) => void) {
@@ -46,7 +48,7 @@ export class Checkpoints {
     this.note = note;
   }
 
-  /** Takes over the checkpoint of an interrupted backup. Returns whether there is one. */
+  /** Loads the checkpoint of an interrupted backup. Returns whether one exists. */
   async resume(): Promise<boolean> {
     this.isStored = await this.place.hasCheckpoint(this.name);
     if (!this.isStored) return false;
@@ -81,13 +83,13 @@ export class Checkpoints {
     this.timer ??= setTimeout(() => this.flush(), intervalMs).unref();
   }
 
-  /** Writes what is not yet saved. */
+  /** Writes any unsaved progress. */
   flush(): Promise<void> {
     if (this.cancelTimer()) this.writing = this.writing.then(() => this.write());
     return this.writing;
   }
 
-  /** For a backup that is complete. */
+  /** Deletes the checkpoint once the backup is complete. */
   async remove(): Promise<void> {
     this.cancelTimer();
     await this.writing;
@@ -113,7 +115,7 @@ export class Checkpoints {
     this.lastWriteMs = performance.now() - beganMs;
   }
 
-  /** The backup itself does not need its checkpoint. */
+  /** Checkpoint errors are only warnings, because the backup can complete without one. */
   private warn(error: unknown): void {
     if (!(error instanceof StoreError || error instanceof CommandError)) throw error;
     if (!this.hasWarned) this.note(`Warning: the checkpoint of the backup was not updated: ${error.message}`);

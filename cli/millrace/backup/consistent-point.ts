@@ -1,8 +1,8 @@
 /**
- * Finds the ends of all partitions at a moment when no transaction is being committed, so that each commit marker lies
- * below the end in all partitions of its transaction or in none. Markers follow a PrepareCommit record, so it is enough
- * that no transaction is in that state before the ends are read, and that `__transaction_state` gets no such record
- * meanwhile. If that fails, the brokers are asked to let commits wait; the proof stays the same.
+ * Reads all end offsets while no transaction is committing, so that a transaction's commit markers are below the end
+ * offset in all of its partitions or in none. Markers follow a PrepareCommit record, so it suffices that no transaction
+ * is in that state beforehand, and that none is logged to `__transaction_state` during the read. If that fails, the
+ * brokers are asked to hold new commits, and the same check is repeated.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -24,7 +24,7 @@ import { LogTruncated, type Reading, retryTimeoutMs, StartMoved, StoredLog } fro
 
 const offsetsTopic = '__consumer_offsets';
 
-/** How long commits that are under way may take to end, while new ones wait. */
+/** How long in-flight commits may take to finish while new ones are held. */
 const drainMs = 2000;
 
 export interface TopicPoint {
@@ -37,7 +37,7 @@ export interface TopicPoint {
 export interface ConsistentPoint {
   readonly takenAtMs: number;
   readonly topics: readonly TopicPoint[];
-  /** Wanted topics that are being restored. Their leaders do not tell their offsets. */
+  /** Selected topics that are being restored. Their leaders do not report offsets. */
   readonly restoring: readonly string[];
   readonly internalTopicIds: readonly string[];
   /** Null: no group has committed yet. */
@@ -46,13 +46,13 @@ export interface ConsistentPoint {
 
 type Ends = readonly Outcome<FoundOffset>[];
 
-/** Throws CommandError if there is no such moment for a minute. */
+/** Throws CommandError if no consistent point is found within a minute. */
 export async function takeConsistentPoint(
   reading: Reading,
   isWanted: (topic: string) => boolean,
 ): Promise<ConsistentPoint> {
   const untilMs = performance.now() + retryTimeoutMs;
-  // A backup has what the brokers' own topics say, and not their records.
+  // A backup stores the state derived from internal topics, not their records.
   const isOfData = (name: string): boolean => !isBrokersTopic(name) && isWanted(name);
   for (let attempt = 0; ; attempt++) {
     const point = await tryConsistentPoint(reading, isOfData, attempt > 0).catch((error: unknown) => {
@@ -90,7 +90,7 @@ async function tryConsistentPoint(
     }
     seen = await readEnds(client, log, offsets, (name) => isOfData(name) && !restoring.has(name), ask);
   } finally {
-    // A hold that cannot be ended ends by itself.
+    // If the release fails, the hold expires by itself.
     if (holds) await Promise.allSettled([ask(0)]);
   }
   if (typeof seen === 'string') return seen;
@@ -118,7 +118,7 @@ async function tryConsistentPoint(
   };
 }
 
-/** The offsets of groups come first, so none lies beyond the end of its partition. */
+/** Reads the end of `__consumer_offsets` first, so that no committed offset exceeds its partition's end offset. */
 async function readEnds(
   client: Client,
   log: KnownTopic | null,

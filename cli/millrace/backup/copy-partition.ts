@@ -1,4 +1,4 @@
-/** Brings the copy of one partition up to an end. */
+/** Copies one partition up to an end offset. */
 import { randomBytes } from 'node:crypto';
 import { StoreError } from '../../../engine/base/object-store.ts';
 import type { SegmentStore } from '../../../engine/base/segment-store.ts';
@@ -17,29 +17,29 @@ import { type Earlier, needsNewBase, type Present, reusable, sizeOf } from './re
 import { SegmentBuilder } from './segment-builder.ts';
 import { LogTruncated, type Reading, StartMoved, StoredLog } from './stored-log.ts';
 
-/** Indexes have offsets in 32 bits, relative to the segment's start. */
+/** Indexes store 32-bit offsets relative to the segment's base offset. */
 const maxOffsetsInSegment = 0x7fff_ffff;
 const maxProducers = 1_000_000;
 /** The default of `producer.id.expiration.ms`. */
 const producerExpirationMs = 86_400_000;
 
-/** A segment in tiered storage that the store can copy by itself. */
+/** A tiered segment that can be copied within the store. */
 export interface TieredSegment {
   readonly entry: SegmentEntry;
-  /** False: it is gone, and its records must come from the broker. */
+  /** Returns false if the segment no longer exists, so its records must be fetched from the broker. */
   copy(): Promise<boolean>;
 }
 
 export interface Copying extends Reading {
   readonly store: SegmentStore;
   readonly segmentBytes: number;
-  /** For reading records, which takes memory. */
+  /** Limits concurrent reads, to bound memory. */
   readonly permits: Semaphore;
-  /** Whether all objects of a segment of an earlier backup are there. */
+  /** Whether all objects of an earlier backup's segment exist. */
   exists(segment: SegmentEntry): boolean;
   added(segment: SegmentEntry): void;
   sawProducer(id: bigint): void;
-  /** The store has all of this, so an interrupted backup can resume from it. */
+  /** Reports progress that is fully stored, from which an interrupted backup can resume. */
   progressed(entry: PartitionEntry): void;
 }
 
@@ -59,7 +59,7 @@ export class PartitionCopy {
   private readonly now: Present;
   private readonly log: StoredLog;
   private readonly producers = new ProducerState(maxProducers);
-  /** Of `segments`. */
+  /** The leader epochs in `segments`. */
   private readonly epochs = new LeaderEpochs();
   private segments: SegmentEntry[] = [];
   private startOffset: number;
@@ -69,7 +69,7 @@ export class PartitionCopy {
   /** One segment is written while the next is read. */
   private upload: Promise<unknown> = Promise.resolve();
   private hasGaps = false;
-  /** Of the earlier copy, if this one builds on it. */
+  /** The earlier copy's base, if this copy is incremental. */
   private base: PartitionEntry['base'] | null = null;
 
   constructor(copying: Copying, topic: TopicPoint['topic'], partition: number, now: Present) {
@@ -98,8 +98,8 @@ export class PartitionCopy {
     for (const each of this.segments) this.noteEpochs(each);
     this.base = this.segments.length > 0 ? before!.base : null;
     const isWhole = await this.copyAll(tiered);
-    // A tombstone or marker may have come and gone unseen, and the older segments still have what it removed. The
-    // topic's present configuration does not tell: it may have been changed and changed back since the last backup.
+    // A tombstone or marker may have been written and compacted away between backups, while older segments still hold
+    // the records it removed. The current topic config cannot rule this out, as it may have been changed and reverted.
     if (
       this.base !== null &&
       this.hasGaps &&
@@ -111,7 +111,7 @@ export class PartitionCopy {
     return { entry: this.entry(), doubt: isWhole ? (isOvertaken ? 'compacted' : null) : 'truncated' };
   }
 
-  /** The copy as it is between two segments. */
+  /** The state of the copy at a segment boundary. */
   private entry(): PartitionEntry {
     const { partition, now } = this;
     const { leaderEpoch } = this.topic.partitions[partition]!;
@@ -133,7 +133,7 @@ export class PartitionCopy {
     };
   }
 
-  /** Returns what reports the copy as it is now, once its last segment is in the store. */
+  /** Captures the current progress, and returns a callback that reports it once the last segment is stored. */
   private checkpoint(): () => void {
     // A gap after an earlier copy may hide a tombstone, and a resumed backup would not see that gap.
     if (this.base !== null && this.hasGaps) return () => {};
@@ -141,7 +141,7 @@ export class PartitionCopy {
     return () => this.copying.progressed(entry);
   }
 
-  /** False: the log was truncated meanwhile. */
+  /** Returns false if the log was truncated during the copy. */
   private async copyAll(tiered: readonly TieredSegment[]): Promise<boolean> {
     const release = await this.copying.permits.acquire();
     try {
@@ -158,7 +158,7 @@ export class PartitionCopy {
       await this.closeSegment();
       return false;
     } finally {
-      // Writing a small segment is mostly waiting, and the next partition can be read meanwhile.
+      // Uploading a small segment is latency-bound, so let the next partition start reading.
       if ((this.segments.at(-1)?.sizeBytes ?? 0) < this.now.smallBytes) release();
       await this.upload.finally(release);
     }
@@ -173,7 +173,7 @@ export class PartitionCopy {
     return this.log.agrees(leaderEpochs.at(-1)!.epoch, endOffset + 1);
   }
 
-  /** Takes the producers at the end of a segment. False: its snapshot is lost or damaged. */
+  /** Loads the producer state at the end of a segment. Returns false if its snapshot is missing or corrupt. */
   private async goOnAfter(segment: SegmentEntry): Promise<boolean> {
     const { store, signal } = this.copying;
     const stored = storedSegment(this.topic, this.partition, segment);
@@ -209,7 +209,7 @@ export class PartitionCopy {
         await this.skipTo(endOffset);
       } catch (error) {
         if (!(error instanceof StartMoved)) throw error;
-        // What was copied so far lies before the log's start now.
+        // Everything copied so far is now below the log start offset.
         this.segments = [];
         this.epochs.clear();
         this.builder = null;
@@ -226,7 +226,7 @@ export class PartitionCopy {
       header.open(bytes, walk.at, this.nextOffset);
       const baseOffset = view.batchBaseOffset(header.bytes, header.at);
       const nextOffset = view.batchNextOffset(header.bytes, header.at);
-      // Only the log's start can lie within a batch.
+      // Only the log start offset can fall inside a batch.
       if (baseOffset < this.nextOffset && (this.builder !== null || this.segments.length > 0)) throw new LogTruncated();
       const count = view.batchRecordCount(header.bytes, header.at);
       this.hasGaps ||= baseOffset > this.nextOffset || count < nextOffset - baseOffset;
@@ -239,7 +239,7 @@ export class PartitionCopy {
     }
   }
 
-  /** Ends the segment. Offsets without records up to `offset` count as part of the last one. */
+  /** Closes the segment. The gap up to `offset` is attributed to the last segment. */
   private async skipTo(offset: number): Promise<void> {
     await this.closeSegment();
     if (offset <= this.nextOffset) return;
@@ -267,7 +267,7 @@ export class PartitionCopy {
       .copy(description, content, signal)
       .then(() => added(entry))
       .then(report);
-    // Its failure is thrown where it is awaited: at the next segment, or at the end.
+    // An upload error is thrown when it is awaited, at the next segment or at the end.
     this.upload.catch(() => {});
   }
 

@@ -1,4 +1,4 @@
-/** `millrace backup create`: once, or again and again. */
+/** `millrace backup create`: takes a backup once or periodically. */
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
@@ -19,7 +19,7 @@ import { type Properties, type StoreFlags, withDestination } from './open-destin
 
 /** For a daily job, with some time to spare. */
 const defaultLateAfterMs = 26 * 3_600_000;
-/** A backup that has failed is tried again after this time, if the next one is not due before. */
+/** A failed backup is retried after this time, unless the next one is due sooner. */
 const retryMs = 60_000;
 
 export interface CreateFlags extends CommonOptions, StoreFlags {
@@ -63,7 +63,7 @@ export async function create(command: Command, context: Context): Promise<void> 
       await (every === undefined ? once() : repeat(every, once, failed, signals.signal));
     } catch (error) {
       if (!signals.signal.aborted) throw error;
-      // The end of a service is no failure.
+      // Stopping the periodic service is not a failure.
       context.status = every === undefined ? signals.status : 0;
       if (every === undefined)
         note('The backup was interrupted; the next one resumes it, or `millrace backup prune` clears it.');
@@ -78,7 +78,7 @@ function optionsOf({ topics, throttle, parallel, segmentSize }: CreateFlags) {
   return { topics: topics ?? null, bytesPerSecond, parallel, segmentBytes: segmentSize };
 }
 
-/** Ends only by an error: that of the signal, of wrong settings, or of a fault in this program. */
+/** Runs until it throws because of an abort, invalid settings or a bug. */
 async function repeat(everyMs: number, once: () => Promise<void>, failed: (error: Error) => void, signal: AbortSignal) {
   for (;;) {
     let dueMs = performance.now() + everyMs;

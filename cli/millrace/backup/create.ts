@@ -1,7 +1,6 @@
 /**
- * Takes one backup, in rounds: a consistent point, and a copy of all that is new below it. A second round is needed
- * only if a log was truncated or compacted under the first one, and it builds on that one as a backup builds on the one
- * before.
+ * Takes one backup in rounds. Each round finds a consistent point and copies the new data below it. Another round is
+ * needed only if a log was truncated or compacted during the copy, and is incremental to the previous one.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -35,18 +34,18 @@ import { findHidden } from './visibility.ts';
 
 const maxRounds = 5;
 const maxFetchBytes = 4 * 1024 * 1024;
-/** A segment below this share of the full size is small. */
+/** A segment counts as small below this fraction of the full size. */
 const smallShare = 1 / 32;
-/** Partitions whose small segments are being written, beside those that are being read. */
+/** How many partitions may upload small segments, in addition to those being read. */
 const smallAtOnce = 32;
 
 export interface CreateOptions {
-  /** Names, in which `*` stands for any text; null for the whole cluster. */
+  /** Topic names with `*` wildcards; null for the whole cluster. */
   readonly topics: readonly string[] | null;
   /** Copy everything again. */
   readonly isFull: boolean;
   readonly segmentBytes: number;
-  /** Partitions that are copied at a time. */
+  /** The number of partitions copied concurrently. */
   readonly parallel: number;
   readonly bytesPerSecond: number;
   /** The brokers' tiered storage, if its segments can be copied as they are. */
@@ -67,15 +66,18 @@ export interface Created {
 interface CopiedTopic {
   readonly point: TopicPoint;
   readonly settings: SavedSettings;
-  /** In the backup before. */
+  /** The topic in the previous backup. */
   readonly saved: EarlierTopic | undefined;
-  /** What this round builds on: that, or the round before. */
+  /** The base of this round: `saved`, or the previous round. */
   readonly earlier: (EarlierTopic & { readonly isOwn: boolean }) | undefined;
   readonly partitions: PartitionEntry[];
   readonly takenAtMs: number;
 }
 
-/** Throws CommandError, StoreError, KafkaError, NoResponse. The next backup resumes it then, or prune clears it. */
+/**
+ * Throws CommandError, StoreError, KafkaError or NoResponse. A failed backup is resumed by the next one, or removed by
+ * prune.
+ */
 export async function createBackup(client: Client, place: BackupDestination, options: CreateOptions): Promise<Created> {
   await using lock = await Lock.take(place.objects, 'use', undefined, { signal: options.signal, onWait: options.note });
   await checkKey(place);
@@ -106,7 +108,7 @@ class BackupRun {
   private readonly warnings = new Set<string>();
   /** By topic id, as of the last round. */
   private topics = new Map<string, CopiedTopic>();
-  /** Wanted topics that the user may not describe. */
+  /** Selected topics that the user is not authorized to describe. */
   private hidden: readonly string[] = [];
   private isWhole = true;
   private addedBytes = 0;
@@ -119,7 +121,7 @@ class BackupRun {
     this.checkpoints = checkpoints;
     this.options = options;
     this.permits = new Semaphore(() => options.parallel);
-    // A pause saves up no more than a tenth of a second.
+    // Limit bursts after a pause to 100 ms worth of bytes.
     this.rateLimiter = new RateLimiter(systemClock, () => options.bytesPerSecond, 100);
     this.earlier = new EarlierBackups(place, options.note);
     const fetchBytes = Math.ceil(Math.min(maxFetchBytes, options.segmentBytes, options.bytesPerSecond / 10));
@@ -187,7 +189,9 @@ class BackupRun {
     }
   }
 
-  /** A name that has never matched is taken for a typo. A topic that is gone must not stop the backups of the others. */
+  /**
+   * A name that has never matched is treated as a typo, but a deleted topic must not block the backup of the others.
+   */
   private checkSelection({ topics, restoring }: ConsistentPoint): void {
     const names = topics.map(({ topic }) => topic.name);
     for (const wanted of this.options.topics ?? []) {
@@ -287,7 +291,7 @@ class BackupRun {
     };
     const ends = { startOffset: point.starts[partition]!, endOffset: point.ends[partition]! };
     const now = { ...settings, ...ends, takenAtMs, smallBytes: segmentBytes * smallShare };
-    // Only a look at the batches tells of gaps and of delayed records.
+    // Gaps and delayed records can only be detected by reading the batches.
     const isPlain =
       !settings.isCompacted && !Object.keys(settings.own).some((key) => /^millrace\.(delayed|retry)\./.test(key));
     return new PartitionCopy(copying, point.topic, partition, now).run(
@@ -296,7 +300,7 @@ class BackupRun {
     );
   }
 
-  /** The latest copy of a partition: of the round before, of an interrupted backup, or of the backup before. */
+  /** The latest copy of a partition, from the previous round, an interrupted backup or the previous backup. */
   private startingPoint({ point, earlier }: CopiedTopic, partition: number): Earlier | undefined {
     const entry = earlier?.partitions[partition];
     const before = entry && { entry, takenAtMs: earlier!.takenAtMs, isOwn: earlier!.isOwn };
@@ -310,7 +314,7 @@ class BackupRun {
     const entries: TopicEntry[] = [];
     await inParallel(this.topics.values(), requestsAtOnce, async ({ point, settings, partitions, earlier }) => {
       const segments = partitions.flatMap((each) => each.segments);
-      // A partition that is being moved has more replicas than its topic.
+      // A partition being reassigned has more replicas than the topic's replication factor.
       const fewest = point.topic.partitions.reduce((min, { replicas }) => Math.min(min, replicas.length), 0x7fff);
       const parts = await this.place.writePartitions(partitions, earlier?.parts);
       const { name, id } = point.topic;

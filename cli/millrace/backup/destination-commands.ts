@@ -14,7 +14,7 @@ import { type StoreFlags, withBackups } from './open-destination.ts';
 import { prune as prunePlace } from './prune.ts';
 import { Verifier } from './verify.ts';
 
-/** Of one backup, in a terminal. */
+/** The limit per backup in terminal output. */
 const maxFaultsShown = 20;
 
 export interface DestinationFlags extends CommonOptions, StoreFlags {
@@ -32,7 +32,7 @@ function note(context: Context, text: string): void {
   context.streams.stderr.write(`${printable(text)}\n`);
 }
 
-/** For people, or as a number for scripts. */
+/** A human-readable size, or a number in JSON output. */
 function sizeCell(name: string, bytes: number, { format }: DestinationFlags): Row {
   return format === 'json' ? { [`${name}Bytes`]: bytes } : { [name]: sizeText(bytes) };
 }
@@ -123,7 +123,7 @@ export function verify(id: string | undefined, flags: DestinationFlags, context:
   });
 }
 
-/** A mistyped place would be created by the lock, and a daily prune of it would seem to work. */
+/** Taking the lock would create a mistyped destination, and a daily prune would then appear to succeed. */
 async function refuseUnused({ objects }: BackupDestination): Promise<void> {
   for (const folder of Object.values(folders)) if ((await objects.list(folder, null)).objects.length > 0) return;
   throw new CommandError(`${objects.address} has no backup`);

@@ -1,4 +1,4 @@
-/** What a place already has of a cluster. A damaged backup is passed over: its records are copied again. */
+/** A cluster's earlier backups at a destination. Corrupt backups are skipped, and their records are copied again. */
 
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
@@ -11,7 +11,7 @@ import type {
 } from '../../../operations/backup/manifest.ts';
 import type { EarlierGroups } from './groups.ts';
 
-/** Backups of other topics or clusters may lie between two of a series. */
+/** Backups of other topics or clusters may be interleaved with a series. */
 const maxManifests = 100;
 /** A log, its indexes and its manifest. */
 const objectsPerSegment = 3;
@@ -38,7 +38,9 @@ export class EarlierBackups {
     this.note = note;
   }
 
-  /** Reads back to the last backup with the same selection of topics. A full backup only compares itself with them. */
+  /**
+   * Reads manifests back to the last backup with the same topic selection. A full backup uses them only for comparison.
+   */
   async read(clusterId: string, selection: Manifest['selection'], isFull: boolean, isResumed: boolean): Promise<void> {
     for (const id of (await this.place.backupIds()).slice(-maxManifests).reverse()) {
       const manifest = await this.unlessDamaged(this.place.manifest(id));
@@ -71,7 +73,7 @@ export class EarlierBackups {
     return this.objectCounts.get(topicId + segmentId) === objectsPerSegment;
   }
 
-  /** A later round of this backup may take the segment over. */
+  /** Lets a later round of this backup reuse the segment. */
   add(topicId: string, { segmentId }: SegmentEntry): void {
     this.objectCounts.set(topicId + segmentId, objectsPerSegment);
   }

@@ -1,4 +1,4 @@
-/** The operator's key, and whether it is the one of a destination. */
+/** Reads the encryption key and checks that it matches a destination. */
 import { createReadStream } from 'node:fs';
 import { listAll, readAll, StoreError } from '../../../engine/base/object-store.ts';
 import { encryptionHeaderBytes, keyIdIn } from '../../../engine/buckets/encrypted-store.ts';
@@ -6,7 +6,7 @@ import { type BackupDestination, folders } from '../../../operations/backup/dest
 import { SettingsError } from '../../kit/command-error.ts';
 
 const maxKeyFileBytes = 1024;
-/** Several manifests are looked at, so that a damaged one does not make the right key seem wrong. */
+/** Several manifests are sampled, so that a corrupt one does not make the right key look wrong. */
 const sampleCount = 5;
 
 /** The file may be a pipe. Throws SettingsError, which never shows the content. */
@@ -25,13 +25,13 @@ export async function readKeyFile(path: string): Promise<Uint8Array> {
 }
 
 /**
- * All backups of a destination have the same key, or none. Without this check, those with another key would be taken
- * for damaged ones. Throws SettingsError, StoreError.
+ * All backups at a destination share one key, or have none. Without this check, backups with a different key would look
+ * corrupt. Throws SettingsError or StoreError.
  */
 export async function checkKey(place: BackupDestination): Promise<void> {
   const { keyId, objects } = place;
   const manifests = (await place.backupIds()).map((id) => folders.backups + id);
-  // The first backup may have been interrupted, and would lose its progress.
+  // Check checkpoints too, or an interrupted first backup would lose its progress.
   const keys =
     manifests.length > 0 ? manifests : await Array.fromAsync(listAll(objects, folders.checkpoints), ({ key }) => key);
   const starts = await Promise.all(keys.slice(-sampleCount).map((key) => startOf(place, key)));

@@ -1,6 +1,6 @@
 /**
- * A cluster that is rebuilt may get the id of the lost one, as with the manifests for Kubernetes. Its topics all have
- * new ids, though. A generation is a run of backups of one cluster and one selection that are linked by topic ids.
+ * A rebuilt cluster may reuse the lost cluster's ID, as it does with the Kubernetes manifests, but its topic IDs are
+ * all new. A generation is a sequence of backups with the same cluster and selection that are linked by topic IDs.
  */
 import { requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import type { Manifest } from '../../../operations/backup/manifest.ts';

@@ -32,7 +32,7 @@ export class GroupReader {
     this.earlier = earlier;
   }
 
-  /** Comes before a consistent point, so that no start offset of a share group lies beyond it. */
+  /** Runs before the consistent point is taken, so that no share group's start offset exceeds it. */
   async readShareGroups(): Promise<void> {
     const { client } = this.reading;
     this.listed = (await client.admin.listGroups()).visible.map(({ groupId, groupType }) => {
@@ -55,7 +55,9 @@ export class GroupReader {
     });
   }
 
-  /** Reads the commits up to a consistent point. Returns a doubt, as the copy of a partition does. */
+  /**
+   * Reads the commits up to a consistent point. Like a partition copy, returns the reason if another round is needed.
+   */
   async readCommits(log: TopicPoint | null, takenAtMs: number): Promise<'truncated' | 'compacted' | null> {
     if (log === null) return null;
     const logs = log.ends.map((_, partition) => new StoredLog(this.reading, log.topic, partition));
@@ -81,7 +83,7 @@ export class GroupReader {
     return isOvertaken ? 'compacted' : null;
   }
 
-  /** Goes on from the backup before, unless tombstones may have come and gone since. */
+  /** Resumes from the previous backup, unless tombstones may have been compacted away since. */
   private async resume({ topic }: TopicPoint, logs: readonly StoredLog[], takenAtMs: number): Promise<void> {
     const { manifest, part } = this.earlier ?? {};
     if (manifest === undefined || part?.resume?.topicId !== topic.id) return;
@@ -140,7 +142,7 @@ export class GroupReader {
     return { groups, historyFromMs, historyStepMs: replay.stepMs, ...incomplete, deleted, resume };
   }
 
-  /** The history of a share group is where it stood at the backup before. */
+  /** A share group's history consists of its start offsets in the previous backup. */
   private withEarlierStarts(): KnownOffset[] {
     const ids = new Map(this.earlier?.manifest.topics.map(({ name, id }) => [name, id]));
     const before = new Map(

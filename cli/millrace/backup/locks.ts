@@ -1,6 +1,6 @@
 /**
- * Keeps prune apart from backups and from new pins. A command first writes its lock and then looks for the locks of
- * the other side, so of two that begin together at least one sees the other. Backups do not exclude each other.
+ * Makes prune mutually exclusive with backups and new pins. Each command writes its lock before checking for
+ * conflicting ones, so if two start together, at least one sees the other. Backups do not exclude each other.
  */
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,9 +13,9 @@ import { CommandError } from '../../kit/command-error.ts';
 export type LockKind = 'use' | 'prune';
 
 export interface LockTimes {
-  /** A lock that was not written for so long is that of a dead command. */
+  /** A lock that has not been renewed for this long is considered abandoned. */
   readonly staleMs: number;
-  /** How long to wait for the other side. */
+  /** How long to wait for a conflicting lock. */
   readonly waitMs: number;
 }
 
@@ -26,7 +26,7 @@ export class Lock implements AsyncDisposable {
   private readonly key: string;
   private readonly staleMs: number;
   private timer: NodeJS.Timeout | undefined;
-  /** By the wall clock, which also counts while the machine sleeps. */
+  /** Wall-clock time, which advances while the machine is suspended. */
   private writtenAtMs = Date.now();
   private isLost = false;
   private renewal: Promise<void> = Promise.resolve();
@@ -38,7 +38,7 @@ export class Lock implements AsyncDisposable {
     this.staleMs = staleMs;
   }
 
-  /** Throws CommandError if the other side stays at work for `waitMs`. `onWait` is told once whose lock is in the way. */
+  /** Throws CommandError if a conflicting lock is held for `waitMs`. `onWait` is called once with its holder. */
   static async take(
     objects: ObjectStore,
     kind: LockKind,
@@ -65,7 +65,7 @@ export class Lock implements AsyncDisposable {
     }
   }
 
-  /** Throws CommandError if others may have taken this lock for that of a dead command. */
+  /** Throws CommandError if other commands may already consider this lock stale. */
   check(): void {
     this.isLost ||= Date.now() - this.writtenAtMs > this.staleMs / 2;
     if (this.isLost) throw new CommandError(`The lock in ${this.objects.address} was not renewed: ${this.failure}`);
@@ -74,7 +74,7 @@ export class Lock implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.timer);
     await this.renewal;
-    // A lock that stays becomes stale, and the failure must not hide how the work ended.
+    // A leftover lock goes stale, and this error must not mask the command's result.
     await this.objects.delete(this.key).catch((error: Error) => process.emitWarning(error.message));
   }
 
@@ -93,7 +93,7 @@ export class Lock implements AsyncDisposable {
     this.writtenAtMs = beganMs;
   }
 
-  /** The key of a live lock of the other side. Ages are by the store's clock. A prune removes stale locks. */
+  /** The key of a live conflicting lock. Ages use the store's clock. A prune removes stale locks. */
   private async rival(kind: LockKind): Promise<string | null> {
     const all = await Array.fromAsync(listAll(this.objects, folders.locks));
     const own = all.find(({ key }) => key === this.key);
@@ -108,7 +108,7 @@ export class Lock implements AsyncDisposable {
   }
 }
 
-/** Makes prune keep a backup, and returns the pin's name. Throws DamagedBackup if the backup is gone. */
+/** Protects a backup from prune, and returns the pin's name. Throws DamagedBackup if the backup no longer exists. */
 export async function pinBackup(place: BackupDestination, pin: Pin, times = defaultLockTimes): Promise<string> {
   await using lock = await Lock.take(place.objects, 'use', times);
   await place.manifest(pin.backupId);

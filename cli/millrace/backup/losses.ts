@@ -1,4 +1,4 @@
-/** Tells when a backup has less of a topic than its retention settings and the backup before let one expect. Pure. */
+/** Detects when a backup holds less of a topic than its retention settings and the previous backup imply. Pure. */
 
 import type { PartitionEntry } from '../../../operations/backup/manifest.ts';
 import { some } from '../restore/notes.ts';

@@ -1,4 +1,4 @@
-/** The offsets of groups, and the way they came there, from the batches of `__consumer_offsets`. */
+/** Rebuilds committed offsets and their history from the batches of `__consumer_offsets`. */
 import { readRecords } from '../../../client/read-records.ts';
 import { zeroUuid } from '../../../engine/base/brands.ts';
 import { readEndTransactionMarker } from '../../../engine/log/control-record.ts';
@@ -17,13 +17,13 @@ import type {
 } from '../../../operations/backup/manifest.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
-/** Keys 0 and 1 are offsets, and have the same fields. */
+/** Key types 0 and 1 are offset commits with identical fields. */
 const lastOffsetKey = 1;
 const firstStepMs = 1000;
 
 export interface KnownOffset extends GroupOffset {
   readonly group: string;
-  /** Null: the record does not say. */
+  /** Null if the record has no topic ID. */
   readonly topicId: string | null;
   readonly history: Commit[];
 }
@@ -51,9 +51,9 @@ const commitOf = ({ timeMs, offset, transaction }: Commit): Commit => ({
 
 const keyOf = (group: string, topic: string, partition: number): string => `${partition} ${topic} ${group}`;
 
-/** A batch that is replayed twice changes nothing: the record with the higher offset counts, as in a coordinator. */
+/** Replay is idempotent: as in the group coordinator, the record with the higher offset wins. */
 export class OffsetReplay {
-  /** The history has the last commit of each span of this length. */
+  /** The history keeps the last commit in each interval of this length. */
   stepMs = 0;
   /** Commits from before this time may be missing from the history; null if none are. */
   incompleteUntilMs: number | null = null;
@@ -75,7 +75,7 @@ export class OffsetReplay {
     return this.known.values();
   }
 
-  /** Begins with what an earlier backup had. */
+  /** Loads the state of an earlier backup. */
   load(offsets: Iterable<Omit<KnownOffset, 'history'>>, positions: readonly LogPosition[]): void {
     for (const each of offsets) this.known.set(keyOf(each.group, each.topic, each.partition), { ...each, history: [] });
     for (const [partition, position] of positions.entries()) this.read.set(partition, position);
@@ -202,7 +202,7 @@ function* changesIn(partition: number, batch: Uint8Array): Generator<Change> {
   }
 }
 
-/** Null for a negative offset, which says that the group has none. */
+/** Returns null for a negative offset, which means that nothing is committed. */
 function commitIn(bytes: Uint8Array) {
   const reader = new Reader(bytes);
   const { offset, leaderEpoch, metadata, topicId } = decodeOffsetCommitValue(reader, reader.int16());

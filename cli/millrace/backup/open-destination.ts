@@ -10,14 +10,14 @@ import { checkKey, readKeyFile } from './encryption-key.ts';
 export type Properties = ReadonlyMap<string, string>;
 
 export interface StoreFlags {
-  /** Has the `rsm.config.*` keys of a broker. */
+  /** A file with a broker's `rsm.config.*` keys. */
   readonly config?: string;
   readonly keyFile?: string;
 }
 
 type Work<T> = (place: BackupDestination, properties: Properties) => Promise<T>;
 
-/** As `withDestination`, after a check that the key is that of the backups. */
+/** Like `withDestination`, but first checks the encryption key. */
 export function withBackups<T>(flags: StoreFlags & { readonly from: string }, context: Context, work: Work<T>) {
   return withDestination(flags.from, flags, context, async (place, properties) => {
     await checkKey(place);
@@ -25,7 +25,7 @@ export function withBackups<T>(flags: StoreFlags & { readonly from: string }, co
   });
 }
 
-/** Sends no request of its own. Throws CommandError, also for what the store refuses. */
+/** Sends no request itself. Throws CommandError, including for store errors. */
 export async function withDestination<T>(
   address: string,
   { config, keyFile }: StoreFlags,

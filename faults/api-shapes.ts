@@ -12,7 +12,7 @@ export interface ItemizedShape {
   /** The list's names in the request (they differ between versions) and in the response. */
   readonly request: readonly string[];
   readonly response: string;
-  /** The same for the partitions of a topic, if the error codes are there. */
+  /** The names of a topic's partition lists, if errors are reported per partition. */
   readonly partitions?: { readonly request: string; readonly response: string };
 }
 
@@ -54,7 +54,7 @@ export const itemized: Readonly<Partial<Record<ApiName, ItemizedShape>>> = {
   IncrementalAlterConfigs: ofResources,
 };
 
-/** These requests change nothing and may ask for everything, so they are served and their responses get the error. */
+/** These requests are read-only and may cover everything, so they are served and the error is added to the response. */
 const amended: readonly ApiName[] = ['Metadata', 'OffsetFetch', 'FindCoordinator'];
 
 /** APIs whose responses have one error code for the whole request, in all versions. */

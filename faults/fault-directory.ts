@@ -16,7 +16,7 @@ export interface StoredRule extends CheckedRule {
   readonly id: number;
 }
 
-/** What a test has asked of its cluster. */
+/** The faults that a test has configured for its cluster. */
 export interface FaultState {
   /** In the order in which they were added. */
   readonly rules: readonly StoredRule[];
@@ -54,7 +54,7 @@ export class FaultDirectory {
     renameSync(join(this.path, 'state.new'), join(this.path, 'state.json'));
   }
 
-  /** Takes one use of a rule. False: all nodes together have used it `times` times. */
+  /** Claims one use of a rule. Returns false once the nodes have together used it `times` times. */
   claim({ id, times }: StoredRule): boolean {
     return unlessRemoved(() => {
       if (times !== undefined && !this.takeOneOf(id, times)) return false;

@@ -5,8 +5,8 @@ const maxInt32 = 2 ** 31 - 1;
 const maxTextLength = 32_767;
 
 /**
- * Reads an object from a program without types, or from JSON. Each error is a RangeError whose message begins with the
- * field. An unknown field is an error too: a mistyped filter would make a rule match everything.
+ * Validates an object from untyped code or JSON. Each error is a RangeError whose message begins with the field.
+ * Unknown fields are errors too, since a mistyped filter would make a rule match everything.
  */
 export class FieldReader {
   private readonly fields: Readonly<Record<string, unknown>>;

@@ -64,8 +64,8 @@ async function leaveClassicGroup(client: Client, groupId: string, memberId: stri
 }
 
 /**
- * Causes a rebalance the way applications meet one: another member joins, and leaves again. `second` is another
- * connection, because a JoinGroup request holds its own until the rebalance ends.
+ * Triggers a realistic rebalance: another member joins and then leaves. `second` is a separate connection, because a
+ * JoinGroup request blocks its own until the rebalance ends.
  */
 export async function forceRebalance(client: Client, second: Client, groupId: string): Promise<void> {
   const { type, epoch } = await groupWithMembers(client, groupId);
@@ -75,7 +75,7 @@ export async function forceRebalance(client: Client, second: Client, groupId: st
   else await visitConsumerGroup(client, groupId);
 }
 
-/** The visitor leaves while the others still have to rejoin, so there is one rebalance and it gets no partitions. */
+/** The extra member leaves before the others have rejoined, so there is one rebalance and it gets no partitions. */
 async function visitClassicGroup(client: Client, second: Client, groupId: string): Promise<void> {
   const { protocolType, protocolData, members } = await stableClassicGroup(client, groupId);
   const protocols = [{ name: protocolData, metadata: members[0]!.memberMetadata }];
@@ -93,7 +93,7 @@ async function visitClassicGroup(client: Client, second: Client, groupId: string
   await Promise.all([joined, leave()]);
 }
 
-/** Only a stable group tells its protocol. */
+/** Only a stable group reports its protocol. */
 async function stableClassicGroup(client: Client, groupId: string) {
   let group = await client.admin.group(groupId);
   await poll(async () => {
@@ -103,7 +103,7 @@ async function stableClassicGroup(client: Client, groupId: string) {
   return group;
 }
 
-/** The visitor stays until the others have revoked its share of the partitions. */
+/** The extra member stays until the others have revoked its share of the partitions. */
 async function visitConsumerGroup(client: Client, groupId: string): Promise<void> {
   const options = { coordinatorOf: { group: groupId } };
   const describe = async () =>

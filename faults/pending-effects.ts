@@ -1,4 +1,4 @@
-/** Each function describes what a node still has to do, or returns undefined if that is nothing. */
+/** Each function describes a node's pending work, or returns undefined if there is none. */
 import type { Client } from '../client/client.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';

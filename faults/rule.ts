@@ -20,7 +20,7 @@ export interface RuleFilter {
 }
 
 export interface CheckedRule extends RuleFilter {
-  /** Undefined: until it is removed. */
+  /** If undefined, the rule applies until it is removed. */
   readonly times?: number | undefined;
   readonly effect: RuleEffect;
 }

@@ -1,6 +1,4 @@
-/**
- * Inflates into memory that the thread keeps, so that no batch costs an allocation, or work for the garbage collector.
- */
+/** Decompresses into a reusable per-thread buffer, which avoids allocation and garbage collection for each batch. */
 import { type CompressionCodec, CompressionError, compressionCodec } from '../engine/base/codec.ts';
 import { batchLimits } from '../engine/base/limits.ts';
 import { loadPrebuilt } from './load-native.ts';
@@ -14,12 +12,12 @@ interface NativeInflate {
 }
 
 const tooLarge = -2;
-/** Memory is given back if more than this much of it may have been written to. */
+/** The buffer is released if more than this much of it may have been touched. */
 const maxKeptBytes = 16 * 1024 * 1024;
 
 const native = loadPrebuilt<NativeInflate>('inflate');
 
-/** This thread's memory. The system provides only those pages that were written to. */
+/** This thread's buffer. The OS commits only the pages that are written. */
 let memory: Uint8Array | null = null;
 
 export function inflatesBriefly(codec: CompressionCodec): boolean {

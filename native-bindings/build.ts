@@ -1,9 +1,9 @@
 /**
- * Compiles the C files for every system that prebuilt/ has a folder for; to be run after a change to one of them, and
- * its products committed with the change. `--check` only tells whether that was forgotten. `--verify`
- * compiles them for this system, and fails unless the result equals the committed files byte for byte.
+ * Compiles the C files for every platform in prebuilt/. Run it after changing one, and commit the binaries with the
+ * change. `--check` only reports stale binaries. `--verify` compiles for this platform, and fails unless the result
+ * matches the committed files byte for byte.
  *
- * The compiler is zig's, which has the headers and libraries of all these systems. It comes from PyPI, so Python is
+ * The compiler is zig, which bundles the headers and libraries of all these platforms. It comes from PyPI, so Python is
  * needed.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -26,7 +26,7 @@ const names = [
   'kerberos',
 ] as const;
 
-/** Folders of prebuilt/, and what zig calls these systems. The oldest glibc that Node 24 runs with is 2.28. */
+/** Maps the folders of prebuilt/ to zig targets. Node 24 requires glibc 2.28 or later. */
 const targets = {
   'linux-x64-glibc': 'x86_64-linux-gnu.2.28',
   'linux-x64-musl': 'x86_64-linux-musl',
@@ -45,7 +45,7 @@ function headers(): string {
   return join(dirname(createRequire(import.meta.url).resolve('node-api-headers/package.json')), 'include');
 }
 
-/** Of everything that the files of one name are made of, and of these files. */
+/** A digest of an addon's build inputs and binaries. */
 function digestOf(name: string): string {
   const sum = createHash('sha256').update(JSON.stringify([zigVersion, flags, targets]));
   for (const header of ['node_api.h', 'node_api_types.h', 'js_native_api.h', 'js_native_api_types.h'])
@@ -65,7 +65,7 @@ function readDigests(): Record<string, string> {
   return existsSync(digestsPath) ? JSON.parse(readFileSync(digestsPath, 'utf8')) : {};
 }
 
-/** The names whose files are not those of the present source. */
+/** The addons whose binaries do not match the current source. */
 export function staleNatives(): string[] {
   const digests = readDigests();
   return names.filter((name) => digests[name] !== digestOf(name));
@@ -84,7 +84,7 @@ function installZig(): string {
   return python;
 }
 
-/** False if the file was refused; the compiler has said why. */
+/** Returns false if compilation failed. The compiler prints the reason. */
 function compile(python: string, name: string, folder: keyof typeof targets, root = products): boolean {
   mkdirSync(join(root, folder), { recursive: true });
   const files = ['-s', '-I', headers(), '-o', join(root, folder, `${name}.node`), `${name}.c`];

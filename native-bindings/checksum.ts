@@ -7,7 +7,7 @@ function crc32(bytes: Uint8Array, initial = 0, start = 0, end = bytes.length): n
   return zlibCrc32(start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end), initial);
 }
 
-/** For fewer bytes the loop in TypeScript is faster than a native call (measured on Node 26). */
+/** Below this size, the TypeScript loop is faster than a native call (measured on Node 26). */
 const nativeFromBytes = 96;
 
 function overNative(native: NativeRecords['crc32c']): Checksum {
@@ -25,5 +25,5 @@ export const plainChecksum: Checksum = { crc32, crc32c: crc32cPlain };
 /** records.c: 68 GB/s, or 33 on CPUs without AVX-512; a call takes 0.05 us. */
 export const builtChecksum = nativeRecords === null ? null : overNative(nativeRecords.crc32c);
 
-/** The fastest one available. */
+/** The fastest available implementation. */
 export const checksum: Checksum = builtChecksum ?? plainChecksum;

@@ -55,7 +55,8 @@ const zstdPackage = laterNative<ZstdPackage>('@mongodb-js/zstd/bindings.js');
 
 const zstdDefaultLevel = 3;
 /**
- * Apache Kafka's default, which selects the fast method there, too. All other levels take more time for fewer bytes.
+ * Apache Kafka's default level, which selects the fast compressor there too. Other levels are slower but compress
+ * better.
  */
 const lz4FastLevel = 9;
 
@@ -187,7 +188,7 @@ export const reusingCompression: Compression = {
     inflatesBriefly(codec) ? inflateBriefly(codec, bytes, maxBytes) : compression.decompress(codec, bytes, maxBytes),
 };
 
-/** The choice, for the log at start. */
+/** The selected implementations, which are logged at startup. */
 export const chosenCompression = {
   gzip: 'node:zlib',
   snappy: snappyPackage === null ? 'plain' : 'snappy',

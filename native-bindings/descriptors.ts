@@ -14,7 +14,7 @@ const native = loadPrebuilt<NativeDescriptors>('descriptors');
 
 export const canDuplicateDescriptors = native !== null;
 
-/** Makes a second descriptor for the same open file, which must be closed separately; null if there is none left. */
+/** Duplicates a descriptor. The copy must be closed separately. Returns null if descriptors are exhausted. */
 export function duplicateDescriptor(fd: number): number | null {
   const made = native === null ? -1 : native.duplicate(fd);
   return made < 0 ? null : made;
@@ -35,10 +35,7 @@ export function takeDescriptor(offer: number): number | null {
   return fd < 0 ? null : fd;
 }
 
-/**
- * Closes such a descriptor. In a worker node:fs could do that too, but it would warn each time about a descriptor that
- * it did not open.
- */
+/** Closes a duplicated descriptor. In a worker, node:fs would warn about closing a descriptor that it did not open. */
 export function closeDuplicate(fd: number): void {
   native?.close(fd);
 }
@@ -57,8 +54,8 @@ export function isCached(fd: number, positionBytes: number, lengthBytes: number,
 export const canProbeConnections = native !== null;
 
 /**
- * Has the kernel send a TCP keep-alive probe after each second without an acknowledgement, and one at once if that
- * second is over. False if that cannot be done.
+ * Enables a TCP keep-alive probe after each second without an acknowledgement, starting at once if one is overdue.
+ * Returns false on failure.
  */
 export function keepProbing(fd: number): boolean {
   return native?.keepProbing(fd) ?? false;

@@ -1,8 +1,8 @@
 import { loadPrebuilt } from './load-native.ts';
 
 /**
- * The functions of durable-names.c, each one task of libuv's pool. The outcome is 0, the number of an error, or the
- * negative number of the error of an fsync.
+ * The functions of durable-names.c, each a single libuv pool task. The result is 0, an errno, or a negated errno if an
+ * fsync failed.
  */
 export interface DurableNames {
   /** Creates missing parents too. All names are durable afterwards, even if the directory existed. */
@@ -21,7 +21,7 @@ export interface DurableNames {
 
 const headBytes = 24;
 
-/** `positionBytes` -1 replaces a file. */
+/** A `positionBytes` of -1 replaces the file. */
 export function packFiles(
   files: readonly {
     readonly name: string;
@@ -49,5 +49,5 @@ export function packFiles(
   return packed;
 }
 
-/** null if there is none for this system: see build.ts. */
+/** Null if there is no binary for this platform: see build.ts. */
 export const durableNames = loadPrebuilt<DurableNames>('durable-names');

@@ -2,7 +2,7 @@ import { loadPrebuilt } from './load-native.ts';
 
 export type KerberosOperation = 'findKey' | 'accept' | 'initiate' | 'login' | 'wrap' | 'unwrap' | 'realm' | 'keytab';
 
-/** Texts end at their first zero character. The library's defaults apply to what is absent. */
+/** Strings end at their first NUL. Absent fields use the library's defaults. */
 export interface KerberosInputs {
   readonly principal?: string | undefined;
   readonly keytab?: string | undefined;
@@ -11,14 +11,14 @@ export interface KerberosInputs {
   readonly password?: string | undefined;
   /** `service@host`, whose host the library canonicalizes; or only the service, with `host`. */
   readonly service?: string;
-  /** Used as it is. */
+  /** Not canonicalized. */
   readonly host?: string;
   /** An exported security context. */
   readonly context?: Uint8Array;
   readonly message?: Uint8Array;
 }
 
-/** What an operation does not produce is empty. */
+/** Fields that an operation does not produce are empty. */
 export interface KerberosOutputs {
   /** The status codes of GSS-API. A major code of 0 means success. */
   readonly major: number;

@@ -7,12 +7,12 @@ const require = createRequire(import.meta.url);
 /** MILLRACE_NATIVE=off replaces every native binding by its version in TypeScript, as the portable mode does. */
 const isWanted = process.env.MILLRACE_NATIVE !== 'off' && !isPortable;
 
-/** Why native bindings are missing, one line each, for the log at start. */
+/** The reasons why native bindings are missing, which are logged at startup. */
 const missing: string[] = [];
 
 /**
- * A native package that is loaded at its first use. Most nodes never need it, and each package costs memory and time at
- * start. Here it is only searched for. `load` returns null if the package exists but does not work, and logs a warning.
+ * Resolves a native package now, but loads it on first use: most nodes never need it, and each package costs memory and
+ * startup time. `load` logs a warning and returns null if the package is installed but broken.
  */
 export function laterNative<T>(name: string): { readonly load: () => T | null } | null {
   if (!isWanted) return null;
@@ -36,7 +36,7 @@ function reasonOf(name: string, error: unknown): string {
   return `${name}: ${(error as Error).message.split('\n', 1)[0]}`;
 }
 
-/** A native package, or null if it is not installed for this platform, or not wanted. */
+/** A native package, or null if it is not installed for this platform or native code is disabled. */
 function loadNative<T>(name: string): T | null {
   if (!isWanted) return null;
   try {
@@ -47,7 +47,7 @@ function loadNative<T>(name: string): T | null {
   }
 }
 
-/** One of the C files beside this one, or null if it was not compiled for this system, or is not wanted. */
+/** A prebuilt addon, or null if there is none for this platform or native code is disabled. */
 export function loadPrebuilt<T>(name: string): T | null {
   if (!isWanted) return null;
   const path = `#native/prebuilt/${prebuiltFolder}/${name}.node`;

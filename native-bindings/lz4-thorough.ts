@@ -1,6 +1,6 @@
 /**
- * Compresses LZ4 blocks with more time and fewer bytes (like LZ4 HC). Among the earlier positions with the same four
- * bytes, the one with the longest match is used. A match is dropped if a longer one begins at the next byte.
+ * A slower LZ4 block compressor with a better ratio, like LZ4 HC. It picks the longest match among earlier positions
+ * with the same four bytes, and drops a match if a longer one begins at the next byte.
  */
 import { lastLiterals, matchLimit, maxOffset, minMatch, writeSequence } from './lz4-block.ts';
 

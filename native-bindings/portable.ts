@@ -1,6 +1,5 @@
 /**
- * Whether this process uses nothing that only Linux has: no native code, no ports that threads share, nothing in /proc,
- * no sockets with abstract names. So it is on all other systems. MILLRACE_PORTABLE=1 makes it so on Linux too, which is
- * how this mode is tested.
+ * Portable mode avoids Linux-only features: native code, ports shared between threads, /proc and abstract sockets. It
+ * is the default on other platforms. MILLRACE_PORTABLE=1 enables it on Linux, which is how it is tested.
  */
 export const isPortable = (process.env.MILLRACE_PORTABLE || (process.platform === 'linux' ? '0' : '1')) !== '0';

@@ -2,7 +2,7 @@ import { closeSync, openSync, readSync } from 'node:fs';
 
 /** Positions in a 64-bit ELF file: its header, then one entry for each segment. */
 const elf = { entriesAt: 0x20, entryBytes: 0x36, entryCount: 0x38, headerBytes: 0x40 } as const;
-/** The segment with the name of the loader, which belongs to the C library. */
+/** PT_INTERP: the segment that names the dynamic loader, which identifies the C library. */
 const loaderSegment = 3;
 
 function readAt(file: number, position: number, length: number): Buffer {
@@ -11,7 +11,7 @@ function readAt(file: number, position: number, length: number): Buffer {
   return bytes;
 }
 
-/** The path of the loader that this program asked for; empty if it is linked with no C library. */
+/** The path of the executable's dynamic loader; empty if it has none. */
 function loaderOf(program: number): string {
   const header = readAt(program, 0, elf.headerBytes);
   const entryBytes = header.readUInt16LE(elf.entryBytes);
@@ -24,7 +24,7 @@ function loaderOf(program: number): string {
   return '';
 }
 
-/** Reading the program takes 0.1 ms at each start of a thread; asking `process.report` takes 6. */
+/** Reading the executable takes 0.1 ms per thread start, whereas `process.report` takes 6 ms. */
 function isForMusl(): boolean {
   // There is no folder for other CPU architectures, whose programs are laid out differently.
   if (process.arch !== 'x64' && process.arch !== 'arm64') return false;

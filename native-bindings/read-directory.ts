@@ -10,7 +10,7 @@ interface DirectoryReader {
   readDirectory(path: string, longestBytes: number, maxBytes: number): Promise<ArrayBuffer | number>;
 }
 
-/** Null if this system has none: see build.ts. */
+/** Null if there is no binary for this platform: see build.ts. */
 export const directoryReader = loadPrebuilt<DirectoryReader>('read-directory');
 
 const headBytes = 24;

@@ -110,7 +110,7 @@ function compressPart(
     const candidate = table[slot];
     table[slot] = at;
     if (candidate < 0 || !sameWord(bytes, candidate, at)) {
-      // Steps grow while no match is found, so that data that cannot be compressed is passed quickly.
+      // The step grows while no match is found, to skip incompressible data quickly.
       at += 1 + ((at - literalFrom) >>> 5);
       continue;
     }

@@ -6,23 +6,23 @@ import { loadPrebuilt } from './load-native.ts';
  */
 export interface NativeSockets {
   /**
-   * `happened(count)`: `events` has so many pairs of slot and flags. False: this Node does not support native sockets.
+   * `happened` receives the number of slot and flag pairs in `events`. Returns false if this Node version is
+   * unsupported.
    */
   open(events: Int32Array, happened: (count: number) => void): boolean;
-  /** Within `happened`: replaces `events` by those that have come since, and returns their number. */
+  /** Polls again from within `happened`. Replaces `events` with the new ones, and returns their count. */
   lookAgain(): number;
-  /** From now on `wake` with the result brings an event in `wakerSlot`. 0: there is no descriptor for that. */
+  /** Returns a token with which `wake` raises an event in `wakerSlot`, or 0 if no descriptor is available. */
   wakeToken(): number;
   /** May be called on any thread, also on one that has opened no sockets. */
   wake(token: number): void;
-  /** Continues a non-blocking connection under a descriptor of its own, and watches it for `pollIn`. */
+  /** Duplicates the descriptor of a non-blocking connection, and watches it for `pollIn`. */
   add(slot: number, fd: number): number;
   /** Sets the awaited events. Errors are always reported, except with `watchNothing`. */
   watch(slot: number, flags: number): number;
   read(slot: number, into: Uint8Array): number;
   /**
-   * Writes the pieces from `from` up to, but without, `to`, without the first `skipBytes`; `more` = 1: further bytes
-   * follow at once.
+   * Writes the pieces in [from, to), skipping the first `skipBytes`. `more` is 1 if further bytes follow immediately.
    */
   write(slot: number, pieces: readonly unknown[], from: number, to: number, skipBytes: number, more: number): number;
   sendFile(slot: number, fd: number, positionBytes: number, lengthBytes: number): number;
@@ -48,5 +48,5 @@ export const eventsAtOnce = 256;
 /** The maximum number of buffers in one write. */
 export const piecesAtOnce = 256;
 
-/** null if there is none for this system: see build.ts. */
+/** Null if there is no binary for this platform: see build.ts. */
 export const nativeSockets = loadPrebuilt<NativeSockets>('sockets');

@@ -26,9 +26,11 @@ export interface NativeTls {
   connect(slot: number, fd: number, context: unknown, serverName: string): number;
   /** 0 when it is done; `wantsRead` or `wantsWrite` if it must continue when the socket is readable or writable. */
   handshake(slot: number): number;
-  /** The same in libuv's pool. Until `done` is called, the slot must not be used and its socket must stay open. */
+  /**
+   * Runs `handshake` in libuv's pool. Until `done` is called, the slot must not be used and its socket must stay open.
+   */
   handshakeInPool(slot: number, done: (result: number) => void): void;
-  /** If the room is not filled, an event announces further bytes. */
+  /** After a short read, any further bytes trigger a poll event. */
   read(slot: number, into: Uint8Array): number;
   /** Stops after `maxBytes`. After EAGAIN, pass the same bytes again, with or without more. */
   write(
@@ -41,7 +43,7 @@ export interface NativeTls {
   ): number;
   /** 1 if received bytes are left that no read has returned. */
   hasPending(slot: number): number;
-  /** The length of the peer's certificate in DER, which is written if there is room; 0: it has none. */
+  /** Returns the length of the peer's DER certificate, or 0 if it has none, and writes it to `into` if it fits. */
   certificate(slot: number, into: Uint8Array): number;
   shutDown(slot: number): number;
   /** Call this before the socket is closed. */
@@ -51,9 +53,9 @@ export interface NativeTls {
    * number of its descriptor's offer. It is freed if this thread ends before another has called `hold` or `take`.
    */
   offer(slot: number, offer: number): number;
-  /** The offer is freed when this thread ends, and no longer when the one that made it does. */
+  /** Ties the offer's lifetime to this thread instead of the offering thread. */
   hold(offer: number): number;
-  /** Continues an offered connection on a descriptor of this thread. */
+  /** Adopts an offered connection on one of this thread's descriptors. */
   take(offer: number, slot: number, fd: number): number;
   /** Frees an offer, unless it was taken. */
   discard(offer: number): number;
@@ -61,7 +63,7 @@ export interface NativeTls {
   reason(): string;
 }
 
-/** On the wire */
+/** The protocol version numbers on the wire. */
 export const tlsVersions = { 'TLSv1.2': 0x0303, 'TLSv1.3': 0x0304 } as const;
 export const wantsRead = 1;
 export const wantsWrite = 2;
@@ -70,5 +72,5 @@ export const tlsFailure = -71;
 export const verifyPeer = 1;
 export const verifyPresence = 2;
 
-/** Null if this system has none: see build.ts. */
+/** Null if there is no binary for this platform: see build.ts. */
 export const loadNativeTls = (): NativeTls | null => loadPrebuilt<NativeTls>('tls');

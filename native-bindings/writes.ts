@@ -16,17 +16,15 @@ interface NativeWrites {
   blockedMs(writer: object): number;
 }
 
-/**
- * Columns of a table of writes: the arguments, and in `result` the bytes written, or the negative number of an error.
- */
+/** The columns of a write table: the arguments, and in `result` the bytes written or a negative errno. */
 export const writeColumn = { descriptor: 0, positionBytes: 1, buffersEnd: 2, result: 3 } as const;
 export const writeColumns = 4;
 
-/** A thread that writes while its caller waits, but not for long. It takes one batch of writes at a time. */
+/** A writer thread for which the caller waits only briefly. It handles one batch of writes at a time. */
 export interface WriterThread {
   /**
-   * Makes `count` writes from `table`. False if they are not done after `longestMs`: then `finish` must be called, and
-   * the table and buffers must not change before it calls back.
+   * Performs `count` writes from `table`. Returns false if they take longer than `longestMs`. The caller must then call
+   * `finish`, and leave the table and buffers unchanged until it calls back.
    */
   write(table: Float64Array, count: number, buffers: readonly Uint8Array[], longestMs: number): boolean;
   finish(done: () => void): void;
@@ -37,13 +35,13 @@ export interface WriterThread {
 const native = loadPrebuilt<NativeWrites>('writes');
 
 /**
- * Makes gathered writes at once, `pieceBytes` at a time. Returns the bytes written, fewer if a call wrote only a part,
- * or the negative number of an error. Node's own function takes half as long again as the system call. Null if
- * there is none for this system (see build.ts).
+ * A synchronous vectored write, `pieceBytes` at a time. Returns the bytes written, which may be short, or a negative
+ * errno. Node's own function takes 1.5 times as long as the system call. Null if there is no binary for this platform
+ * (see build.ts).
  */
 export const nativeWriteNow = native?.writeNow ?? null;
 
-/** null if there is none for this system, or no thread can be started. */
+/** Null if there is no binary for this platform, or the thread cannot be started. */
 export function openWriterThread(pieceBytes: number): WriterThread | null {
   const writer = native?.open();
   if (native === null || writer === undefined) return null;

@@ -3,7 +3,7 @@ import { constants, gunzipSync, gzipSync, zstdCompressSync, zstdDecompressSync }
 import { CompressionError } from '../engine/base/codec.ts';
 import { zstdContentSize, zstdFrames } from './zstd-frames.ts';
 
-/** Output is collected in pieces of at most this size, whatever size the bytes claim. */
+/** Output is collected in chunks of at most this size, regardless of the declared size. */
 const maxChunkBytes = 1_048_576;
 const minChunkBytes = 4096;
 /** Typical text inflates to some four times its size; a wrong guess only costs another piece. */
@@ -22,7 +22,7 @@ export function zstdDecompress(bytes: Uint8Array, maxBytes: number): Uint8Array 
   if (claimed !== null && claimed > maxBytes) throw tooLarge('zstd', maxBytes);
   const frames = zstdFrames(bytes);
   if (frames.length <= 1) return bounded('zstd', frames[0] ?? bytes, maxBytes, zstdDecompressSync);
-  // Node 24 would stop after the first.
+  // Node 24 would stop after the first frame.
   const parts: Uint8Array[] = [];
   let leftBytes = maxBytes;
   for (const frame of frames) {

@@ -6,7 +6,7 @@
 import { CompressionError } from '../engine/base/codec.ts';
 
 const frameMagic = 0xfd2f_b528;
-/** A frame that must be skipped has this magic number, except for its last four bits. */
+/** The magic number of a skippable frame, without its last four bits. */
 const skippedMagic = 0x184_d2a5;
 /** The largest window that decoders accept by default. */
 const maxWindowBytes = 2 ** 27;
@@ -18,13 +18,13 @@ const repeated = 1;
 interface Head {
   /** The inflated size that the frame claims; null if it has none. */
   readonly contentBytes: number | null;
-  /** null: as large as the content. */
+  /** Null if the window is as large as the content. */
   readonly windowBytes: number | null;
   readonly hasSum: boolean;
   readonly blocksAt: number;
 }
 
-/** NaN if the bytes end before. */
+/** NaN if the input is truncated. */
 function uint(bytes: Uint8Array, at: number, count: number): number {
   let value = 0;
   for (let index = count - 1; index >= 0; index--) value = value * 256 + (bytes[at + index] ?? Number.NaN);
@@ -56,10 +56,7 @@ export function zstdContentSize(bytes: Uint8Array): number | null {
   return readHead(bytes, 0)?.contentBytes ?? null;
 }
 
-/**
- * The frames with data, without those that must be skipped. Throws if a frame has too large a window, or if the bytes
- * do not end with a complete frame.
- */
+/** The data frames, without skippable ones. Throws if a window is too large, or the last frame is incomplete. */
 export function zstdFrames(bytes: Uint8Array): Uint8Array[] {
   const frames: Uint8Array[] = [];
   for (let at = 0; at !== bytes.length; ) {
@@ -78,7 +75,7 @@ export function zstdFrames(bytes: Uint8Array): Uint8Array[] {
   return frames;
 }
 
-/** NaN if the blocks do not end. */
+/** NaN if the blocks are truncated. */
 function afterBlocks(bytes: Uint8Array, start: number): number {
   let at = start;
   for (let isLast = false; !isLast; ) {

@@ -29,7 +29,7 @@ import { threadModuleUrl } from './thread-module-url.ts';
 
 const require = createRequire(import.meta.url);
 
-/** Loaded at the first task, because every shard starts but most never need it. */
+/** Loaded lazily, because most shards never need it. */
 const loadPiscina = (): typeof Piscina => (require('piscina') as typeof import('piscina')).Piscina;
 
 /** What a shard needs to take its share of the node's background threads. */
@@ -46,11 +46,11 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   private readonly directoryStates: ReadonlyMap<string, SharedArrayBuffer>;
   private readonly logLevel: CleanLogTask['logLevel'];
   private readonly pool: SharedPool;
-  /** Separate from the other pool: a cleaning takes long, while a producer waits for the check of its batch. */
+  /** A separate pool, so that long cleanings do not delay batch validation for producers. */
   private cleaners: Piscina | undefined;
-  /** The same: a client's expression may take long on many names. */
+  /** A separate pool, because a client's regular expression may be slow on many names. */
   private patterns: Piscina | undefined;
-  /** The same: schemas are from clients, too, and other topics must not wait for theirs. */
+  /** A separate pool, so that expensive client schemas do not delay other topics. */
   private readonly payloads: SharedPool;
 
   constructor(
@@ -141,7 +141,10 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
 
 type PoolOptions = ConstructorParameters<typeof Piscina>[0];
 
-/** A shard's part of the node's threads. Each is a Piscina of its own, because one would start all for a short burst. */
+/**
+ * A shard's share of the node's threads. Each has its own Piscina, because a single pool would start them all for a
+ * short burst.
+ */
 class SharedPool {
   private readonly queue: JobScheduler;
   private readonly options: PoolOptions;

@@ -1,7 +1,7 @@
 /**
- * Runs the node for tests (embedded.ts), from the bundle beside this file, with the bytecode that an earlier run left.
- * Node's own compile cache has only what is compiled while a module loads. A start calls two thousand functions more, and
- * compiling them took a third of it.
+ * Runs the embedded test node (embedded.ts) from the adjacent bundle, with bytecode cached by an earlier run. Node's
+ * own compile cache covers only code compiled during module loading. Startup calls two thousand more functions, and
+ * compiling them would take a third of its time.
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire, getCompileCacheDir } from 'node:module';
@@ -26,7 +26,7 @@ function readIfPresent(path: string): Buffer | undefined {
   try {
     return readFileSync(path);
   } catch {
-    // The first start, or a directory of another user: this start compiles what it needs.
+    // There is no cache yet, or it belongs to another user, so compile from source.
     return undefined;
   }
 }
@@ -36,6 +36,6 @@ function keep(path: string): void {
     writeFileSync(`${path}.${process.pid}`, script.createCachedData());
     renameSync(`${path}.${process.pid}`, path);
   } catch {
-    // A full disk, or a directory of another user: the next start compiles again.
+    // The disk is full, or the directory belongs to another user. The next start compiles again.
   }
 }

@@ -14,11 +14,11 @@ export interface CompiledSchema {
 }
 
 interface Kept extends CompiledSchema {
-  /** The state of the registry for which this is known to be right. */
+  /** The registry's change count for which this entry is known to be valid. */
   readonly change: number;
 }
 
-/** Schemas that this thread has compiled, the most recently used ones. */
+/** An LRU cache of the schemas that this thread has compiled. */
 export class CompiledSchemas {
   private requests: SchemaRequests | undefined;
   private readonly kept = new Map<string, Kept>();
@@ -71,7 +71,7 @@ export class CompiledSchemas {
   }
 }
 
-/** A schema that cannot be used refuses every value with the reason. */
+/** An unusable schema rejects every value, giving the reason. */
 function compile(response: Extract<SchemaResponse, { kind: 'schema' | 'unusable' }>): CompiledSchema {
   if (response.kind === 'unusable') return unusable(response.reason, null);
   const { content, dependencies, fingerprint, textBytes } = response.stored;

@@ -1,6 +1,6 @@
 /**
- * A node for tests: its coordinator and its shards share one thread, which starts in less than half the time of a node
- * with threads. The program that needs it (embed/) starts this process, and it ends with that program.
+ * An embedded node for tests. Its coordinator and shards share one thread, which more than halves the startup time. The
+ * parent program (embed/) spawns this process, which exits with it.
  */
 import { rmSync } from 'node:fs';
 import type { EmbeddedOrder, EmbeddedReport } from '../engine/base/embedded.ts';
@@ -27,7 +27,7 @@ type StartOrder = Extract<EmbeddedOrder, { kind: 'start' }>;
 /** Files may still be written while they are removed. */
 const removalTries = 20;
 
-/** A shard whose failure cannot be dealt with throws from the event loop, which ends the process. */
+/** A fatal shard error is thrown from the event loop, which ends the process. */
 function onThisThread(faults: NodeFaults): ShardRunner {
   const parts = {
     connect: faults.network.connect,
@@ -57,7 +57,7 @@ process.on('disconnect', () => {
   if (home === null) stop();
   else {
     rmSync(home, { recursive: true, force: true, maxRetries: removalTries, retryDelay: 5 });
-    // Node now keeps compiled code for the next start, which it does not when it is killed.
+    // A clean exit lets Node save its compile cache; being killed does not.
     process.exit(exitStatus.ok);
   }
 });
@@ -125,12 +125,12 @@ function stop(): void {
 
 function refuse(error: unknown): void {
   const reason = error instanceof Error ? error.message : String(error);
-  // From a shard it comes as a copy.
+  // An error from a shard arrives as a copy, so `instanceof` would not match.
   const isPortTaken = (error as Partial<BindError>).reason === 'address-in-use';
   report({ kind: 'refused', reason, isPortTaken }, () => process.exit(exitStatus.refused));
 }
 
-/** If the program is gone, `disconnect` ends this process. */
+/** If the parent has exited, `disconnect` ends this process. */
 function report(message: EmbeddedReport, sent = (): void => {}): void {
   process.send!(message, undefined, {}, sent);
 }

@@ -18,10 +18,7 @@ import { type CertificateSource, certificateSource } from '../gateway/http/certi
 const onlyCertificates =
   'the listeners of this broker require client certificates, which the gateway cannot present for its callers: add a SASL listener that requires none';
 
-/**
- * How a node's gateway connects to the node, in the node's own name and in the names of its callers, and how callers
- * reach the gateway.
- */
+/** How a gateway connects to its node, as the node and on behalf of callers, and how callers reach the gateway. */
 export function gatewayConnections({ properties, ofBrokers, ofCallers, incarnationId }: GatewayTask): {
   cluster: ConnectSettings;
   callers: CallerSettings;
@@ -69,7 +66,7 @@ async function certificates(config: EffectiveBrokerConfig, listener: string, isC
   return { ...material, checksHostNames: false, ...(isCaller && { key: null, chain: null }) };
 }
 
-/** Browsers seldom have certificates, so only a key of the gateway's own makes it ask for them. */
+/** Browsers rarely have client certificates, so they are requested only if the gateway's own config key is set. */
 function ownCertificates(config: EffectiveBrokerConfig): CertificateSource {
   const asked = config.fixed.originals.get(`listener.name.${httpListener}.ssl.client.auth`) ?? 'none';
   const text = textsOf(listenerValues(config, httpListener));

@@ -24,7 +24,7 @@ export class JobScheduler {
   private readonly small = new Fifo<Job>();
   private readonly large = new Fifo<Job>();
   private readonly busy = new Set<number>();
-  /** By thread: when it ends unless it gets another job. */
+  /** The time at which each thread exits unless it gets another job. */
   private readonly exitMs: number[] = [];
   private nextGrowthMs = 0;
   private timer: Timer | undefined;

@@ -19,8 +19,8 @@ export interface MetricsChannel {
 }
 
 /**
- * One end of the channel between a shard, the remote thread or the mirror thread, and the thread that serves metrics. It is found by its name, so either thread
- * can die and start again without the other. Several nodes may run in a process, but never in one log directory.
+ * One end of the channel from a shard, the remote thread or the mirror thread to the metrics thread. It is opened by
+ * name, so either thread can restart independently. Several nodes may share a process, but never a log directory.
  */
 export function openMetricsChannel(
   directories: readonly { readonly path: string }[],

@@ -34,8 +34,8 @@ import type { HttpReport } from '../engine/threads/http-report.ts';
 import { type MetricsChannel, openMetricsChannel } from './metrics-channel.ts';
 
 /**
- * The thread that serves /metrics and /healthz, and exports metrics over OTLP. It reads them from shared memory; only
- * for the lag of groups and the activity of share groups it asks the shards.
+ * The thread that serves /metrics and /healthz, and exports metrics over OTLP. It reads shared memory, and queries the
+ * shards only for consumer lag and share group activity.
  */
 class MetricsThread {
   private readonly task: MetricsTask;
@@ -89,7 +89,7 @@ class MetricsThread {
     port.on('message', (command: MetricsCommand) => this.obey(command));
     if (task.listener === null) this.report({ kind: 'listening', ports: [] });
     else this.listen(task.listener);
-    // An error there ends the thread, which is then started again.
+    // An export error terminates the thread, which is then restarted.
     if (task.otlp !== null) void this.export(task.otlp);
     collectWhenIdle();
   }
@@ -105,7 +105,7 @@ class MetricsThread {
     }).then(
       (server) => {
         this.server = server;
-        // The thread was told to end while it was starting.
+        // The thread may have been closed while it was starting.
         if (this.closing.signal.aborted) server.close();
         this.report({ kind: 'listening', ports: [server.port] });
       },
@@ -145,7 +145,7 @@ class MetricsThread {
     const respondsTo = (shard: number): boolean =>
       node.ofShard(shard, 'isAlive') === 1 && node.ofShard(shard, 'lateMs') <= limits.lateShardMs;
     if (this.task.measuresLag) await this.lag.refresh([...this.channels.keys()].filter(respondsTo));
-    // Messages to this thread are taken first, because they may bring memory that rows already name.
+    // Drain pending messages first, because they may carry shared memory that rows already refer to.
     for (let next = receiveMessageOnPort(this.port); next !== undefined; next = receiveMessageOnPort(this.port)) {
       this.obey(next.message as MetricsCommand);
     }

@@ -1,4 +1,6 @@
-/** The channel between a shard and the mirror thread. It is found by its name, so either thread can start again alone. */
+/**
+ * The channel between a shard and the mirror thread. It is opened by name, so either thread can restart independently.
+ */
 import { randomUUID } from 'node:crypto';
 import { BroadcastChannel } from 'node:worker_threads';
 import type {

@@ -29,7 +29,7 @@ export async function tryPatterns({ patterns, names }: PatternTask): Promise<Pat
   return { faults, matches };
 }
 
-/** Matches short expressions on few names at once, and passes all others to `inBackground`. */
+/** Matches short expressions against few names inline, and passes all other work to `inBackground`. */
 export class ClientPatterns implements Patterns {
   private readonly inBackground: (task: PatternTask) => Promise<PatternResult>;
 
@@ -52,7 +52,7 @@ export class ClientPatterns implements Patterns {
   }
 }
 
-/** Only repetitions with numbers can make a short expression take thousands of steps. */
+/** Only counted repetition can make a short expression take thousands of steps. */
 function isLight(pattern: string): boolean {
   return pattern.length <= patternLimits.lengthHere && !pattern.includes('{');
 }

@@ -22,7 +22,7 @@ interface Rejection {
   readonly message: string;
 }
 
-/** Compares records with their schemas, which it gets from the thread that reads them. */
+/** Validates records against their schemas, which it fetches from the thread that loads them. */
 export class PayloadChecks implements PayloadCheck {
   private readonly schemas = new CompiledSchemas();
   private readonly batchMs: number;
@@ -41,7 +41,7 @@ export class PayloadChecks implements PayloadCheck {
     const parts = (['key', 'value'] as const)
       .filter((part) => (part === 'key' ? check.ofKeys : check.ofValues))
       .map((part) => new Part(part, subjectOf(topicPartition, part)));
-    // Decoders of text refuse shared memory.
+    // Text decoders do not accept shared memory.
     const own = Buffer.from(records);
     const ids = new SchemaIds(check.ids);
     const cursor = new RecordCursor();
@@ -86,7 +86,7 @@ export class PayloadChecks implements PayloadCheck {
 class Part {
   private readonly subject: string;
   private readonly reference: SchemaReference;
-  /** The schemas that the records name, by id or the text of the GUID. */
+  /** The schemas that the records refer to, by ID or GUID string. */
   private readonly named = new Map<number | string, SchemaName>();
   private readonly comparisons = new Map<number | string, FindMisfit>();
   /** Most batches have one schema. */
@@ -107,7 +107,7 @@ class Part {
     return named.size <= payloadLimits.schemasPerBatch;
   }
 
-  /** Gets the schemas. `late` has the rejection for a batch that took too long already. */
+  /** Fetches the schemas. `late` returns a rejection once the batch has taken too long. */
   async prepare(schemas: CompiledSchemas, ids: SchemaIds, late: () => Rejection | null): Promise<Rejection | null> {
     const { subject, named } = this;
     const { part } = this.reference;
@@ -117,7 +117,7 @@ class Part {
     }
     for (const [key, schema] of named) {
       const found = await schemas.find(ids, subject, schema);
-      // Producers try again after this code.
+      // This error is retriable.
       if (found === 'no-response') {
         const message = `the schemas of subject ${subject} cannot be read at present`;
         return { code: errorCode.NOT_ENOUGH_REPLICAS, message };
@@ -163,7 +163,7 @@ function reasonFor(misfit: string, find: FindMisfit, content: Buffer, indexes: B
   try {
     reason = find(content, indexes);
   } catch (error) {
-    // A schema may contain itself, and JSON any number of levels.
+    // Recursive schemas and deeply nested JSON can overflow the stack.
     if (!(error instanceof RangeError)) throw error;
     reason = 'it is nested too deeply';
   }

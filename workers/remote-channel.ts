@@ -3,8 +3,8 @@ import { BroadcastChannel } from 'node:worker_threads';
 import { Link, type LinkMessage } from '../engine/remote/link.ts';
 
 /**
- * One end of the link between a shard and the remote thread. Like the channel for metrics it is found by its name, so
- * either thread can start again without the other.
+ * One end of the link between a shard and the remote thread. It is opened by name, so either thread can restart
+ * independently.
  */
 export function openRemoteLink(directories: readonly { readonly path: string }[], shard: number): Link & Disposable {
   const channel = new BroadcastChannel(`millrace remote ${shard} ${directories[0]?.path}`).unref();

@@ -37,7 +37,7 @@ export function brokerConnection(
   };
 }
 
-/** On a listener that is named for this purpose, the `ssl.` and `sasl.` keys of Apache Kafka's clients come first. */
+/** On a listener configured for this purpose, the client's `ssl.` and `sasl.` configs take precedence. */
 function withClientKeys(properties: ReadonlyMap<string, string>, listener: string): ReadonlyMap<string, string> {
   const { values } = parseBrokerConfig(properties);
   if (values.textOrNull('remote.log.metadata.manager.listener.name') === null) return properties;

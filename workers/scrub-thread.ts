@@ -6,7 +6,7 @@ import { threadModuleUrl } from './thread-module-url.ts';
 
 const require = createRequire(import.meta.url);
 
-/** The thread that verifies segments. It starts with the first one, and ends when it is idle. */
+/** The thread that verifies segments. It starts on demand, and exits when idle. */
 export class ScrubThread {
   private pool: Piscina | undefined;
 

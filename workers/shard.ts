@@ -50,14 +50,14 @@ import { ScrubThread } from './scrub-thread.ts';
 
 const idleCheckMs = 1000;
 
-/** The resident task of a shard. It ends when the coordinator says so, or with the error that killed it. */
+/** The resident task of a shard. It runs until the coordinator closes it, or a fatal error occurs. */
 export default function runShard(task: ShardTask): Promise<void> {
   return runShardWith(task, {});
 }
 
 /** What tests may replace in a shard. */
 export interface ShardOverrides {
-  /** Makes the disks from the real ones. */
+  /** Wraps the real disks. */
   readonly disk?: (disk: Disk) => Disk;
   readonly connect?: typeof connect;
   readonly environment?: (environment: ShardEnvironment) => ShardEnvironment;
@@ -104,7 +104,7 @@ class ShardThread {
   private readonly toMetrics: MetricsChannel;
   private listeners: Listener[] = [];
   private isClosing = false;
-  /** False: messages of this Node cannot carry sockets. */
+  /** False if this Node version cannot transfer sockets in messages. */
   private canPass = true;
 
   constructor(

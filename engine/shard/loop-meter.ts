@@ -2,7 +2,7 @@ import type { Metrics } from '../metrics/metrics.ts';
 import type { Pulse } from '../threads/pulse.ts';
 import type { LoopTimes } from './shard-start.ts';
 
-/** Turns the times of a shard's event loop into metrics, and into the load by which shards are added. */
+/** Derives metrics from a shard's event loop times, including the load that drives shard scaling. */
 export class LoopMeter {
   private last: LoopTimes | undefined;
 

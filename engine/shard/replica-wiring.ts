@@ -26,7 +26,7 @@ export interface ReplicaParts {
   readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
   readonly deadLetters: DeadLetterSink;
   readonly suspectLog: NonNullable<ReplicaHost['suspectLog']>;
-  /** It is made after the replicas. */
+  /** A getter, because the tier is created after the replicas. */
   readonly tier: () => ReplicaTier | undefined;
   readonly cluster: () => ClusterView;
   /** Schedules the appends to be submitted at the end of this turn. */

@@ -1,9 +1,6 @@
 import type { ChangedResource } from '../metadata/delta.ts';
 
-/**
- * Configs of groups and client metrics subscriptions, as the deltas bring them: each resource that has any, by type and
- * name.
- */
+/** The configs of groups and client metrics subscriptions from metadata deltas, by resource type and name. */
 export class ResourceConfigTable {
   private readonly byType = new Map<number, Map<string, ReadonlyMap<string, string>>>();
 
@@ -11,7 +8,7 @@ export class ResourceConfigTable {
     return this.byType.get(type) ?? noConfigs;
   }
 
-  /** `full`: resources that are not named have no configs any more. */
+  /** With `full`, resources that are not listed lose their configs. */
   apply(changed: readonly ChangedResource[], full: boolean): void {
     if (full) this.byType.clear();
     for (const { type, name, values } of changed) {

@@ -10,7 +10,7 @@ import type { ShardEnvironment, ShardStart } from './shard-start.ts';
 
 /** The authorizer and the quotas of one shard. */
 export class ShardAccess {
-  /** Absent if every client may do everything. */
+  /** Absent if authorization is disabled. */
   readonly authorizer: Authorizer | undefined;
   readonly quotas: Quotas;
   private readonly turnMs: () => number;

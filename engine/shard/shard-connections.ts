@@ -30,7 +30,7 @@ export interface ConnectionParts {
   readonly ensureTurn: () => void;
 }
 
-/** Makes a shard's connections, with their limits and the handlers of their requests. */
+/** Creates a shard's connections, with their limits and request handlers. */
 export function shardConnections(parts: ConnectionParts): Connections {
   const { config, access, shortage, services, memory, metrics, pulse, requestTurn } = parts;
   const { clock, clientLog, random, wrapHandler } = parts.environment;

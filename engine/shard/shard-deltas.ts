@@ -40,9 +40,8 @@ interface WaitingDelta {
 }
 
 /**
- * Applies the changes of published images, one after the other. A delta may name very many partitions, so it is applied
- * in slices. Between two of them a partition may be used that the delta has not reached yet: that is as if the delta
- * had come later.
+ * Applies metadata deltas in order. A delta may cover very many partitions, so it is applied in slices. A partition
+ * used before the delta reaches it behaves as if the delta had arrived later.
  */
 export class ShardDeltas {
   private readonly parts: FollowingParts;
@@ -82,7 +81,7 @@ function* applyDelta(parts: FollowingParts, delta: ShardDelta): Generator<void> 
   resourceConfigs.apply(delta.resourceConfigs, delta.full);
   parts.credentials.apply(delta.credentials, delta.full);
   for (const topicRow of delta.topicConfigs) config.forgetTopic(topicRow);
-  // The controller has skipped the ids of copied producers, but a block from before may have some of them.
+  // The controller has skipped the IDs of copied producers, but an earlier block may include some of them.
   if (delta.topicConfigs.some((row) => config.isCopy(row))) parts.producerIds?.discard();
   if (delta.brokerConfigs !== null) {
     config.setDynamic(delta.brokerConfigs);

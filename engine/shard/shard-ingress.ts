@@ -29,7 +29,7 @@ export class HeapBudget {
     return new SharedArrayBuffer((shards + 1) * 4);
   }
 
-  /** The shard died, and what it held is free. */
+  /** Releases the memory that a dead shard had reserved. */
   static forget(buffer: SharedArrayBuffer, shard: ThreadIndex): void {
     const words = new Int32Array(buffer);
     Atomics.sub(words, 0, Atomics.exchange(words, 1 + shard, 0));

@@ -4,7 +4,7 @@ import type { ControlMessage } from '../threads/messages.ts';
 import { arenaOf, type ThreadMemory } from '../threads/thread-memory.ts';
 import type { ShardEnvironment } from './shard-start.ts';
 
-/** Makes a shard's arena and its end of the rings. */
+/** Creates a shard's arena and its end of the rings. */
 export function shardMesh(
   memory: ThreadMemory,
   { codec, wakeUps }: ShardEnvironment,

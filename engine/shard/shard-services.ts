@@ -58,7 +58,7 @@ export interface ServiceParts {
   directoryIds(): readonly (DirectoryId | undefined)[];
 }
 
-/** Makes the handlers' services out of a shard's parts. */
+/** Builds the request handlers' services from a shard's parts. */
 export function shardServices(parts: ServiceParts): BrokerServices {
   const { environment, metadata, config } = parts;
   const { directories, volumeSpace, logLevels } = environment;

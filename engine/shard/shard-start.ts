@@ -33,7 +33,7 @@ import type { AskVolumeSpace } from './partitions/log-directory-views.ts';
 import type { ShardTier, ShardTierParts } from './remote/shard-tier.ts';
 import type { OverridesDecoder } from './shard-config.ts';
 
-/** What a shard is given at its start, as plain data and shared memory. */
+/** A shard's startup parameters, as plain data and shared memory. */
 export interface ShardStart {
   readonly nodeId: NodeId;
   /** The maximum number of shards of the node. */
@@ -59,18 +59,18 @@ export interface ShardStart {
   readonly cluster: ClusterView;
 }
 
-/** The environment of a shard, injected. */
+/** A shard's injected dependencies. */
 export interface ShardEnvironment {
   readonly clock: Clock;
   /** The clock of share locks and transaction timeouts, if a test can advance it; otherwise `clock`. */
   readonly expiryClock?: Clock;
-  /** Puts something between the dispatcher and each handler. Only the nodes of tests have it. */
+  /** Wraps each request handler. Only test nodes set it. */
   readonly wrapHandler?: (handler: ApiHandler, services: BrokerServices) => ApiHandler;
   /** A monotonic clock that is the same for all threads; `clock` need not be. */
   readonly sharedMs: () => number;
   readonly random: Random;
   readonly logger: Logger;
-  /** For log lines that clients cause. */
+  /** The logger for messages that clients can trigger. */
   readonly clientLog: Logger;
   readonly logLevels: LogLevels;
   readonly checksum: Checksum;
@@ -103,7 +103,7 @@ export interface ShardEnvironment {
     assignor: string,
     task: AssignmentTask,
   ) => Promise<ReadonlyMap<string, AssignedPartitions>>;
-  /** The same for streams groups. */
+  /** Like `assignPartitions`, for streams groups. */
   readonly assignTasks?: (input: TaskAssignment) => Promise<TaskTargets>;
   /** Verifies a segment on a background thread. Without it, the shard does that itself. */
   readonly verifySegment?: VerifySegment;
@@ -120,12 +120,12 @@ export interface ShardEnvironment {
   readonly logLost?: (row: PartitionRow) => void;
   /** Passes the metrics of a client to the thread that serves metrics. */
   readonly clientPushed?: (push: ClientPush) => void;
-  /** Makes the shard's side of tiered storage; absent if that is off. */
+  /** Creates the shard's side of tiered storage; absent if that is disabled. */
   readonly tier?: (parts: ShardTierParts) => ShardTier;
   /** Absent if the node cannot run the mirror thread. */
   readonly mirrorThread?: MirrorThreadCalls;
   readonly digests: Digests;
-  /** Makes the checker of OAuth tokens for a listener. */
+  /** Creates a listener's OAuth token validator. */
   readonly tokenChecker: (settings: OauthSettings) => TokenChecker;
   /** Fetches this node's own OAuth token. */
   readonly fetchToken: NodeClientsOptions['fetchToken'];

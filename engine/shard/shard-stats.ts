@@ -7,13 +7,13 @@ import type { Waiters } from '../threads/waiters.ts';
 import type { DelayedFetches } from './fetch/delayed-fetches.ts';
 import type { HeapBudget } from './shard-ingress.ts';
 
-/** What a shard holds and waits for at one moment. When it is idle, every number returns to its value at the start. */
+/** A snapshot of a shard's resource usage. When the shard is idle, every number returns to its initial value. */
 export interface ShardStats {
   readonly shard: ThreadIndex;
   readonly arena: ArenaStats;
   readonly links: readonly LinkStats[];
   readonly connections: number;
-  /** Connections for which there is no room yet. */
+  /** Connections waiting for a free slot. */
   readonly waitingConnections: number;
   /** Requests that have started and have no response yet. */
   readonly requestsInFlight: number;
@@ -24,7 +24,7 @@ export interface ShardStats {
   readonly waiting: number;
   /** Request and response bytes outside the arena. */
   readonly heapBytes: number;
-  /** The same for all shards, at that moment. */
+  /** `heapBytes` summed over all shards. */
   readonly heapBytesOfAll: number;
   readonly partitions: number;
 }

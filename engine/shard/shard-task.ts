@@ -15,14 +15,14 @@ export interface ShardPort {
   close(): void;
 }
 
-/** An accepted connection that a message can carry to another thread: a socket of Node's. */
+/** An accepted Node socket, which a message can transfer to another thread. */
 export type PassedSocket = object;
 
-/** What the resident task of a shard is started with. */
+/** The arguments of a shard's resident task. */
 export interface ShardTask {
   readonly start: ShardStart;
   readonly directories: readonly ShardDirectory[];
-  /** While only the home shards run. */
+  /** The budget while only the home shards are running. */
   readonly descriptorBudget: number;
   /** The number of background threads that all shards share. */
   readonly backgroundThreads: number;
@@ -32,7 +32,7 @@ export interface ShardTask {
   readonly logLevels: SharedArrayBuffer;
   /** By listener name, for all listeners with TLS, including those of other nodes. */
   readonly tls: ReadonlyMap<string, TlsMaterial>;
-  /** For messages that cannot go through a ring: shared memory, and the steps from start to end. */
+  /** Carries the messages that cannot use a ring: shared memory buffers and lifecycle commands. */
   readonly port: ShardPort;
 }
 
@@ -41,7 +41,7 @@ export interface ShardDirectory {
   readonly isClean: boolean;
   /** One shared word: whether the directory is online. */
   readonly state: SharedArrayBuffer;
-  /** One shared word: how many logs lie in it. */
+  /** One shared word: the number of logs in the directory. */
   readonly logs: SharedArrayBuffer;
 }
 
@@ -71,16 +71,16 @@ export type ShardCommand =
       readonly address: string;
       readonly listener: string;
       readonly moved?: MovedConnection;
-      /** For a connection that is encrypted already: the offer under which its TLS state waits. */
+      /** For an already encrypted connection, the offer that holds its TLS state. */
       readonly tlsOffer?: number;
     }
-  /** The same for a connection that messages carry. */
+  /** Like `adopt`, for a socket transferred in the message. */
   | { readonly kind: 'receive'; readonly socket: PassedSocket; readonly address: string; readonly listener: string }
   /** Moves the connections with these ids (`Peer.id`) to the shard `to`, each as soon as it can. */
   | { readonly kind: 'moveConnections'; readonly to: number; readonly ids: readonly number[] | 'all' }
   | { readonly kind: 'stats'; readonly number: number }
   | { readonly kind: 'renewLink'; readonly link: ShardStart['memory']['mesh']['links'][number] }
-  /** The checkpoint files now contain what the shared columns said when the write was asked for. */
+  /** The checkpoint files now reflect the shared columns as of the request. */
   | { readonly kind: 'checkpointed'; readonly which: CheckpointFiles }
   /**
    * Every log's location is in the shared columns now. `directoryIds`: the ids of the log directories, as far as they
@@ -111,7 +111,7 @@ export type ShardReport =
    */
   | ({ readonly kind: 'handOver' } & Pick<LeavingConnection, 'offer' | 'address' | 'listener'> &
       Partial<Pick<LeavingConnection, 'to' | 'moved'>>)
-  /** The same for a connection beyond this shard's share that messages carry. */
+  /** Like `handOver`, for a socket transferred in the message. */
   | { readonly kind: 'pass'; readonly socket: PassedSocket; readonly address: string; readonly listener: string }
   /** `failedDirectories`: indices of log directories in which not all logs were closed properly. */
   | { readonly kind: 'closed'; readonly failedDirectories: readonly number[] };

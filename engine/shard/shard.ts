@@ -177,9 +177,7 @@ export class Shard {
     return this.connections.accept(transport, this.config.listeners.of(listenerName), entry);
   }
 
-  /**
-   * Continues a connection that another shard accepted, or served until now, and that already counts as this shard's.
-   */
+  /** Adopts a connection from another shard. It is already counted against this one. */
   adopt(transport: Transport, listenerName: string, moved: MovedConnection | undefined): TransportEvents | null {
     return this.connections.accept(transport, this.config.listeners.of(listenerName), 'served', moved);
   }
@@ -254,7 +252,7 @@ export class Shard {
     this.turn.request();
   }
 
-  /** The time of day has jumped ahead, so whatever waits for it may be due. */
+  /** Rechecks time-based work after the wall clock has jumped ahead. */
   clockAdvanced(): void {
     for (const partition of this.replicas.live()) partition.delays?.logChanged();
     this.maintenance.checkRetentionSoon();

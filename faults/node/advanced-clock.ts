@@ -6,7 +6,7 @@ interface Pending {
   timer: Timer;
 }
 
-/** A clock that runs like the one below it, and can also jump ahead. Timers that a jump passes fire in order. */
+/** Wraps a clock so that it can jump ahead. Timers that a jump makes due fire in order. */
 export class AdvancedClock implements Clock {
   private readonly below: Clock;
   private readonly pending = new Set<Pending>();

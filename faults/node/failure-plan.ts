@@ -1,14 +1,14 @@
-/** Makes the response in which the parts of a request that a rule matches have an error, and the others are served. */
+/** Builds a response in which the parts of the request that match a rule fail, and the others are served. */
 import { errorCode as errorCodes, errorMessage } from '../../engine/protocol/errors.ts';
 import { type Fields, type ItemizedShape, indexOf, itemized, listIn } from '../api-shapes.ts';
 import type { Matcher } from './matching.ts';
 
 export interface FailurePlan {
-  /** What the broker is to serve: the request as it came, a part of it, or nothing. */
+  /** What the broker serves: the original request, part of it, or nothing. */
   readonly serve: 'all' | Fields | null;
   /** See `ExchangePort`. */
   readonly injectedError?: (topic: string, partition: number) => number;
-  /** Adds the errors to the response to that; without one it gets an empty object. */
+  /** Adds the errors to the broker's response, or to an empty object if nothing was served. */
   complete(response: Fields): Fields;
 }
 
@@ -56,7 +56,7 @@ function split(matcher: Matcher, shape: ItemizedShape, request: Fields, code: nu
     kept[name] = listIn<Item>(request, name).flatMap((item) => {
       if (!(shape.of === 'group' ? matcher.isGroup(item) : matcher.isTopic(item))) return [item];
       if (shape.partitions === undefined || typeof item === 'string') {
-        // Most versions of the APIs about groups have no room for a message.
+        // Most versions of the group APIs have no error message field.
         const text = shape.of === 'group' ? {} : { errorMessage: failedText(code) };
         failed.push({ ...identityOf(item), errorCode: code, ...text });
         return [];

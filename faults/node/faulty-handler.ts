@@ -32,7 +32,7 @@ export class FaultyHandler implements ApiHandler {
   private readonly inner: ApiHandler;
   private readonly services: BrokerServices;
   private readonly directory: FaultDirectory;
-  /** The request that a connection offers again, because it could not start. It must not use a rule a second time. */
+  /** The decision for a request that could not start, so that its retry does not consume a rule again. */
   private readonly waiting = new WeakMap<Peer, Start>();
   private codecs: Codecs | undefined;
 
@@ -122,7 +122,7 @@ export class FaultyHandler implements ApiHandler {
   private failed(body: Uint8Array, plan: FailurePlan, codecs: Codecs, isUnacknowledged: boolean): Start {
     const finish = (request: Request, frame: Uint8Array): void => {
       const { version, replyHeaderBytes } = request;
-      // As in Apache Kafka, a producer that expects no response learns of an error by the end of its connection.
+      // As in Apache Kafka, an error for an acks=0 producer closes the connection.
       if (isUnacknowledged) closed(request);
       else {
         const served = frame.length === 0 ? {} : codecs.response.decode(new Reader(frame, replyHeaderBytes), version);

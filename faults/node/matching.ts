@@ -1,4 +1,4 @@
-/** Decides whether a rule is about a request, and about which of its parts. */
+/** Decides whether a rule matches a request, and which of its parts. */
 import { configResourceType } from '../../engine/metadata/config/codes.ts';
 import { type ApiName, canMatchBy, type Fields, indexOf, itemized, listIn } from '../api-shapes.ts';
 import type { RuleFilter } from '../rule.ts';

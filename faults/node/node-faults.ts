@@ -12,7 +12,7 @@ import { FaultyHandler } from './faulty-handler.ts';
 const catchUpTimeoutMs = 10_000;
 const pollMs = 2;
 
-/** What makes one node, all of whose shards are on this thread, follow the faults of its test. */
+/** Applies a test's faults to one node, all of whose shards run on this thread. */
 export class NodeFaults {
   readonly directory: FaultDirectory;
   readonly network = new CutNetwork((port) => this.isCut(port));
@@ -30,7 +30,7 @@ export class NodeFaults {
     void this.refresh();
   }
 
-  /** Sessions and timeouts between nodes run in real time; only the time of day jumps for them. */
+  /** Sessions and timeouts between nodes run in real time; only their wall clock jumps. */
   adapt(environment: ShardEnvironment): ShardEnvironment {
     const { expiryClock, directory } = this;
     const clock: Clock = { ...environment.clock, wallMs: () => expiryClock.wallMs() };

@@ -8,7 +8,7 @@ interface SessionEntry {
   readonly partition: number;
 }
 
-/** An incremental fetch names only what has changed. This returns the request with all that it fetches. */
+/** An incremental fetch lists only changes. This expands the request to all partitions of its session. */
 export function withSessionPartitions(api: ApiName, request: Fields, services: BrokerServices): Fields {
   if (api === 'Fetch' && (request.sessionEpoch as number) > 0) {
     const session = services.fetchSessions.get(request.sessionId as number);

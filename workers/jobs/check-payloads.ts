@@ -7,7 +7,7 @@ import type { ValidateDeepTask } from './validate-deep.ts';
 /** Keeps the compiled schemas for further batches. */
 const payloads = new PayloadChecks();
 
-/** Background job: checks a batch whose topic compares records with their schemas, and does all else for it. */
+/** Background job: completes the validation of a batch whose topic validates payloads against schemas. */
 export default function checkPayloads({ batch, config, nowMs }: ValidateDeepTask): Promise<CompletedBatch> {
   return completeBatch(batch, config, nowMs, checksum, compression, payloads);
 }

@@ -1,6 +1,6 @@
 import { tryPatterns } from '../patterns.ts';
 
-/** Background job: compares names with clients' regular expressions. */
+/** Background job: matches names against clients' regular expressions. */
 export default tryPatterns;
 
 // The pool loads this with `require`. Node aborts if the process ends while `require` wraps a default export.

@@ -14,7 +14,7 @@ const spareBuffers: Uint8Array[] = [];
 
 const codeOf = (error: unknown) => (error as NodeJS.ErrnoException).code;
 
-/** Reads a file past the page cache, where the platform and the file system allow that. */
+/** Reads a file with direct I/O, where the platform and the file system support it. */
 class SegmentFile {
   /** V8 maps whole pages for a resizable buffer, so it is aligned. */
   private readonly buffer =

@@ -8,15 +8,15 @@ export interface ExporterOptions extends OtlpSettings, Omit<OtlpOrigin, 'nowMs'>
   readonly signal: AbortSignal;
   readonly counts: { sent: number; failed: number };
   collect(): Promise<readonly MetricFamily[]>;
-  /** Gets the reason of a failure, unless the export before failed for the same reason. */
+  /** Reports a failed export, unless the previous one failed for the same reason. */
   warn(reason: string): void;
 }
 
 const responseWaitMs = 10_000;
 
 /**
- * Sends all metrics over OTLP/HTTP, again and again until `signal` is aborted. A failed export is not repeated: the
- * next one has the same counters.
+ * Exports all metrics periodically over OTLP/HTTP until `signal` is aborted. A failed export is not retried, since the
+ * counters are cumulative.
  */
 export async function exportMetrics(options: ExporterOptions): Promise<void> {
   const { signal, counts, intervalMs } = options;
@@ -32,7 +32,7 @@ export async function exportMetrics(options: ExporterOptions): Promise<void> {
   }
 }
 
-/** The reason of the failure, or null. */
+/** Returns the reason for a failure, or null. */
 async function send(request: Uint8Array, { url, headers, signal }: ExporterOptions): Promise<string | null> {
   try {
     const response = await fetch(url, {

@@ -1,4 +1,4 @@
-/** The numbers of the fields of OpenTelemetry's messages for metrics (opentelemetry/proto/metrics/v1). */
+/** The field numbers of OpenTelemetry's metrics messages (opentelemetry/proto/metrics/v1). */
 export const field = {
   /** MetricsData and ExportMetricsServiceRequest. */
   data: { resourceMetrics: 1 },

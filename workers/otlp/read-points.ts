@@ -9,8 +9,8 @@ class Unreadable extends Error {}
 const decoder = new TextDecoder();
 
 /**
- * The gauges and sums in a client's MetricsData, up to one more than the limit; clients send no other kinds. Null: the
- * bytes are no such message.
+ * The gauges and sums in a client's MetricsData, up to one more than the limit; clients send no other kinds. Null if
+ * the message is malformed.
  */
 export function readPoints(bytes: Uint8Array): PushedPoint[] | null {
   try {
@@ -41,7 +41,7 @@ function* pointsOfMetric(metric: Uint8Array, common: readonly Label[]): Generato
     const [asDouble] = valuesOf(point, field.numberPoint.asDouble, WireType.Bit64, (reader) => reader.double());
     const [asInt] = valuesOf(point, field.numberPoint.asInt, WireType.Bit64, (reader) => Number(reader.sfixed64()));
     const value = asDouble ?? asInt;
-    // One NaN would spoil a sum for good.
+    // A single NaN would corrupt a sum permanently.
     if (value === undefined || (isDelta && !Number.isFinite(value))) continue;
     const attributes = [...attributesOf(point, field.numberPoint.attributes), ...common];
     yield { name, attributes, value, isCounter, isDelta };

@@ -6,7 +6,7 @@ export interface OtlpOrigin {
   /** The attributes of the resource. */
   readonly resource: readonly Label[];
   readonly version: string;
-  /** Both in milliseconds since 1970. Counters began at the first. */
+  /** Epoch milliseconds. Counters accumulate from `startedAtMs`. */
   readonly startedAtMs: number;
   readonly nowMs: number;
 }
@@ -69,7 +69,7 @@ function* pointsOf(samples: readonly Sample[]): Generator<PointParts> {
   }
 }
 
-/** A bucket of Prometheus includes those before it, and one of OpenTelemetry does not. */
+/** Prometheus buckets are cumulative, whereas OpenTelemetry buckets are not. */
 function writeHistogram(out: OtlpWriter, { labels, count, sum, steps }: PointParts): void {
   const numbers = field.histogramPoint;
   out.attributes(numbers.attributes, labels);

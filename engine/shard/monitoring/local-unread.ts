@@ -98,7 +98,7 @@ function unreadAt(
   }
 }
 
-/** Known without the log, so that scrapes do not keep the logs of idle partitions open. */
+/** Avoids opening the log, so that scrapes do not keep idle partitions open. */
 function isAtEnd(runtime: PartitionRuntime, row: PartitionRow, offset: number): boolean {
   const isKnown = runtime.logDirectory(row) >= 0 && runtime.sizeBytes(row) !== unknownSize;
   return isKnown && runtime.highWatermark(row) === offset && runtime.logEndOffset(row) === offset;

@@ -44,7 +44,7 @@ export interface MonitoredShard {
 
 /** Traffic is counted by partition and client until this long after the last request about it. */
 const countingMs = 15 * 60_000;
-/** For all shards together: what the thread that serves metrics can hold, and read with ease. */
+/** Node-wide limits on how much the metrics thread must hold and parse. */
 const positionsOfNode = 200_000;
 const pushedBytesPerSecond = 4 * 1024 * 1024;
 
@@ -63,7 +63,7 @@ export class ShardMonitor implements MonitoringServices {
   private readonly shard: MonitoredShard;
   private readonly start: ShardStart;
   private readonly environment: ShardEnvironment;
-  /** Connections of its own, so that markers of transactions never wait for another broker's disk. */
+  /** Dedicated connections, so that transaction markers never wait for another broker's disk. */
   private readonly calls: BrokerCalls | undefined;
   private counting: Counting | undefined;
   private countingEnd: Timer | undefined;

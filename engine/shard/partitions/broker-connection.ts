@@ -17,7 +17,7 @@ export interface BrokerConnectionOptions {
   readonly clock: Clock;
   readonly connect: Connect;
   readonly authentication?: RpcAuthentication | undefined;
-  /** The listener by which brokers talk to each other. */
+  /** The inter-broker listener. */
   readonly listener: string;
   cluster(): ClusterView;
 }
@@ -28,10 +28,10 @@ export interface ConnectionUse {
   canInterruptFetch?(): boolean;
 }
 
-/** Room for what surrounds the records in a response. */
+/** Allowance for the non-record parts of a response. */
 const responseOverheadBytes = 1024 * 1024;
 
-/** The connection to one broker, at the address that the last image gives. */
+/** The connection to one broker, at its address in the latest metadata image. */
 export class BrokerConnection implements LeaderConnection {
   private readonly options: BrokerConnectionOptions;
   private readonly leader: NodeId;
@@ -39,7 +39,7 @@ export class BrokerConnection implements LeaderConnection {
   private client: RpcClient | undefined;
   private host = '';
   private port = -1;
-  /** Of the last request. */
+  /** The timeout of the last request. */
   private timeoutMs = 0;
   /** Another request follows the last one, and its response will take the same buffer. */
   private isHurried = false;

@@ -1,19 +1,16 @@
-/**
- * Asks for the checkpoint files to be written. Callers that ask at the same time share one request, and only one
- * request is under way.
- */
+/** Coalesces requests to write the checkpoint files, with one request in flight at a time. */
 export class CheckpointRequests {
   private readonly ask: () => void;
   /** Callbacks that wait for the write in flight. */
   private asked: (() => void)[] = [];
-  /** Callbacks that came after that write was asked for: it may not contain what they wait for. */
+  /** Callbacks added after the in-flight write was requested, which it may not cover. */
   private waiting: (() => void)[] = [];
 
   constructor(ask: () => void) {
     this.ask = ask;
   }
 
-  /** Calls `done` after a write that was asked for after this call. */
+  /** Calls `done` once a write requested after this call has completed. */
   write(done: () => void): void {
     this.waiting.push(done);
     if (this.asked.length === 0) this.next();

@@ -1,10 +1,7 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import { cleanerLimits } from '../../base/partition-limits.ts';
 
-/**
- * The node's limit of cleanings at a time, over all shards: each cleaning holds one of these shared words, which names
- * its shard.
- */
+/** Limits concurrent cleanings across all shards. Each cleaning claims a shared word by storing its shard in it. */
 export class CleanerSlots {
   private readonly words: Int32Array;
   private readonly holder: number;
@@ -18,7 +15,7 @@ export class CleanerSlots {
     return new SharedArrayBuffer(cleanerLimits.maxThreads * 4);
   }
 
-  /** The shard died, and its cleanings with it. */
+  /** Frees the slots of a dead shard. */
   static forget(buffer: SharedArrayBuffer, shard: ThreadIndex): void {
     const words = new Int32Array(buffer);
     for (let slot = 0; slot < words.length; slot++) Atomics.compareExchange(words, slot, shard + 1, 0);

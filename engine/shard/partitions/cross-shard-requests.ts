@@ -4,8 +4,8 @@ import type { AskMessage, CancelMessage, ResponseMessage } from '../../threads/m
 import type { ShardRequest, ShardResponse } from './shard-requests.ts';
 
 /**
- * Serves a request from another thread (or this one), at once or later. The returned function cancels the request: it
- * may be called until there is a response, and then none is needed.
+ * Serves a request from any thread, synchronously or not. The returned function cancels a pending request, which then
+ * needs no response.
  */
 export type Responder = (request: ShardRequest, respond: (response: unknown) => void) => (() => void) | undefined;
 
@@ -61,7 +61,7 @@ export class ShardRequests {
     let hasResponse = false;
     const cancel = this.responder(request as ShardRequest, (response) => {
       hasResponse = true;
-      // The requests of the dead thread's successor have the same numbers.
+      // A dead thread's successor reuses its request IDs.
       if (asker.isDead) return;
       this.open.get(thread)?.delete(id);
       const sent = this.mesh.sendControl(thread, { type: 'response', id, response } satisfies ResponseMessage);

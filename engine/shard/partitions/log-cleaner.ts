@@ -31,7 +31,7 @@ interface CheckResult {
   /** Records above the high watermark are not cleaned. */
   readonly highWatermark: number;
   readonly dirtyRatio: number;
-  /** Wall clock: when the log may be due even without new records. */
+  /** The wall-clock time at which the log may become due without new records. */
   readonly nextCheckMs: number;
 }
 
@@ -74,7 +74,7 @@ export class LogCleaner {
     this.checkedMs = options.clock.monotonicMs();
   }
 
-  /** The configuration changed: all logs are looked at again. */
+  /** Rechecks all logs after a config change. */
   configChanged(): void {
     this.checkResults = new Map();
     this.due = [];
@@ -100,7 +100,7 @@ export class LogCleaner {
     const { clock, config } = this.options;
     const now = clock.monotonicMs();
     if (this.cleaning.size === 0) this.streakFromMs = Math.max(this.streakFromMs, now);
-    // Another shard may have had all cleaner threads.
+    // Other shards may have been using all the cleaner threads.
     this.beginDue();
     if (this.due.length > 0 && now < this.checkedMs + config.number('log.cleaner.backoff.ms')) return;
     if (this.isChecking || now < this.nextCheckMs || !config.effective.values.boolean('log.cleaner.enable')) return;

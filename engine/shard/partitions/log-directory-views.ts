@@ -8,7 +8,7 @@ import type { LogDirectory } from '../../replica/log-directory.ts';
 /** Asks for the size and free space of the volume that holds a path; undefined if that fails. */
 export type AskVolumeSpace = (path: string, onResponse: (space: VolumeSpace | undefined) => void) => void;
 
-/** What DescribeLogDirs says about the directories themselves. */
+/** The directory-level fields of a DescribeLogDirs response. */
 export function viewLogDirectories(
   directories: readonly LogDirectory[],
   ids: readonly (DirectoryId | undefined)[],

@@ -1,8 +1,8 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 
 /**
- * Which shards are moving logs between directories, one shared word each: they divide equally what the node may move in
- * a second.
+ * Tracks which shards are moving logs between directories, with one shared word each. They split the node's rate limit
+ * equally.
  */
 export class MoveShares {
   private readonly words: Int32Array;
@@ -26,7 +26,7 @@ export class MoveShares {
     Atomics.store(this.words, this.shard, isMoving ? 1 : 0);
   }
 
-  /** This shard's part of what the node may use. */
+  /** This shard's share of a node-wide limit. */
   of(total: number): number {
     let moving = 0;
     for (let shard = 0; shard < this.words.length; shard++) {

@@ -14,8 +14,8 @@ import type { ShardConfig } from '../shard-config.ts';
 const fullDiskRetentionMs = 10_000;
 
 /**
- * What a shard's partitions need as time passes: flushes that are due, retention, the expiry of silent producers,
- * closing logs that are not in use, and recovery of logs that the last process did not close.
+ * Periodic work on a shard's partitions: flushes, retention, producer expiration, closing idle logs, and recovery after
+ * an unclean shutdown.
  */
 export class PartitionMaintenance {
   /** The delayed records and dead letters in the partitions that this shard leads, as of the last check. */
@@ -39,7 +39,7 @@ export class PartitionMaintenance {
   private isChecking = false;
   private hasWarnedOfTier = false;
   private readonly offline = new Set<number>();
-  /** Directories with logs of a process that died, not all of which are recovered. */
+  /** Directories that still have unrecovered logs after an unclean shutdown. */
   private readonly unrecovered = new Set<number>();
 
   constructor(
@@ -67,7 +67,7 @@ export class PartitionMaintenance {
     this.nextIdleCheckMs = now + this.idleCheckMs;
   }
 
-  /** If very many partitions are open, they are idle after a shorter while. */
+  /** The idle timeout is shorter while very many partitions are open. */
   private tellTime(now: number): void {
     const { replicas } = this;
     const idleMs = this.config.number('millrace.partition.idle.ms');
@@ -98,8 +98,7 @@ export class PartitionMaintenance {
   }
 
   /**
-   * Recovers, in the background, the logs of directories that were not closed properly; requests come first. This is
-   * work for `Slices`.
+   * Recovers the logs of uncleanly closed directories in the background, giving requests priority. Runs in `Slices`.
    */
   *recover(): Generator<void> {
     const rows = yield* this.ownRows((row) => this.replicas.needsRecovery(row));

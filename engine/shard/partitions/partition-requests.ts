@@ -91,7 +91,7 @@ export function respondToPartitionRequest(
   }
 }
 
-/** The result cancels a wait. */
+/** The returned function cancels the wait. */
 export function respondToCallRequest(
   { sleepManager }: ShardReplicas,
   { step, follower, cursor }: WakeListQuery,
@@ -190,7 +190,7 @@ function lookUpOffset(
       done(failedLookup(found));
       return;
     }
-    // For this reader, records above the bound do not exist yet. Named positions in the log always do.
+    // Records above the bound are invisible to this reader. Special offsets are always visible.
     const hidden = searchesRecord(item.timestampMs) && found.offset >= bound;
     done(
       hidden
@@ -256,7 +256,7 @@ function sizeOf(partition: Partition, _item: PartitionItem, done: (response: Log
   done({ errorCode: 0, sizeBytes: partition.log.sizeBytes, logDirectory: partition.logDirectory });
 }
 
-/** In the order asked for, all at once. */
+/** Starts all moves concurrently, in request order. */
 function alterLogDirs(
   replicas: ShardReplicas,
   items: readonly AlterLogDirItem[],

@@ -12,7 +12,7 @@ import { FetcherAssignments } from './fetcher-assignments.ts';
 export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
   readonly logger: Logger;
   readonly checksum: Checksum;
-  /** The epoch of this broker's registration; -1 if it has none. */
+  /** This broker's epoch; -1 if it is not registered. */
   brokerEpoch(): Offset;
   settings(): FetcherSettings;
   readonly quota: ReplicationQuota;
@@ -107,7 +107,7 @@ export class ReplicaFetchers implements Followers {
     });
   }
 
-  /** The number of fetchers may have changed. This is work for `Slices`. */
+  /** Redistributes partitions if the number of fetchers has changed. Runs in `Slices`. */
   *configChanged(): Generator<void> {
     for (const following of [...this.following.values()]) {
       const { leader, isInIsr } = following;

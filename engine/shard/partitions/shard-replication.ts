@@ -26,7 +26,7 @@ export interface ReplicationParts {
   readonly environment: ShardEnvironment;
   readonly config: ShardConfig;
   readonly metrics: Metrics;
-  /** These parts of it are made later. */
+  /** These parts of the shard are created later. */
   readonly shard: { readonly replicas: ShardReplicas; readonly slices: Slices };
   forwarder(): Forwarder;
   cluster(): ClusterView;

@@ -16,7 +16,7 @@ interface Piece {
   bytes: number;
 }
 
-/** Writes the descriptor of a piece. The caller has made sure of a credit. */
+/** Writes the descriptor of a piece. The caller must have a credit. */
 export type SendPiece = (
   link: Link,
   call: ProduceCall,

@@ -5,17 +5,17 @@ import type { Link } from '../../threads/mesh.ts';
 
 /** Used instead of a wait id when nothing waits and the response is complete. */
 export const noWait = 0;
-/** In place of an entry: all entries that still wait. */
+/** An entry tag that means all entries still waiting. */
 export const allLeft = -1;
 
-/** Tells the thread that asked what happened to its batches. */
+/** Sends append results back to the requesting thread. */
 export interface ResultSender {
   /**
-   * Writes the completion of a request, and returns the words that it lies in. If the completion names a wait, entries
-   * without an error wait for replicas, and `endWait` tells their result.
+   * Writes a request's completion, and returns the array that holds it. If it carries a wait ID, entries without an
+   * error are awaiting replication, and `endWait` reports their result.
    */
   respond(link: Link, token: number, details: Map<number, ProduceDetail> | undefined, wait: number): Int32Array;
-  /** Where the entry's words lie in the completion that `respond` has just made. */
+  /** The position of the entry in the completion that `respond` last wrote. */
   readonly responsePosition: number;
   endWait(link: Link, wait: number, tag: number, code: number): void;
 }
@@ -38,10 +38,7 @@ class PeerResults {
     this.token = token;
   }
 
-  /**
-   * All batches are written, and some wait for replicas. Returns the name of the wait that the thread is told now, or
-   * `noWait`.
-   */
+  /** Called when all batches are written and some await replication. Returns the wait ID to send now, or `noWait`. */
   protected beginWait(): number {
     const { link } = this;
     if (link.pendingWaitsLeft > 0) {
@@ -54,8 +51,7 @@ class PeerResults {
   }
 
   /**
-   * The wait of one batch is over, perhaps the last one. False: the result goes into the response, which has not been
-   * sent yet.
+   * Reports the end of one batch's wait. Returns false if the result belongs in the response, which is still unsent.
    */
   protected sendWaitEnded(tag: number, code: number, isLast: boolean): boolean {
     const { sender, link, wait } = this;

@@ -14,18 +14,18 @@ import type { Waiters } from '../../threads/waiters.ts';
 import { ProduceInPieces } from './produce-in-pieces.ts';
 import { allLeft, ManyResults, noWait, OneResult, type ResultSender } from './produce-results.ts';
 
-/** The partitions of this thread, as far as appends need them. */
+/** Appends to this thread's partitions. */
 export interface LocalAppends {
   append(row: number, topicGeneration: number, append: Append): void;
 }
 
-/** A request sent to another thread, as its sender remembers it. */
+/** The sender's record of a request to another thread. */
 interface SentProduce {
   readonly api: 'produce';
   readonly call: ProduceCall;
   /** Index in the call of each entry sent, in order. */
   readonly entries: readonly number[];
-  /** The chunk with the batches, on which one count is held for the owner; and the list chunk, or -1. */
+  /** The chunk with the batches, which holds one reference for the owner, and the list chunk or -1. */
   readonly chunk: ChunkRef;
   readonly list: ChunkRef;
 }
@@ -49,14 +49,13 @@ interface WrittenProduce {
 }
 
 const noChunk = -1;
-/** A produce descriptor names no connection, so it uses the words for one itself. */
+/** A produce descriptor has no connection, so it reuses those words. */
 const produceWord = { acks: descriptorWord.connection, timeoutMs: descriptorWord.connectionGeneration } as const;
 
 /**
- * Takes a Produce request's batches to their owners and brings the results back. A batch owned here is appended where
- * it lies. Each other owner gets one descriptor, with its entry or with a chunk that lists its entries, and sends one
- * back with the results. If the request waits for replicas, and more than a few such waits are under way, a second one
- * follows when the wait is over.
+ * Routes a Produce request's batches to their owners, and collects the results. A locally owned batch is appended in
+ * place. Every other owner gets one descriptor, with its entry or a chunk that lists its entries, and returns one with
+ * the results. If more than a few requests are awaiting replication, a second descriptor follows when the wait ends.
  */
 export class ProduceRouter implements ProducePort, ResultSender {
   private readonly mesh: Mesh;
@@ -160,8 +159,8 @@ export class ProduceRouter implements ProducePort, ResultSender {
   }
 
   /**
-   * One chunk for each thread, to list its batches in; none for a single batch. Undefined: the request has to go in
-   * pieces. Memory for lists is not waited for, since requests that wait for the same may hold all of it.
+   * Allocates a list chunk for each thread with more than one batch. Returns undefined if the request must be sent in
+   * pieces. It never waits for memory, since other waiting requests may hold all of it.
    */
   private listsFor(call: ProduceCall, remote: ReadonlyMap<ThreadIndex, readonly number[]>): ChunkRef[] | undefined {
     const { arena, self } = this.mesh;
@@ -178,7 +177,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
     return lists;
   }
 
-  /** Sends the next pieces of the request that goes in pieces, and tries again in later turns while some are left. */
+  /** Sends the next pieces of a split request, and retries in later turns until none remain. */
   private sendPieces(): void {
     const { inPieces } = this;
     if (inPieces === undefined) return;
@@ -257,7 +256,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
     }
   }
 
-  /** Writes a completion. `details` by entry go with it in a chunk of ours, if one is free. */
+  /** Writes a completion. Per-entry `details` are attached in one of this thread's chunks, if one is free. */
   respond(link: Link, token: number, details: Map<number, ProduceDetail> | undefined, wait: number): Int32Array {
     const { sender } = link;
     const position = this.mesh.reserveCompletion(link, token);
@@ -274,7 +273,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
     return words;
   }
 
-  /** Where the entry's words lie in the completion that `respond` has just made. */
+  /** The position of the entry in the completion that `respond` last wrote. */
   responsePosition = 0;
 
   endWait(link: Link, wait: number, tag: number, code: number): void {

@@ -22,7 +22,7 @@ export interface ShardTierParts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly cluster: () => ClusterView;
-  /** They are created after the tier. */
+  /** A getter, because the requests are created after the tier. */
   readonly requests: () => PlacedRequests;
 }
 
@@ -88,7 +88,7 @@ export class ShardTier {
     });
   }
 
-  /** The shard's logs were found: from now on the thread may ask. */
+  /** Starts serving the remote thread, once the shard's logs are located. */
   start(): void {
     this.link.open();
   }

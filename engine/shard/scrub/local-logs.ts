@@ -31,7 +31,7 @@ export class LocalLogs {
     this.clock = clock;
   }
 
-  /** Lists the logs by topic name and partition. This is work for `Slices`. */
+  /** Lists the logs by topic name and partition. Runs in `Slices`. */
   *list(only: readonly string[] | null): Generator<void, LogName[]> {
     const { topics } = this.metadata;
     const names = new Set(only);

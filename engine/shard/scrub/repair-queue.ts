@@ -48,7 +48,7 @@ export class RepairQueue {
     return [...this.entries.values()].flatMap(({ unresolved }) => unresolved);
   }
 
-  /** Continues with what an earlier process had found. */
+  /** Restores the corruption that an earlier process found. */
   restore(corruptions: readonly Corruption[]): void {
     for (const corruption of corruptions) {
       const entry = this.entryOf(corruption);
@@ -76,7 +76,7 @@ export class RepairQueue {
     this.isRunning = false;
   }
 
-  /** Verifies `found` on the disk, together with the log's open cases. Returns false if the log was not available. */
+  /** Verifies `found` on disk, along with the log's unresolved ranges. Returns false if the log was unavailable. */
   repair(log: LogName, found: readonly number[], acceptedLoss: OffsetSpan | null = null): Promise<boolean> {
     const { logs, clock } = this.options;
     return this.lock.run(async () => {
@@ -98,7 +98,7 @@ export class RepairQueue {
         entry,
         (outcomes ?? []).map(({ nextOffset, ...rest }) => ({ ...entry.log, ...rest, lastOffset: nextOffset - 1 })),
       );
-      // What only the whole log shows, such as a corrupt transaction index, needs the whole log again.
+      // Corruption that only a full scan detects, such as in a transaction index, needs another full scan.
       const isPending = entry.unresolved.some(({ state }) => state === 'pending');
       for (const offset of suspects) entry.suspects.delete(offset);
       if (isPending && scope.offsets === null) entry.suspects.add(-1);

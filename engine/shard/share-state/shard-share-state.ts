@@ -35,7 +35,7 @@ export class ShardShareState {
   readonly machines: TopicMachines<readonly StateStep[], readonly StateResult[], StateRecord, Prune, ShareStateMachine>;
   readonly client: StateClient;
   private readonly options: ShardShareStateOptions;
-  /** Connections of their own, so that writes of share state hold up no transaction. Undefined for a node alone. */
+  /** Dedicated connections, so that share state writes do not delay transactions. Undefined on a single node. */
   private readonly calls: BrokerCalls | undefined;
   /** Monotonic; Infinity while the topic is being created. */
   private createsFromMs = 0;

@@ -30,7 +30,7 @@ export interface StateClientOptions {
   askBroker(node: NodeId, steps: readonly StateStep[], done: Results): void;
 }
 
-/** A step and its callers: writes that wait together become one. */
+/** A step and its callers. Queued writes are merged into one. */
 interface Call {
   step: StateStep;
   readonly callers: Done[];
@@ -49,7 +49,7 @@ interface CallQueue {
 const retryTimeoutMs = 30_000;
 const initialBackoffMs = 10;
 const maxBackoffMs = 500;
-/** Limits for one request to another broker, and for one write that is made of several. */
+/** Limits for one request to another broker, and for one merged write. */
 const stepsPerRequest = 1000;
 const batchesPerWrite = 2000;
 

@@ -72,7 +72,7 @@ export class DeadLetterSender {
     }
     const { deadLetterTopic: topic, copiesDeadLetters } = settings();
     const due = records.deadLetters();
-    // A group that reads its own dead-letter topic would get a new dead letter to reject for each that it rejects.
+    // A group that consumes its own dead-letter topic would loop, since each rejection creates another dead letter.
     if (topic === null || topic === partition.identity.topic) {
       for (const { first, last } of due) records.archive(first, last);
       this.problem = null;

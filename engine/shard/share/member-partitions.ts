@@ -3,7 +3,7 @@ import type { RankedShareItem } from '../../protocol/share-calls.ts';
 import type { SharePartitionLeader } from './share-partition-leader.ts';
 import { FetchQueueEntry, refusedDelivery, type WaitingFetch } from './waiting-fetch.ts';
 
-/** One partition of a share session. While its share partition has no records, it is among that one's watches. */
+/** One partition of a share session. It watches its share partition while that has no records. */
 export class ShareWatch implements Listed {
   place = -1;
   readonly owner: MemberPartitions;

@@ -21,7 +21,7 @@ import type { Page } from './read-page.ts';
 
 /** The limit for the read-ahead of all share partitions of a shard together. */
 const maxKeptBytes = 64 * 1024 * 1024;
-/** While so much is being read, further reads wait. One fetch may name thousands of partitions. */
+/** Further reads wait while this many bytes are in flight. One fetch may cover thousands of partitions. */
 const maxReadingBytes = 32 * 1024 * 1024;
 /** Trimming a smaller batch saves less than it costs. */
 const minTrimmedBytes = 1024;
@@ -73,7 +73,7 @@ export class ReadAheads {
  */
 export class ReadAhead {
   batches = new Batches();
-  /** It has all batches between these offsets. */
+  /** The offset range whose batches are all buffered. */
   from = 0;
   upTo = 0;
   private bytes: Uint8Array = emptyBytes;
@@ -115,7 +115,7 @@ export class ReadAhead {
     for (let at = 0; at < bytes.length; ) {
       const isOld = isOldBatch(bytes, at);
       const last = storedLastOffset(bytes, at);
-      // The formats before magic 2 name only their last offset.
+      // Legacy batches (before magic 2) store only their last offset.
       this.batches.add(isOld ? next : batchBaseOffset(bytes, at), last, !isOld && isHidden(bytes, at, page));
       if (page.hidesControl && !isOld) this.addGaps(bytes, at, next);
       next = last + 1;

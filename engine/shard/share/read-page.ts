@@ -26,11 +26,13 @@ export interface PageRequest {
   readonly bound: number;
   /** The first batch is read however large it is. */
   readonly maxBytes: number;
-  /** The page is to name its aborted transactions. */
+  /** Whether the page must list its aborted transactions. */
   readonly readsCommitted: boolean;
 }
 
-/** Reads into the heap, without records that wait. `done` gets a page or an error code, and may be called at once. */
+/**
+ * Reads into the heap, omitting delayed records. `done` gets a page or an error code, and may be called synchronously.
+ */
 export function readPage(
   partition: Partition,
   request: PageRequest,
@@ -77,7 +79,7 @@ export function waitsForTier(partition: Partition, from: number, maxBytes: numbe
   return from < partition.log.localLogStartOffset && tierPage(partition, from, maxBytes, readsCommitted) === null;
 }
 
-/** Share consumers do not know these errors of the tier, and would give up. */
+/** Share consumers would treat these tiered storage errors as fatal. */
 export function shareReadError(code: number): number {
   const isOfTier = code === errorCode.OFFSET_OUT_OF_RANGE || code === errorCode.REQUEST_TIMED_OUT;
   return isOfTier ? errorCode.KAFKA_STORAGE_ERROR : code;

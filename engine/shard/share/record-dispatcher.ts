@@ -12,7 +12,7 @@ const minReadBytes = 256 * 1024;
 const tierPageBytes = 1024 * 1024;
 /** Released records may lie far before the new ones. This limits how much of the log between them one fetch reads. */
 const maxBytesAfterReturned = 1024 * 1024;
-/** After so many reads without a pause, other work has its turn. */
+/** The dispatcher yields after this many consecutive reads. */
 const readsAtOnce = 16;
 
 export interface RecordDispatcherOptions {
@@ -37,7 +37,7 @@ export class RecordDispatcher {
   private isReading = false;
   private isClosed = false;
   private readsCommitted = false;
-  /** A read brought nothing. The same read is not tried again. */
+  /** The last read that returned nothing, which is not retried. */
   private emptyRead = { from: -1, bound: -1 };
 
   constructor(options: RecordDispatcherOptions) {

@@ -44,7 +44,7 @@ export interface ShardSharesOptions extends SettingsSources {
   readonly authentication: RpcAuthentication;
 }
 
-/** A member's watches end after this long without a fetch, before its share partitions would doubt their state. */
+/** A member's watches expire after this long without a fetch, before its share partitions would recheck their state. */
 const keepsWatchesMs = 3000;
 
 const memberKey = ({ groupId, memberId }: { groupId: string; memberId: string }): string =>
@@ -58,7 +58,7 @@ export class ShardShares {
   private readonly clock: Clock;
   private readonly host: ShareHost;
   private readonly reporter: ShareReporter;
-  /** Connections of their own, so that dead letters that wait for replicas hold up no other request. */
+  /** Dedicated connections, so that dead letters awaiting replication delay no other request. */
   private readonly calls: BrokerCalls | undefined;
   /** By group and row. */
   private readonly groups = new Map<string, Map<number, SharePartitionLeader>>();

@@ -22,24 +22,24 @@ import { RecordDispatcher } from './record-dispatcher.ts';
 import { coordinatorRetryMs, outcomeForMember, StoredState } from './stored-state.ts';
 import type { FetchQueueEntry, FetchSource } from './waiting-fetch.ts';
 
-/** Without a fetch for so long, the bytes that were read ahead are dropped. */
+/** The read-ahead is dropped after this long without a fetch. */
 const keepsBytesMs = 5_000;
 /**
  * After this long without a fetch the state is checked again: the group may have removed its members and changed its
  * offsets, although their share sessions remain.
  */
 const trustsStateMs = 5_000;
-/** Fetches wait so long for a check of the state. After that they may end without records. */
+/** How long fetches wait for a state check before they may return empty. */
 const waitsForCheckMs = 1_000;
-/** Without a fetch for so long, members are forgotten: the shard of their sessions may have died. */
+/** Members are dropped after this long without a fetch, since the shard with their sessions may have died. */
 const keepsMembersMs = 5 * 60_000;
 
-/** By the number of the type. Gaps are not counted. */
+/** Indexed by acknowledge type. Gaps are not counted. */
 const acknowledgementCounters = [null, 'shareAccepts', 'shareReleases', 'shareRejects', 'shareRenewals'] as const;
 
 export const notLoaded: ShareOutcome = { errorCode: errorCode.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: null };
 
-/** What the share partitions of a shard have in common. */
+/** The services that a shard's share partitions have in common. */
 export interface ShareHost extends SenderHost {
   readonly states: ShareStateClient;
   readonly aheads: ReadAheads;
@@ -71,7 +71,7 @@ interface Loaded {
 export class SharePartitionLeader implements FetchSource {
   readonly key: ShareKey;
   readonly partition: Partition;
-  /** Since the last report for the metrics. */
+  /** Counts since the last metrics report. */
   readonly counts = noShareCounts();
   private readonly host: ShareHost;
   private readonly queue = new FetchQueue();

@@ -7,7 +7,7 @@ import type { ShareSettings } from '../../share-partition/settings.ts';
 import type { ResourceConfigTable } from '../resource-configs.ts';
 import type { ShardConfig } from '../shard-config.ts';
 
-/** From this level of share.version on all brokers know the state of records that become dead letters (KIP-1191). */
+/** From this share.version on, all brokers support the record state for pending dead letters (KIP-1191). */
 const archivingSince = 2;
 
 type Own = ReadonlyMap<string, string>;

@@ -33,7 +33,7 @@ export interface StoredStateOptions {
   readonly client: ShareStateClient;
   readonly clock: Clock;
   readonly key: ShareKey;
-  /** The state from which `records` were made. */
+  /** The state from which `records` was loaded. */
   readonly first: StateRead;
   readonly records: SharePartition;
   leaderEpoch(): number;
@@ -75,7 +75,7 @@ export class StoredState {
   isFailing = false;
   /** The group may have been without members, so its offsets may have changed. A check comes before the next write. */
   isInDoubt = false;
-  /** Monotonic: when the check in progress began. */
+  /** The monotonic time at which the current check began. */
   checkingSinceMs = Number.POSITIVE_INFINITY;
   private readonly options: StoredStateOptions;
   private known: Known;

@@ -96,9 +96,9 @@ export class WaitingFetch {
   private readonly clock: Clock;
   private readonly respond: (deliveries: readonly ShareDelivery[]) => void;
   private timer: Timer | undefined;
-  /** It responds as soon as no partition is still being asked. */
+  /** The fetch responds as soon as all partitions have settled. */
   private isDue: boolean;
-  /** `minBytes` no longer holds it back. */
+  /** `minBytes` no longer delays the fetch. */
   private isReady: boolean;
   private mustAskAgain = false;
 
@@ -130,7 +130,7 @@ export class WaitingFetch {
     return this.leftRecords <= 0 || (this.leftBytes <= 0 && !this.takesOneBatch);
   }
 
-  /** Whether it takes records now. */
+  /** Whether the fetch accepts records now. */
   wants(): boolean {
     if (!this.isReady) {
       const readable = this.entries.reduce((sum, { source }) => sum + source.readableBytes(), 0);

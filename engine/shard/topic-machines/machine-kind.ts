@@ -1,7 +1,7 @@
 import type { CompressionCodec } from '../../base/codec.ts';
 import type { TopicMachine } from '../../base/topic-machine.ts';
 
-/** Where a message of a machine came from. */
+/** The state machine that sent a message. */
 export interface MessageSource<Call> {
   /** The leader epoch of the machine's partition: messages of an older one are outdated. */
   readonly leaderEpoch: number;
@@ -16,7 +16,7 @@ export interface PrunableSource<Call> extends MessageSource<Call> {
   prune(offset: number): void;
 }
 
-/** A kind of state that an internal topic keeps: its topic, its records and its machine. */
+/** A type of coordinator: its internal topic, its records and its state machine. */
 export interface MachineKind<Call, Reply, Rec, Message, Machine extends TopicMachine<Call, Reply, Rec, Message>> {
   readonly topic: string;
   /** The state's name in log lines, in the plural. */
@@ -29,9 +29,9 @@ export interface MachineKind<Call, Reply, Rec, Message, Machine extends TopicMac
   codec(): CompressionCodec;
   /** The size of a read while a partition is loaded. */
   loadBufferBytes(): number;
-  /** Carries a message of a machine to other threads and nodes. */
+  /** Delivers a state machine's message to other threads and nodes. */
   send(message: Message, source: PrunableSource<Call>): void;
-  /** How many groups, transactions or the like a machine keeps, for the log. */
+  /** The number of groups, transactions or other entries in a state machine, for logging. */
   sizeOf(machine: Machine): number;
 }
 

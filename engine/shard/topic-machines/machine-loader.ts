@@ -68,7 +68,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   private offset = 0;
   /** The end of the log, appends in flight included, when reading began. */
   endOffset = 0;
-  /** Monotonic: the end of the wait for the high watermark. */
+  /** The monotonic deadline of the wait for the high watermark. */
   private waitsUntilMs = 0;
   private isStopped = false;
   /** Maintenance does not close a partition that has a waiter, however long the load takes. */
@@ -118,7 +118,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
     this.done(error);
   }
 
-  /** Reads at least one batch; `needsBytes` of it are known to be needed. */
+  /** Reads at least one batch. `needsBytes` is a known lower bound on its size. */
   private read(needsBytes: number): void {
     if (!this.canContinue()) return;
     const { log } = this.partition;
@@ -179,7 +179,10 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
     });
   }
 
-  /** Skipping a damaged batch would lose state that another replica has. Without one, the rest is better than nothing. */
+  /**
+   * Skipping a corrupt batch would lose state that another replica still has. Without other replicas, load what
+   * remains.
+   */
   private mayReplay(bytes: Uint8Array): boolean {
     if (!this.partition.hasOtherReplicas) return true;
     const walk = walkStored(bytes);

@@ -38,7 +38,7 @@ export interface MachinePartitionOptions<
 /** A longer sleep is split. */
 const longestSleepMs = 24 * 60 * 60 * 1000;
 
-/** A batch with one committed offset fits. */
+/** Large enough for a batch with one committed offset. */
 const batchBytes = 256;
 /** The waiter of calls that need no response. */
 const noWaiter = 0;
@@ -69,7 +69,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   private isOver = false;
   private timer: Timer | undefined;
   private tailWaiter: FetchWaiter | undefined;
-  /** Ends when the batches that are being compressed are appended: they keep their order. */
+  /** Resolves once the batches being compressed are appended, which keeps them in order. */
   private compressing: Promise<void> = Promise.resolve();
   private wakesAtMs = Number.POSITIVE_INFINITY;
 
@@ -159,8 +159,8 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   }
 
   /**
-   * Gives the machine an event and carries out its effects. A failure ends this partition's machine, and the partition is
-   * read again; the shard lives on.
+   * Passes an event to the state machine, and applies its effects. A failure reloads this partition without stopping
+   * the shard.
    */
   private take(event: (now: Moment) => void): void {
     const { clock } = this.options;
@@ -239,7 +239,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     }
   }
 
-  /** Null if the records take more than `maxBytes`: a few bytes of a request can be a record with a long group id. */
+  /** Returns null if the records exceed `maxBytes`. A few request bytes can expand to a record with a long group ID. */
   private gather({ records, producer }: AppendEffect<Rec>, maxBytes: number): BatchBuilder | null {
     const { clock } = this.options;
     const identity =

@@ -28,7 +28,7 @@ export interface TopicMachinesOptions {
 interface Kept<Call, Reply, Rec, Message, Machine extends TopicMachine<Call, Reply, Rec, Message>> {
   readonly partition: MachinePartition<Call, Reply, Rec, Message, Machine>;
   readonly loader: MachineLoader<Call, Reply, Rec, Message, Machine> | undefined;
-  /** Called once: the partition was read, could not be read, or is not wanted any more. */
+  /** Called once, when loading succeeds, fails or is cancelled. */
   ended(): void;
 }
 
@@ -107,7 +107,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     known.ended();
   }
 
-  /** The log directories were searched: columns say which partitions have a log. */
+  /** Called once the log directories are scanned, so that the columns show which partitions have a log. */
   logsFound(): void {
     const { replicas, nodeId } = this.options;
     const { topics, partitions } = replicas.metadata;

@@ -24,7 +24,7 @@ interface Open {
   readonly partition: Partition;
   readonly producerId: ProducerKey;
   readonly firstOffset: number;
-  /** Monotonic: when it was first seen here. */
+  /** The monotonic time at which the transaction was first seen here. */
   readonly sinceMs: number;
   /** At the last search, its coordinator did not know it. */
   isSuspect: boolean;

@@ -78,11 +78,12 @@ export class MarkerWriter {
   }
 
   /**
-   * A new image was published. A broker that is gone may never respond, so markers for partitions that have another
-   * leader by now are sent to that one, and a late response does not count for them.
+   * Called for each new metadata image. A dead broker may never respond, so markers whose partitions have a new leader
+   * are resent there, and a late response for them is ignored.
    *
-   * If the earlier broker leads again before it gets its marker, that would end the producer's next transaction, unless
-   * that has a higher epoch. So a client that keeps its epoch gets no next transaction until the request is over.
+   * If the old broker regains leadership before its marker arrives, the marker could end the producer's next
+   * transaction in the same epoch. A producer that keeps its epoch therefore cannot start another transaction until the
+   * request completes.
    */
   leadersChanged(): void {
     for (const request of this.pending) {

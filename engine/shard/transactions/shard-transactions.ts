@@ -28,7 +28,7 @@ export interface ShardTransactionsOptions {
   cluster(): ClusterView;
 }
 
-/** What a shard does for transactions: it keeps transactional ids, and writes markers for those of any node. */
+/** A shard's transaction support: it coordinates transactional IDs, and writes markers for any node's coordinators. */
 export class ShardTransactions {
   readonly machines: TransactionMachines;
   /** Undefined on a single node. */

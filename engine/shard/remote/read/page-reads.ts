@@ -16,16 +16,16 @@ import type { Partition } from '../../../replica/partition.ts';
 import type { TierPage } from '../../../replica/tier.ts';
 
 const mib = 1024 * 1024;
-/** What a shard keeps and reads at a time. Further reads wait for room. */
+/** A shard's memory limit for cached pages and reads in flight. Further reads wait. */
 const maxKeptBytes = 48 * mib;
 const pageBytes = { min: mib / 4, max: 8 * mib } as const;
-/** For each partition. Further readers wait until a read ends. */
+/** Per-partition limits. Further readers wait until a read completes. */
 const maxReads = 16;
 const maxPages = 48;
-/** A reader that goes on where it stopped finds this many pages ready, and the remote thread reads on beyond them. */
+/** The number of pages prefetched for a sequential reader. The remote thread reads further ahead. */
 const pagesAhead = 2;
 const maxAheadBytes = 16 * mib;
-/** Before a read is tried again. */
+/** The backoff before a read is retried. */
 const pauseMs = { failed: 500, refused: 100 } as const;
 /** A failure is returned to clients only for this long. Otherwise they would retry in a tight loop. */
 const tellingMs = 20;
@@ -61,7 +61,7 @@ interface Read {
   failure: { readonly code: number; toldAtMs?: number } | null;
   /** Reports a failure if the read takes too long. */
   deadline: Timer | undefined;
-  /** The memory of the current try. */
+  /** The buffer of the current attempt. */
   into: Uint8Array | null;
 }
 
@@ -161,7 +161,7 @@ export class PageReads {
     this.sendQueued();
   }
 
-  /** The read goes on, but its readers learn that something is wrong. */
+  /** The read continues, but its waiting fetches get an error. */
   private overdue(read: Read): void {
     read.deadline = this.clock.schedule(this.timeoutMs(), () => this.overdue(read));
     this.tell(read, errorCode.KAFKA_STORAGE_ERROR);
@@ -262,7 +262,7 @@ export class PageReads {
     if (error === 'failed') this.failed(read, errorCode.KAFKA_STORAGE_ERROR);
     else if (error === 'absent') this.failed(read, errorCode.OFFSET_OUT_OF_RANGE);
     else {
-      // A quota is no failure, however long it holds the read back.
+      // Throttling is not a failure, however long it delays the read.
       if (error === 'throttled') this.endDeadline(read);
       this.tryAgain(read, pauseMs.refused, 0);
     }

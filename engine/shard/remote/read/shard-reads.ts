@@ -13,7 +13,7 @@ import type { Partition } from '../../../replica/partition.ts';
 import type { OffsetOrError, ReplicaTier, TierPage } from '../../../replica/tier.ts';
 import { PageReads, requestingLog } from './page-reads.ts';
 
-/** A read of the tier that takes less is never reported as a failure. */
+/** The minimum timeout for a remote read. */
 const minTimeoutMs = 10_000;
 /** The backoff before a lookup is retried. */
 const pauseMs = 100;
@@ -41,7 +41,7 @@ interface LookUp {
   end(found: OffsetOrError): void;
 }
 
-/** The tier as the partitions of one shard read it: through the remote thread. */
+/** Reads tiered storage for one shard's partitions, through the remote thread. */
 export class ShardReads implements ReplicaTier {
   private readonly link: Link;
   private readonly clock: Clock;

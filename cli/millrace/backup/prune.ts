@@ -1,6 +1,6 @@
 /**
- * Removes backups, and then every part and segment that no remaining backup names. Manifests go first, so a prune that
- * is interrupted leaves no backup with holes.
+ * Deletes backups, then every part and segment that no remaining backup references. Manifests are deleted first, so an
+ * interrupted prune leaves no incomplete backup.
  */
 import { listAll, StoreError } from '../../../engine/base/object-store.ts';
 import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
@@ -12,16 +12,16 @@ import { Lock } from './locks.ts';
 
 const dayMs = 86_400_000;
 
-/** A backup stays if any rule keeps it. Without a rule all stay. */
+/** A backup is retained if any rule matches it. Without rules, all are retained. */
 export interface KeepRules {
   readonly keepLast?: number | undefined;
   readonly keepWithinMs?: number | undefined;
-  /** The last backup of each of so many days (UTC) that have one. */
+  /** Keeps the last backup of this many days (UTC), skipping days without a backup. */
   readonly keepDaily?: number | undefined;
 }
 
 export interface PruneOptions extends KeepRules {
-  /** Backups that go whatever the rules say. */
+  /** Backups to delete regardless of the rules. */
   readonly remove: readonly string[];
   readonly unpin: readonly string[];
   readonly isDryRun: boolean;
@@ -32,13 +32,13 @@ export interface PruneOptions extends KeepRules {
 export interface Pruned {
   readonly removed: readonly string[];
   readonly keptCount: number;
-  /** The backups that stay only because of a pin. */
+  /** The backups retained only because they are pinned. */
   readonly pinned: readonly string[];
   readonly objectCount: number;
   readonly sizeBytes: number;
 }
 
-/** Rules count for each generation of backups apart, and the newest backup of each always stays. */
+/** Rules apply to each generation separately, and each generation's newest backup is always retained. */
 export function keptBy({ keepLast, keepWithinMs, keepDaily }: KeepRules, all: readonly BackupSummary[], nowMs: number) {
   const keepsAll = keepLast === undefined && keepWithinMs === undefined && keepDaily === undefined;
   const kept = new Set<string>();
@@ -72,7 +72,7 @@ export async function prune(place: BackupDestination, options: PruneOptions): Pr
   await remove(options.unpin.map((name) => folders.pins + name));
   await remove(plan.removed.map((id) => folders.backups + id));
   const unused: { readonly key: string; readonly sizeBytes: number }[] = [];
-  // No backup is running, so these are of interrupted ones, whose segments go too.
+  // No backup is running, so these checkpoints belong to interrupted backups, whose segments are deleted too.
   for await (const { key, sizeBytes } of listAll(objects, folders.checkpoints)) unused.push({ key, sizeBytes });
   for await (const { key, sizeBytes } of listAll(objects, folders.parts)) {
     const name = key.slice(folders.parts.length);
@@ -89,7 +89,7 @@ export async function prune(place: BackupDestination, options: PruneOptions): Pr
 
 async function abortUploads({ objects }: BackupDestination, lock: Lock, { note }: PruneOptions): Promise<void> {
   try {
-    // Locks are being written by commands that wait for this one.
+    // Skip the locks folder, where waiting commands may be writing.
     for (const folder of [folders.backups, folders.parts, folders.segments, folders.pins, folders.checkpoints]) {
       for await (const upload of objects.unfinishedUploads(folder)) {
         lock.check();
@@ -130,7 +130,10 @@ async function planPrune(place: BackupDestination, options: PruneOptions) {
   };
 }
 
-/** The names of parts, and the topic ids with segment ids. Reads all parts, so that a damaged list stops the prune. */
+/**
+ * The referenced part names and segments (topic ID plus segment ID). Reads all parts, so that a corrupt list stops the
+ * prune.
+ */
 async function usedBy(place: BackupDestination, ids: readonly string[]): Promise<Set<string>> {
   const used = new Set<string>();
   const read = new Set<string>();

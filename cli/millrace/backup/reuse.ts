@@ -1,15 +1,15 @@
-/** Which segments of the backup before a new one takes over. */
+/** Decides which segments of the previous backup can be reused. */
 import type { PartitionEntry, SegmentEntry } from '../../../operations/backup/manifest.ts';
 
-/** Deleted keys leave the backups of a compacted topic after this time at the latest. */
+/** The longest time for which new backups of a compacted topic still contain a deleted key. */
 const longestBaseAgeMs = 7 * 86_400_000;
-/** So many small segments at the end are read again as one, or frequent backups would make millions. */
+/** This many trailing small segments are copied again as one. Otherwise frequent backups would create millions. */
 const maxSmallSegments = 32;
 
 export interface Earlier {
   readonly entry: PartitionEntry;
   readonly takenAtMs: number;
-  /** It is of an earlier round of the same backup. */
+  /** Whether it comes from an earlier round of the same backup. */
   readonly isOwn: boolean;
 }
 
@@ -35,7 +35,9 @@ export function needsNewBase(entry: PartitionEntry, now: Present): boolean {
   return sizeBytes > entry.base.sizeBytes && now.takenAtMs - entry.base.takenAtMs > longestBaseAgeMs;
 }
 
-/** Leaves out what retention has deleted, what lies beyond the end, and all from the first segment that is not there. */
+/**
+ * Excludes segments deleted by retention, segments beyond the end offset, and everything from the first missing one.
+ */
 export function reusable(entry: PartitionEntry, now: Present, exists: (each: SegmentEntry) => boolean): SegmentEntry[] {
   const within = entry.segments.filter(({ endOffset }) => endOffset >= now.startOffset && endOffset < now.endOffset);
   const lost = within.findIndex((each) => !exists(each));

@@ -1,4 +1,4 @@
-/** Collects batches as one segment, and makes its indexes as a broker does. */
+/** Collects batches into a segment, and builds its indexes as a broker does. */
 import type { SegmentContent } from '../../../engine/base/segment-store.ts';
 import type { EpochStart } from '../../../engine/log/epoch-checkpoint.ts';
 import type { LeaderEpochs } from '../../../engine/log/leader-epochs.ts';
@@ -31,7 +31,7 @@ export function indexesChecksum({ offset, time, producerSnapshot, leaderEpoch, t
 export class SegmentBuilder {
   readonly startOffset: number;
   sizeBytes = 0;
-  /** Views of the responses to fetches. Batches that follow one another are one run. */
+  /** Views into fetch responses. Adjacent batches form one run. */
   private readonly runs: { readonly bytes: Uint8Array; readonly start: number; end: number }[] = [];
   private readonly offsets: OffsetIndex;
   private readonly times: TimeIndex;
@@ -44,7 +44,7 @@ export class SegmentBuilder {
   private hasDelayMarks = false;
   private recordCount = 0;
 
-  /** `producers` are those before the segment; the builder brings them up to date. */
+  /** `producers` is the state before the segment, and is updated in place. */
   constructor(startOffset: number, producers: ProducerState) {
     this.startOffset = startOffset;
     this.offsets = new OffsetIndex(startOffset);
@@ -82,7 +82,10 @@ export class SegmentBuilder {
     else this.runs.push({ bytes, start: at, end: at + sizeBytes });
   }
 
-  /** `endOffset` is inclusive. `history` gets the segment's epochs: a follower that begins after it needs all. */
+  /**
+   * `endOffset` is inclusive. The segment's epochs are added to `history`, because a follower that starts after it
+   * needs all epochs.
+   */
   finish(segmentId: string, endOffset: number, history: LeaderEpochs): BuiltSegment {
     const { startOffset, sizeBytes, maxTimestampMs, hasDelayMarks, epochs: leaderEpochs } = this;
     this.times.maybeAppend(maxTimestampMs, this.offsetOfMaxTimestamp);
@@ -107,7 +110,7 @@ export class SegmentBuilder {
   }
 }
 
-/** Lets go of each piece that was taken. */
+/** Releases each piece once it has been yielded. */
 async function* streamOf(pieces: Uint8Array[]): AsyncGenerator<Uint8Array> {
   for (let piece = pieces.shift(); piece !== undefined; piece = pieces.shift()) yield piece;
 }

@@ -7,11 +7,11 @@ import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 
 const namesPerRequest = 250;
-/** Moves of partitions set these while they run. They name nodes, so they are of no use in another cluster. */
+/** Reassignments set these throttles temporarily. They contain node IDs, so they are meaningless in another cluster. */
 const ofMoves = /^(leader|follower)\.replication\.throttled\./;
 
 export interface SavedSettings {
-  /** What is set on the resource itself. */
+  /** The resource's own config overrides. */
   readonly own: Readonly<Record<string, string>>;
   readonly isCompacted: boolean;
   readonly deleteRetentionMs: number;
@@ -21,7 +21,7 @@ export interface SavedSettings {
   readonly isTiered: boolean;
 }
 
-/** Topics that are gone are left out. Throws KafkaError. */
+/** Omits deleted topics. Throws KafkaError. */
 export async function readSettings(client: Client, owner: 'topic' | 'group', names: readonly string[]) {
   const found = new Map<string, SavedSettings>();
   for (let from = 0; from < names.length; from += namesPerRequest) {

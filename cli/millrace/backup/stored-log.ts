@@ -1,4 +1,6 @@
-/** Reads one partition as its leader has stored it: with markers, aborted records and delayed records that wait. */
+/**
+ * Reads a partition exactly as its leader stores it, including markers, aborted records and pending delayed records.
+ */
 import type { Client } from '../../../client/client.ts';
 import type { KnownTopic } from '../../../client/cluster.ts';
 import { KafkaError, throwIfError } from '../../../client/errors.ts';
@@ -17,18 +19,18 @@ import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
-/** Later versions have no place for the id of a reader that is no node. */
+/** Later versions cannot carry the debugging replica ID. */
 const fetchVersion = 14;
 const fetchWaitMs = 500;
-/** How long a backup waits for a leader or coordinator that responds. */
+/** How long a backup retries an unavailable leader or coordinator. */
 export const retryTimeoutMs = 60_000;
 
-/** The topic was deleted, and perhaps made again. */
+/** The topic was deleted, and possibly recreated. */
 export class TopicGone extends Error {}
-/** The leader's log is no longer the one that was being read: an unclean election has truncated it. */
+/** An unclean leader election truncated the log during the read. */
 export class LogTruncated extends Error {}
 
-/** Retention has deleted what was to be read next. */
+/** Retention deleted the next records to read. */
 export class StartMoved extends Error {
   readonly startOffset: number;
 
@@ -42,13 +44,13 @@ export interface Reading {
   readonly client: Client;
   readonly signal: AbortSignal;
   readonly fetchBytes: number;
-  /** Is told of all bytes that were read, and may wait. */
+  /** Called with the number of bytes read; may delay the next read. */
   throttle(bytes: number): Promise<void>;
 }
 
 export class StoredLog {
   readonly name: string;
-  /** The highest that a response has named. */
+  /** The highest value seen in any response. */
   highWatermark = -1;
   private readonly reading: Reading;
   private topic: KnownTopic;
@@ -62,8 +64,8 @@ export class StoredLog {
   }
 
   /**
-   * Whole, intact batches from the one with `offset` up to the last that begins below `endOffset`. Throws TopicGone,
-   * LogTruncated, StartMoved.
+   * Yields complete, valid batches, from the one containing `offset` to the last that starts below `endOffset`. Throws
+   * TopicGone, LogTruncated or StartMoved.
    */
   async *batches(offset: number, endOffset: number): AsyncGenerator<Uint8Array> {
     const header = new StoredHeader();
@@ -90,7 +92,7 @@ export class StoredLog {
     }
   }
 
-  /** Whether the leader's log has, up to `endOffset`, the records of a log that ends there with this epoch. */
+  /** Whether the leader's log has not diverged from a log that ends at `endOffset` in this epoch. */
   agrees(epoch: number, endOffset: number): Promise<boolean> {
     if (epoch < 0) return Promise.resolve(true);
     return this.askLeader(async (node, currentLeaderEpoch) => {
@@ -140,8 +142,8 @@ export class StoredLog {
   }
 
   /**
-   * Any replica responds to this kind of reader. Node and epoch are of one response about the topic, so a node that
-   * accepts the epoch is the leader. Null from `ask` means: again.
+   * Any replica serves this reader, but the node and epoch come from the same metadata response, so a node that accepts
+   * the epoch is the leader. Retries if `ask` returns null.
    */
   private askLeader<T>(ask: (node: number, epoch: number) => Promise<T | null>): Promise<T> {
     const { signal } = this.reading;

@@ -1,6 +1,6 @@
 /**
- * Segments that tiered storage has already put into a bucket. The store copies them into the backup by itself, so their
- * bytes pass neither a broker nor this command, and the backup keeps them when the tier deletes its own.
+ * Copies tiered segments into the backup within the object store. The bytes bypass both the brokers and this command,
+ * and the copies outlive the tier's own.
  */
 import { extname } from 'node:path/posix';
 import type { Client } from '../../../client/client.ts';

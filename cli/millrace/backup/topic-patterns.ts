@@ -1,4 +1,4 @@
-/** A name of `--topics`, in which `*` stands for any text. */
+/** Compiles a `--topics` entry, in which `*` is a wildcard. */
 export function topicPattern(name: string): RegExp {
   return new RegExp(`^${RegExp.escape(name).replaceAll('\\*', '.*')}$`);
 }

@@ -1,4 +1,4 @@
-/** Reads backups back. A segment that several of them share is read once. */
+/** Verifies backups by reading them back. Shared segments are read once. */
 
 import { type BackupDestination, storedSegment } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
@@ -17,7 +17,7 @@ export interface Verified {
 export class Verifier {
   private readonly place: BackupDestination;
   private readonly progress: (bytes: number) => void;
-  /** The fault of each segment that was read, or null. */
+  /** The defect of each checked segment, or null. */
   private readonly checked = new Map<string, string | null>();
   private faults: string[] = [];
 
@@ -26,7 +26,7 @@ export class Verifier {
     this.progress = progress;
   }
 
-  /** Throws StoreError if the store cannot be asked. */
+  /** Throws StoreError if the store is unavailable. */
   async verify(id: string): Promise<Verified> {
     this.faults = [];
     const manifest = await this.unlessDamaged(this.place.manifest(id));
@@ -41,7 +41,7 @@ export class Verifier {
     };
   }
 
-  /** Returns the ends of its partitions. The reader of the part has checked that the segments leave no gap. */
+  /** Returns the partitions' end offsets. Reading the part has already checked that the segments are contiguous. */
   private async verifyTopic(topic: TopicEntry): Promise<number[]> {
     const partitions = (await this.unlessDamaged(this.place.partitions(topic))) ?? [];
     const all = partitions.flatMap(({ partition, segments }) => segments.map((entry) => ({ partition, entry })));

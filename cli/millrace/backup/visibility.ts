@@ -1,6 +1,6 @@
 /**
- * Finds what the user of a backup may not see. Brokers leave that out of their lists without an error, but they do
- * reject a request that names it, whether or not it exists.
+ * Finds resources that the backup's user is not authorized to see. Brokers silently omit them from listings, but reject
+ * a request that names one, whether or not it exists.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -17,7 +17,7 @@ import { some } from '../restore/notes.ts';
 import { topicPattern } from './topic-patterns.ts';
 
 export interface Hidden {
-  /** Wanted topics that are known to be left out. */
+  /** Selected topics that are known to be omitted. */
   readonly topics: readonly string[];
   /** For the manifest. */
   readonly warnings: readonly string[];
@@ -30,7 +30,7 @@ export async function findHidden(client: Client, selection: readonly string[] | 
     throw error;
   });
   if (acls === null) return { topics: [], warnings: [] };
-  // Only a wildcard ACL allows a name that nobody has used, and only a DENY makes exceptions from it.
+  // Only a wildcard ACL can allow an unused name, and only DENY entries create exceptions to it.
   const unused = `millrace-backup-probe-${randomBytes(4).toString('hex')}`;
   const probes = (type: number): string[] => {
     const denials =
@@ -79,7 +79,7 @@ async function hostedTopics(client: Client): Promise<string[]> {
   return [...names].filter((name) => !isBrokersTopic(name));
 }
 
-/** Any broker can tell, because it authorizes a request before it looks for the coordinator. */
+/** Any broker will do, because authorization precedes the coordinator check. */
 async function isGroupDenied(client: Client, group: string): Promise<boolean> {
   const { groups } = await client.call(apiKey.DescribeGroups, { groups: [group] });
   return groups.some((each) => each.errorCode === errorCode.GROUP_AUTHORIZATION_FAILED);

@@ -1,4 +1,4 @@
-/** What the subcommands of `millrace bench` do. Each throws CommandError. */
+/** The actions of the `millrace bench` subcommands. Each throws CommandError. */
 
 import type { Command } from 'commander';
 import { CommandError } from '../../kit/command-error.ts';
@@ -32,7 +32,7 @@ type LoadFlags = TargetFlags & TimingFlags & WorkloadFlags;
 
 /** A workload file's duration is split into rounds of about this length, so that its topics do not fill the disks. */
 const workloadFileRoundSeconds = 30;
-/** Without counts. Apache Kafka recommends at most 4,000 partitions per broker. */
+/** Used if no counts are given. Apache Kafka recommends at most 4,000 partitions per broker. */
 const defaultPartitionCounts = { local: 100_000, remote: 4000 };
 
 export async function run(context: Context, command: Command): Promise<void> {

@@ -4,7 +4,7 @@ export const limits = {
   /** Further lines of a payload file are not used. */
   payloadLines: 10_000,
   batchBytes: 4 * 1024 * 1024,
-  /** Of a workload, over all its topics. */
+  /** The total across a workload's topics. */
   partitions: 100_000,
   /** Producers, or consumers over all subscriptions. */
   clients: 20_000,
@@ -13,6 +13,5 @@ export const limits = {
   seconds: 86_400,
   rounds: 10_000,
   threads: 256,
-  /** Of the stress test. */
   stressPartitions: 10_000_000,
 } as const;

@@ -19,7 +19,7 @@ export class Monitor implements Disposable {
     this.out = out;
   }
 
-  /** Starts a time series. `sample` is given the seconds since its last call. */
+  /** Starts a time series. `sample` receives the seconds since its previous call. */
   record(name: string, sample: (seconds: number) => Figures): void {
     clearInterval(this.timer);
     const samples: TimelineSample[] = [];
@@ -46,7 +46,7 @@ export class Monitor implements Disposable {
     this.draw(this.text);
   }
 
-  /** Prints a line that stays. */
+  /** Prints a line that is not overwritten. */
   note(line: string): void {
     this.clear();
     this.out.write(`${printable(line)}\n`);

@@ -49,7 +49,7 @@ export function present(
     }
     if (charts !== undefined) writeCharts(report, charts);
   } finally {
-    // Printing comes second, because the process ends if the reader of its output is gone.
+    // Print after writing the files, because the process exits if its output pipe is closed.
     context.say(format === 'json' ? JSON.stringify(report) : ['', ...reportLines(report, significance)].join('\n'));
   }
   if (base !== null) tell(`Wrote ${base}.json and ${base}.html`);

@@ -27,7 +27,7 @@ export class DiskBudget {
     return new DiskBudget(limit, delayMs ?? fallback.deleteDelayMs);
   }
 
-  /** The limit of one round, which leaves room for the next rounds while its files are still there. */
+  /** The limit per round, which leaves room for later rounds until its files are deleted. */
   get roundBytes(): number {
     return this.maxBytes / (this.deleteDelayMs > 1000 ? 4 : 2);
   }

@@ -1,4 +1,4 @@
-/** Notices other programs and CPU steal during a measurement. It reads /proc, so it only does so on Linux. */
+/** Detects other processes and CPU steal during a measurement. Reads /proc, so it works only on Linux. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { show } from '../results/figures.ts';
 import { statFields, ticksPerSecond } from './process-stats.ts';
@@ -22,7 +22,7 @@ export function readTicks(text: string): Ticks {
 
 export interface ProcessTicks {
   readonly parent: number;
-  /** With those of its children that have ended. */
+  /** Includes the ticks of exited children. */
   readonly ticks: number;
 }
 
@@ -32,7 +32,7 @@ export function ticksOfOthers(all: ReadonlyMap<number, ProcessTicks>, own: numbe
   return [...all].reduce((sum, [pid, { ticks }]) => (isOwn(pid) ? sum : sum + ticks), 0);
 }
 
-/** Threads of the kernel are left out: they write the brokers' pages to the disk. */
+/** Kernel threads are excluded, because they write back the brokers' pages. */
 function readProcesses(): Map<number, ProcessTicks> {
   const all = new Map<number, ProcessTicks>();
   for (const pid of readdirSync('/proc').map(Number).filter(Number.isInteger)) {
@@ -41,7 +41,7 @@ function readProcesses(): Map<number, ProcessTicks> {
       if ((fields[6] & kernelThreadFlag) !== 0) continue;
       all.set(pid, { parent: fields[1], ticks: fields[11] + fields[12] + fields[13] + fields[14] });
     } catch (error) {
-      // It has ended meanwhile, or this user may not see it.
+      // The process has exited, or is not visible to this user.
       if (!['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
     }
   }

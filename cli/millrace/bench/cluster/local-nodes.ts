@@ -13,7 +13,7 @@ import { cpuSeconds, fileSystemOf, residentMb } from './process-stats.ts';
 import { LocalSecurity, writeProperties } from './security.ts';
 import { type NodeWatchdog, startWatchdog } from './watchdog.ts';
 
-/** Below the ports that systems assign to outgoing connections, so that a node can restart on its own. */
+/** Below the ephemeral port range, so that a node can restart on the same port. */
 const portRange = { min: 20_000, max: 30_000 };
 const keptLines = 20;
 /** What Millrace and Apache Kafka log when they accept clients. */
@@ -34,14 +34,14 @@ export interface LocalOptions {
   readonly properties: Readonly<Record<string, string>>;
   /** An installation of Apache Kafka or Millrace to start instead of this one. */
   readonly home?: string | undefined;
-  /** If it is set, all listeners use TLS, and ACLs allow the load the topics and groups with this prefix. */
+  /** If set, all listeners use TLS, and ACLs grant the load generator access to topics and groups with this prefix. */
   readonly securedPrefix?: string | undefined;
 }
 
 export class LocalNodes implements AsyncDisposable {
   readonly directory: string;
   readonly security: LocalSecurity | null;
-  /** How the nodes run, in words. */
+  /** A human-readable description of the setup. */
   readonly setup: string;
   private readonly command: readonly string[];
   private readonly watchdog: NodeWatchdog;
@@ -124,7 +124,7 @@ export class LocalNodes implements AsyncDisposable {
     return node.nodeId;
   }
 
-  /** The CPU time of all nodes so far. Null on other systems than Linux. */
+  /** The total CPU time of all nodes. Null except on Linux. */
   cpuSeconds(): number | null {
     const readings = this.read((pid) => {
       this.cpuByPid.set(pid, cpuSeconds(pid));
@@ -133,7 +133,7 @@ export class LocalNodes implements AsyncDisposable {
     return readings === null ? null : this.cpuByPid.values().reduce((sum, seconds) => sum + seconds, 0);
   }
 
-  /** The resident memory of all nodes. Null on other systems than Linux. */
+  /** The resident memory of all nodes. Null except on Linux. */
   residentMb(): number | null {
     return this.read((pid) => residentMb(pid).now);
   }
@@ -158,7 +158,7 @@ export class LocalNodes implements AsyncDisposable {
       try {
         if (isRunning && pid !== undefined) sum += figureOf(pid);
       } catch {
-        // The process is just ending, and has no figures any more.
+        // The process is exiting, so its statistics are unavailable.
       }
     }
     return sum;

@@ -1,4 +1,4 @@
-/** What this machine is, and what the kernel counts of a process. The latter reads /proc, so it needs Linux. */
+/** Describes this machine, and reads process statistics from /proc (Linux only). */
 
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, statfsSync } from 'node:fs';
@@ -36,7 +36,7 @@ export function cpuSeconds(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond();
 }
 
-/** Resident memory of the whole process, now and at its highest. Pages of the log's files do not count: they are not mapped. */
+/** The process's current and peak resident memory. Log file pages are not included, because they are not mapped. */
 export function residentMb(pid: number): { readonly now: number; readonly peak: number } {
   const text = readFileSync(`/proc/${pid}/status`, 'utf8');
   const field = (name: string) => {

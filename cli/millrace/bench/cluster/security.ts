@@ -26,7 +26,7 @@ const grants = [
 ] as const;
 
 export class LocalSecurity {
-  /** The client properties of the load, whose principal is no super user. */
+  /** The load generator's client properties. Its principal is not a super user. */
   readonly clientFile: string;
   private readonly directory: string;
 

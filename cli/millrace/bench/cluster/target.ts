@@ -34,7 +34,7 @@ export interface TargetOptions {
 export interface BenchTarget {
   readonly facts: MeasuredCluster;
   readonly bootstrap: string;
-  /** Of the client, with its credentials. They are never written to a report. */
+  /** The client properties, including credentials. They are never written to a report. */
   readonly properties: ReadonlyMap<string, string>;
   readonly client: Client;
   /** Node IDs in ascending order. */
@@ -88,12 +88,12 @@ export async function visibleTopicsOn({ client }: BenchTarget): Promise<string[]
   return topics.flatMap(({ name, isInternal }) => (isInternal || name === null ? [] : [name])).sort();
 }
 
-/** Brokers leave the topics that a user may not describe out of their metadata, without an error. */
+/** Brokers silently omit topics that the user may not describe from metadata responses. */
 export async function mayHideTopics({ client }: BenchTarget): Promise<boolean> {
   try {
     return (await describeAcls(client)) !== null && (await findHidden(client, null)).topics.length > 0;
   } catch (error) {
-    // A user who may not read the ACLs cannot rule it out.
+    // Without permission to read the ACLs, hidden topics cannot be ruled out.
     if (error instanceof KafkaError) return true;
     throw error;
   }

@@ -26,7 +26,7 @@ export interface TopicSpec {
 }
 
 export class RunTopics {
-  /** Every name of this run starts with it. */
+  /** The prefix of every name in this run. */
   readonly prefix: string;
   /** The consumer groups that have read these topics. */
   readonly groups = new Set<string>();

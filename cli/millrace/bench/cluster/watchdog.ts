@@ -1,7 +1,7 @@
 /** A process that kills the benchmark's nodes and removes their directory if the benchmark itself is killed. */
 import { spawn } from 'node:child_process';
 
-/** Each line of its input lists the running nodes. The input ends when the benchmark's process does. */
+/** Each input line lists the running nodes. The input closes when the benchmark exits. */
 const program = `
 let pids = [];
 require('node:readline').createInterface({ input: process.stdin })

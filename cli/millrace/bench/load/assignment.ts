@@ -10,7 +10,7 @@ export interface ClientSet {
   readonly consumers: number;
 }
 
-/** Returns the sets of each thread. If the clients divide evenly among the topics, each keeps to its own topics. */
+/** Returns each thread's sets. If the clients divide evenly among the topics, each client uses only its own topics. */
 export function assignThreads(workload: Workload, all: readonly LoadPartition[], maxThreads: number): ClientSet[][] {
   const topics = [...Map.groupBy(all, ({ topic }) => topic).values()];
   const parts = gcd(topics.length, gcd(workload.producers, workload.consumers));

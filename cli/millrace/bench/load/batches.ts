@@ -8,9 +8,9 @@ import { compression } from '../../../../native-bindings/compression.ts';
 import { keyBytes, keyOf, valueFor } from './payloads.ts';
 import type { Workload } from './workload.ts';
 
-/** Batches of each size with different contents. */
+/** The number of distinct batches per size. */
 const variants = 4;
-/** The most that a record takes in a batch besides its key and value. */
+/** The maximum size of a record in a batch, excluding its key and value. */
 const recordOverheadBytes = 12;
 
 export interface PrebuiltBatch {
@@ -66,7 +66,7 @@ export class PrebuiltBatches {
     return new PrebuiltBatches(maxRecords, byCount);
   }
 
-  /** The largest batch with at most this many records. It has at least 94% of them, or is full. */
+  /** The largest batch with at most this many records. It holds at least 94% of that number, or is full. */
   take(records: number): PrebuiltBatch {
     const count = records >= this.maxRecords ? this.maxRecords : roundedDown(records);
     this.taken = (this.taken + 1) % variants;

@@ -67,7 +67,7 @@ export class LoadConsumer {
     });
   }
 
-  /** Whether responses since that moment show that it has read all its partitions up to their high watermarks. */
+  /** Whether responses since `sinceMs` show that all partitions have been read up to their high watermarks. */
   isCaughtUp(sinceMs: number): boolean {
     return (
       this.sessions.every(({ fetchedAtMs }) => fetchedAtMs >= sinceMs) &&

@@ -61,7 +61,7 @@ export class LoadFetchSession {
     this.advanced = advanced;
     this.id = sessionId;
     if (this.epoch !== noSessionEpoch) this.epoch = sessionId === 0 ? 0 : this.epoch + 1;
-    // A full response leaves out the last partitions, so each partition is the first in turn.
+    // A response that reaches its size limit omits the last partitions, so rotate the order.
     if (sessionId === 0) this.positions.push(this.positions.shift()!);
   }
 }

@@ -1,4 +1,4 @@
-/** The load generator, as the main thread sees it: worker threads that share the partitions of a round. */
+/** The main thread's handle on the load generator, whose worker threads share the partitions of a round. */
 
 import { Worker } from 'node:worker_threads';
 import { CommandError } from '../../../kit/command-error.ts';

@@ -3,7 +3,7 @@
 const bucketsPerOctave = 128;
 /** Values below this many microseconds have a bucket each. */
 const exactUs = 2 * bucketsPerOctave;
-/** Longer latencies, above 35 minutes, count as this one. */
+/** Latencies are capped at about 35 minutes. */
 const maxUs = 2 ** 31 - 1;
 
 /** The buckets that are not empty: the lower bound in microseconds, and the count. */
@@ -36,7 +36,7 @@ export class Histogram {
     }
   }
 
-  /** The latency that `percent` of all do not exceed, rounded up to the end of its bucket. NaN if there is none. */
+  /** The latency at a percentile, rounded up to the end of its bucket. NaN if the histogram is empty. */
   percentileMs(percent: number): number {
     const rank = Math.max(1, Math.ceil((percent / 100) * this.count - 1e-6));
     let passed = 0;

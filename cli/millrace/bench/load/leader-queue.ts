@@ -20,7 +20,7 @@ import type { LoadPartition, Workload } from './workload.ts';
 export const maxRequestBytes = 1024 * 1024;
 const never = Number.POSITIVE_INFINITY;
 
-/** What the producers of a thread share. */
+/** State shared by a thread's producers. */
 export interface ProducerContext {
   readonly cluster: KnownCluster;
   readonly workload: Workload;
@@ -34,7 +34,7 @@ export interface ProducerContext {
   fail(error: unknown): void;
 }
 
-/** What the queues of a producer share. */
+/** State shared by a producer's queues. */
 export interface QueueOwner {
   readonly index: number;
   readonly leaders: LeaderConnections;
@@ -63,7 +63,7 @@ export class LeaderQueue {
   /** Records that have lingered enough, and how many of them go into one batch. */
   private readyRecords = 0;
   private recordsPerBatch = 0;
-  /** Nothing new is sent from a failure until these batches are acknowledged. */
+  /** After a failure, nothing new is sent until these batches are acknowledged. */
   private failed: SentBatch[] | null = null;
 
   /** `startShare` is how far through its partitions the queue starts. */
@@ -85,7 +85,7 @@ export class LeaderQueue {
     return this.inFlight === 0 && this.failed === null;
   }
 
-  /** Sends what it can. Returns when it has more to send, or infinity if it waits for something else than time. */
+  /** Sends all ready records. Returns the time of the next send, or Infinity if the queue is waiting for an event. */
   send(nowMs: number): number {
     const { workload, batches } = this.context;
     const { schedule, partitions } = this;
@@ -145,7 +145,7 @@ export class LeaderQueue {
       partitions[rotation.next].leader === leader
     );
     rotation.endRequest();
-    // Without keys, records that did not fill a further batch linger on.
+    // Unkeyed records that do not fill another batch keep lingering.
     if (!workload.isKeyed) this.readyRecords = 0;
     return taken;
   }

@@ -9,7 +9,7 @@ export interface DueRecords {
   readonly records: number;
   /** When the first record was due, on the clock of `performance.now`. */
   readonly firstDueMs: number;
-  /** It is 0 at the highest rate. */
+  /** 0 when the rate is unlimited. */
   readonly intervalMs: number;
 }
 
@@ -17,7 +17,7 @@ export interface UnreadBatch extends DueRecords {
   readonly sizeBytes: number;
   /** The index of its producer. */
   readonly producer: number;
-  /** It rises with each batch that this producer sends to the partition. */
+  /** Increases with each batch that the producer sends to the partition. */
   readonly number: number;
 }
 

@@ -7,7 +7,7 @@ const timerSlackMs = 0.07;
 /** While responses are expected, the thread polls its sockets after each sleep of this length. */
 const pollSleepMs = 0.01;
 
-/** Calls a step when it is woken, and within about 0.1 ms of the time that the step's last call returned. */
+/** Calls a step when woken, and within about 0.1 ms of the time returned by the previous call. */
 export class Pacer {
   /** How late the step was called. This is the generator's own share of the latencies. */
   readonly delay = new Histogram();

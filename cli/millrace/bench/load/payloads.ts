@@ -17,7 +17,7 @@ export function valueFor({ randomShare, bytes, lines, isJson }: Payload, length:
   return randomFillSync(new Uint8Array(length), 0, Math.round(length * randomShare));
 }
 
-/** An event whose last field fills it to the length. Below about 190 bytes, it is truncated. */
+/** A JSON event, padded to `length` in its last field. Below about 190 bytes, it is truncated. */
 function jsonValue(length: number, seed: number): Uint8Array {
   const hash = Math.imul(seed + 1, 2_654_435_761) >>> 0;
   const event = {
@@ -33,7 +33,7 @@ function jsonValue(length: number, seed: number): Uint8Array {
   return Buffer.from(JSON.stringify(event)).subarray(0, length);
 }
 
-/** Words that repeat from record to record as those of a log do: general codecs make them about half as long. */
+/** Log-like text with recurring words, which general-purpose codecs compress to about half. */
 export function textValue(length: number, seed: number): Uint8Array {
   const bytes = new Uint8Array(length);
   let state = (Math.imul(seed + 1, 2_654_435_761) >>> 0) | 1;

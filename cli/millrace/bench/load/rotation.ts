@@ -7,7 +7,7 @@ import type { LoadPartition } from './workload.ts';
 export class Rotation {
   private readonly partitions: readonly LoadPartition[];
   private readonly order: readonly number[];
-  /** What is left of this pass, by leader. */
+  /** The remaining partitions of this pass, by leader. */
   private byLeader: number[][] = [];
 
   /** Producers with different offsets start at different partitions. */

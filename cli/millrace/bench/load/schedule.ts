@@ -1,6 +1,6 @@
-/** When the records of one queue are due. They are due whether or not the cluster has accepted the earlier ones. */
+/** An open-loop schedule for one queue: records become due whether or not the cluster has accepted earlier ones. */
 export class Schedule {
-  /** Between two records. At the highest rate it is 0, and a record is due when it can be sent. */
+  /** The time between records. With an unlimited rate it is 0, and a record is due as soon as it can be sent. */
   readonly intervalMs: number;
   private readonly startMs: number;
   private endMs: number;
@@ -24,7 +24,7 @@ export class Schedule {
     return this.startMs + (this.taken + ahead) * this.intervalMs;
   }
 
-  /** Returns when the first of them was due. */
+  /** Takes `count` records, and returns the due time of the first. */
   take(count: number, nowMs: number): number {
     const firstDueMs = this.intervalMs === 0 ? nowMs : this.dueMs();
     this.taken += count;

@@ -1,4 +1,4 @@
-/** What the producers and consumers of one thread count together. */
+/** Counters shared by a thread's producers and consumers. */
 import { Histogram } from './histogram.ts';
 import { type DueRecords, Ledger, type UnreadBatch } from './ledger.ts';
 
@@ -12,7 +12,7 @@ export class Tally {
   readonly produceLatency = new Histogram();
   readonly endToEndLatency = new Histogram();
   sentBytes = 0;
-  /** The values of the records that were sent, before compression. */
+  /** The uncompressed size of the values sent. */
   valueBytes = 0;
   /** The longest throttle time in a response. */
   throttleMs = 0;

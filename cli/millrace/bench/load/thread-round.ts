@@ -17,15 +17,15 @@ const maxUnreadBatches = 2_000_000;
 /** At the highest end-to-end rate, producers wait for the consumers when this much is unread besides what is in flight. */
 const maxBacklogBytes = 16 * 1024 * 1024;
 const connectsAtOnce = 50;
-/** From this linger on, sending up to a millisecond late matters less than the CPU time of polling. */
+/** At this linger or above, sending up to a millisecond late matters less than the CPU cost of polling. */
 const minTimerLingerMs = 5;
 /** A backlog is drained when the lag is below this share of it, or below what is produced in this time. */
 const drainedLag = { share: 0.01, seconds: 0.1 };
 
 export interface RoundTimes {
-  /** How long records become due. */
+  /** How long new records are scheduled. */
   readonly durationMs: number;
-  /** The latencies of this first part are not counted. */
+  /** Latencies are not recorded during this initial period. */
   readonly leadInMs: number;
   /** How long after the end overdue records are still sent. */
   readonly graceMs: number;
@@ -40,7 +40,7 @@ export interface ThreadTask extends RoundTimes {
   readonly sets: readonly ClientSet[];
   /** The records that earlier rounds wrote to each partition, on average. The producers continue from there. */
   readonly earlierRecords?: number | undefined;
-  /** What `fill` writes. */
+  /** The number of bytes that `fill` writes. */
   readonly backlogBytes?: number | undefined;
   readonly maxBytes: number;
   /** Whether the consumers run at the same time as the producers, rather than after them. */
@@ -64,7 +64,7 @@ export interface ThreadOutcome {
   readonly valueBytes: number;
   readonly throttleMs: number;
   readonly sessionlessFetches: number;
-  /** How long records became due. */
+  /** How long new records were scheduled. */
   readonly plannedSeconds: number;
   /** The partitions as the next round would find them. */
   readonly partitions: readonly LoadPartition[];
@@ -91,7 +91,7 @@ export class ThreadRound {
   private maxBytes: number;
   /** The queue that sends first. It rotates, so that a limit on the backlog holds all queues back alike. */
   private firstQueue = 0;
-  /** The step of the current phase, which returns when it wants to be called again. */
+  /** The current phase's step, which returns the time of its next call. */
   private step: (nowMs: number) => number = () => Number.POSITIVE_INFINITY;
   private startMs = 0;
   private startUtilization = performance.eventLoopUtilization();
@@ -111,7 +111,7 @@ export class ThreadRound {
     this.cluster = cluster;
     this.tally = tally;
     this.pacer = new Pacer((nowMs) => this.step(nowMs), expectsResponses, workload.lingerMs < minTimerLingerMs);
-    // Between two phases nobody waits for a failure. The next phase reports it.
+    // Nothing awaits the failure between phases, so the next phase reports it.
     this.failure.promise.catch(() => {});
     const context = { cluster, partitions, tally, wake: this.pacer.wake, fail: this.failure.reject };
     const producing = { ...context, workload, batches, maySend: () => !this.isFull() && !this.isBacklogged() };
@@ -160,7 +160,7 @@ export class ThreadRound {
     tally.measuredFromMs = this.startMs + task.leadInMs;
     for (const producer of this.producers) producer.start(this.startMs, this.endMs, task.workload.rate);
     if (task.isConcurrent) this.startConsumers();
-    // Even a round that is over before the pacer's first step has sent something.
+    // Send now, in case the round ends before the pacer's first step.
     this.send(this.startMs);
     await this.runUntil((nowMs) => {
       if (this.backlogRecords > 0 && this.isDrained()) this.drain.resolve(this.phase(tally.consumed, nowMs));

@@ -8,7 +8,7 @@ import { ThreadRound, type ThreadTask } from './thread-round.ts';
 import type { Workload } from './workload.ts';
 
 let round: ThreadRound;
-/** The batches of the last round, which serve any other fixed rate too. */
+/** The previous round's batches, which can be reused at any other fixed rate. */
 let built: { readonly workload: Workload; readonly batches: PrebuiltBatches } | null = null;
 
 const calls = {

@@ -1,4 +1,4 @@
-/** A light producer and consumer on a topic of their own, which show what other clients notice of the stress test. */
+/** A light producer and consumer on a separate topic, which measure how the stress test affects other clients. */
 import type { BenchTarget } from '../cluster/target.ts';
 import { fixedConfigs } from '../cluster/topics.ts';
 import { Histogram } from '../load/histogram.ts';
@@ -18,7 +18,7 @@ const workload: Workload = {
 const times = { durationMs: Number.POSITIVE_INFINITY, leadInMs: 0, graceMs: stallTimeoutMs, lossTimeoutMs: 10_000 };
 
 export interface Observed {
-  /** From when each of the bystander's records was due until it was acknowledged. */
+  /** The time from each record's due time to its acknowledgement. */
   readonly latency: Histogram;
   readonly verified: Verification;
 }
@@ -63,7 +63,7 @@ export class Bystander {
     await generator.prepare({ ...times, bootstrap, properties, workload, partitions, maxBytes, isConcurrent: true });
     const producing = generator.produce();
     const working = work().finally(() => generator.end());
-    // The work must have ended before a failure leads to the clean-up.
+    // Wait for the work to finish before a failure triggers the cleanup.
     for (const each of await Promise.allSettled([working, producing])) {
       if (each.status === 'rejected') throw each.reason;
     }

@@ -21,7 +21,7 @@ export interface StressRun {
   readonly target: BenchTarget;
   readonly partitions: PartitionSet;
   readonly bystander: Bystander;
-  /** The setup in words. */
+  /** A human-readable description of the setup. */
   readonly description: string;
 }
 
@@ -63,7 +63,7 @@ export async function grow(stage: StressRun, counts: readonly number[], maxLaten
       }
     }
   } catch (error) {
-    // What another cluster refuses is a result of the test. The benchmark's own nodes have failed it.
+    // A rejection by an external cluster is a test result, but on the benchmark's own nodes it is a failure.
     if (!isExpected(error) || session.signal.aborted || target.local !== null) throw error;
     // The bystander's round may still be open.
     await session.generator[Symbol.asyncDispose]();
@@ -79,7 +79,10 @@ function limitReached({ session, target, partitions }: StressRun, reason: string
   return null;
 }
 
-/** The time until the whole response has arrived. It is not decoded, which would take longer than the broker does. */
+/**
+ * The time until the whole response has arrived. Decoding is skipped, because it would take longer than the broker's
+ * work.
+ */
 async function metadataMs({ bootstrap, properties }: BenchTarget): Promise<number> {
   await using cluster = new KnownCluster({
     ...clientSettings(properties),

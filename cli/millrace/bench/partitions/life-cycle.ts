@@ -1,4 +1,4 @@
-/** What a cluster with all its partitions does next: first writes, and on the benchmark's own nodes, failures and restarts. */
+/** Measures a fully grown cluster: first writes and, on the benchmark's own nodes, failures and restarts. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { alterReassignments, listReassignments } from '../../../../client/reassignments.ts';
@@ -20,7 +20,7 @@ const reassignmentsPerRequest = 5000;
 export interface LifeCyclePlan {
   readonly inUse: number;
   readonly replicas: number;
-  /** The node that is killed while the others run. Null with a single node or another cluster. */
+  /** The node to kill. Null for a single node or an external cluster. */
   readonly victim: number | null;
   readonly reassigned: number;
 }
@@ -151,7 +151,7 @@ export class LifeCycle {
     if (latency.count > 0) this.bystanderFigures[`bystander max during ${step} ms`] = latency.percentileMs(100);
   }
 
-  /** Returns a function that notes the seconds since now as a figure. */
+  /** Returns a function that records the elapsed seconds as a figure. */
   private begin(step: string): (figure: string) => void {
     const { session, target, partitions } = this.stage;
     session.monitor.step(`${target.facts.name}, ${countText(partitions.count, 'partition')}, ${step}`);

@@ -101,7 +101,7 @@ export class PartitionSet {
     }
   }
 
-  /** Waits until the metadata of `node` shows every partition in a state. It only polls topics that are not there yet. */
+  /** Waits until `holds` is true for every partition in the metadata of `node`. Only pending topics are polled. */
   async until(node: number, state: string, holds: (partition: MetadataResponsePartition) => boolean): Promise<void> {
     let giveUpMs = performance.now() + stallTimeoutMs;
     for (let [done, size] = [0, 1]; done < this.names.length; ) {
@@ -119,7 +119,7 @@ export class PartitionSet {
     }
   }
 
-  /** Returns the partitions that are to be tried again. */
+  /** Returns the partitions to retry. */
   private async writeOn(node: number, numbers: readonly number[]): Promise<number[]> {
     const chunks = chunksOf(numbers, partitionsPerProduce);
     const failed: number[] = [];
@@ -129,7 +129,8 @@ export class PartitionSet {
         if (isRetriable(error)) return chunk;
         throw error;
       });
-      // A node that leads none of these is hardly ready for the rest, and further requests would only slow it down.
+      // A node that leads none of these is unlikely to be ready for the rest, and more requests would only slow it
+      // down.
       if (refused.length === chunk.length) return [...chunks.slice(index + 1).flat(), ...failed, ...refused];
       failed.push(...refused);
     }

@@ -72,7 +72,9 @@ export function stepsTo(count: number, steps: number): { readonly perTopic: numb
   return { perTopic, counts: [...new Set(all)] };
 }
 
-/** The active controller is spared, so that every run measures the same failure. Two voters cannot lose one. */
+/**
+ * Never the active controller, so that every run measures the same failure. A quorum of two cannot tolerate a failure.
+ */
 async function victimOn({ local, client, brokers }: BenchTarget): Promise<number | null> {
   if (local === null || brokers.length < 3) return null;
   const members = await withRetries(() => describeMembers((key, request) => client.call(key, request)));

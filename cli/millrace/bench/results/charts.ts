@@ -66,7 +66,7 @@ function byPercentile(report: BenchReport): Chart {
 function overThroughput(report: BenchReport): Chart {
   const measured = report.measurements.filter(({ latency }) => latency?.endToEnd.length);
   const lines = [...Map.groupBy(measured, ({ cluster }) => cluster)].flatMap(([cluster, own]) => {
-    // Several measurements of one workload differ in something else than the rate.
+    // Repeated measurements of one workload differ in something other than the rate.
     if (own.length > 1 && own.every(({ workload }) => workload === own[0].workload)) return [];
     const summaries = own.map(summaryOf).sort((a, b) => a['records/s'] - b['records/s']);
     return ['p50', 'p99', 'p99.9'].map((name, color): Line => {
@@ -122,7 +122,7 @@ function overTime({ timelines }: BenchReport): Chart[] {
   });
 }
 
-/** A long run keeps the highest of every few samples. */
+/** Downsamples a long run, keeping the peaks. */
 function peaksOf(points: Line['points']): Line['points'] {
   const size = Math.ceil(points.length / maxTimelinePoints);
   const groups = Map.groupBy(points, (_, index) => Math.floor(index / size));

@@ -1,4 +1,4 @@
-/** Reports that are made of several result files. */
+/** Combines several result files into one report. */
 import { CommandError } from '../../../kit/command-error.ts';
 import type { BenchReport, Figures, Measurement, Round } from './report.ts';
 import { joinedLatency, keyOf, totalOf } from './summary.ts';

@@ -13,7 +13,7 @@ export function spread(values: readonly number[]): Spread {
   return { median: at(sorted, 0.5), low: at(sorted, 0.25), high: at(sorted, 0.75), rounds: sorted.length };
 }
 
-/** The value that `percent` of all do not exceed, for samples that are small enough to keep. NaN if there is none. */
+/** An exact percentile, for samples small enough to keep in memory. NaN for an empty sample. */
 export function percentile(values: Iterable<number>, percent: number): number {
   const sorted = Float64Array.from(values).sort();
   return sorted[Math.max(0, Math.ceil((percent * sorted.length) / 100) - 1)] ?? Number.NaN;
@@ -36,7 +36,7 @@ export function unitOf(figure: string): string {
   return figure.slice(figure.lastIndexOf(' ') + 1).replace(/^us$/, 'µs');
 }
 
-/** Three significant figures, for people. */
+/** Formats a value to three significant figures. */
 export function show(value: number): string {
   if (!Number.isFinite(value)) return '-';
   if (value === 0) return '0';

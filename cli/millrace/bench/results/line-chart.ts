@@ -1,4 +1,4 @@
-/** A line chart as an SVG picture that stands alone. */
+/** Renders a line chart as a standalone SVG image. */
 import { show } from './figures.ts';
 import { type Markup, markup } from './markup.ts';
 import { colors, picture } from './picture.ts';
@@ -43,7 +43,7 @@ const palette = [
 const width = 720;
 const plot = { left: 62, right: 696, top: 48, bottom: 280 };
 const legend = { top: 332, lineHeight: 17, maxShortName: 52 };
-/** Lines with more points than these have no marks. */
+/** Lines with more points than this have no markers. */
 const maxMarked = 24;
 const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
 

@@ -1,4 +1,4 @@
-/** HTML and SVG by template: whatever is put in is text and is escaped, unless it is markup already. */
+/** HTML and SVG templates. Interpolated values are escaped unless they are already markup. */
 export class Markup {
   readonly text: string;
 
@@ -29,7 +29,7 @@ const entities: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-/** Good between tags and in quoted attributes. */
+/** The result is safe in element content and quoted attributes. */
 function escapeText(text: string): string {
   return text.replace(/[&<>"']/g, (character) => entities[character]);
 }

@@ -1,4 +1,4 @@
-/** The frame of an SVG file that stands alone. It has its own background, so it can be read on dark pages too. */
+/** The frame of a standalone SVG file. It has its own background, so it is readable on dark pages too. */
 import { type Markup, markup } from './markup.ts';
 
 export const colors = { ours: '#1f7a6d', peer: '#c0662b', text: '#1d1f21', faint: '#7b8186' } as const;

@@ -1,9 +1,6 @@
-/** The Wilcoxon–Mann–Whitney test, exact also where values are equal: small samples, no assumption on their shape. */
+/** The exact Wilcoxon–Mann–Whitney test, with ties. It suits small samples and assumes no particular distribution. */
 
-/**
- * The chance that two samples of one distribution are at least as far apart in their ranks as these are, in either
- * direction. 1 where one of them is empty.
- */
+/** The two-sided p-value for the hypothesis that both samples have the same distribution. 1 if either is empty. */
 export function rankTest(a: readonly number[], b: readonly number[]): number {
   const ranks = doubledRanks([...a, ...b]);
   const sum = ranks.slice(0, a.length).reduce((total, rank) => total + rank, 0);
@@ -19,13 +16,13 @@ export function rankTest(a: readonly number[], b: readonly number[]): number {
   return asFar / all;
 }
 
-/** The smallest result that samples of these sizes can give: no value of one between two of the other. */
+/** The smallest possible p-value for these sample sizes, reached when the samples do not overlap. */
 export function smallestChance(aCount: number, bCount: number): number {
   const ranks = Array.from({ length: aCount + bCount }, (_, index) => index);
   return rankTest(ranks.slice(0, aCount), ranks.slice(aCount));
 }
 
-/** Twice the rank of each value, from 2 on, so that the mean ranks of equal values are whole. */
+/** Twice the rank of each value, starting at 2, so that the mean ranks of ties are integers. */
 function doubledRanks(values: readonly number[]): number[] {
   return values.map((value) => {
     const below = values.filter((other) => other < value).length;
@@ -34,7 +31,7 @@ function doubledRanks(values: readonly number[]): number[] {
   });
 }
 
-/** In how many ways so many of the ranks can be chosen, by their sum. */
+/** Counts the subsets of `chosen` ranks, indexed by their sum. */
 function waysToSum(ranks: readonly number[], chosen: number): Float64Array {
   const max = ranks.reduce((sum, rank) => sum + rank, 0);
   const ways = Array.from({ length: chosen + 1 }, () => new Float64Array(max + 1));

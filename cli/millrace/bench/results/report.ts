@@ -34,7 +34,7 @@ export interface Measurement {
   readonly name: string;
   /** The name of one of the report's clusters. */
   readonly cluster: string;
-  /** The workload in words. */
+  /** A human-readable description of the workload. */
   readonly workload: string;
   readonly rounds: readonly Round[];
   readonly warnings: readonly string[];
@@ -49,7 +49,7 @@ export interface Measurement {
   readonly isTrial?: boolean | undefined;
   /** Whether its rate is the outcome of that search, and so differs from cluster to cluster. */
   readonly isSearched?: boolean | undefined;
-  /** What others have published for this workload. */
+  /** Published results for this workload. */
   readonly published?: string | undefined;
 }
 
@@ -64,7 +64,7 @@ export interface MeasuredCluster {
 
 export interface BenchReport {
   readonly format: 1;
-  /** Of Millrace. */
+  /** The Millrace version. */
   readonly version: string;
   /** Only known in a checkout. */
   readonly commit?: string | undefined;

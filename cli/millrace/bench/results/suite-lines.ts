@@ -32,7 +32,7 @@ export interface SuiteLine {
   readonly doubts?: readonly string[] | undefined;
 }
 
-/** A figure that was not a number has become null in JSON. */
+/** JSON serializes NaN as null. */
 const figures: json.Shape<Figures> = (value) => {
   const entries = Object.entries(json.mapOf(json.orNull(json.number))(value));
   return Object.fromEntries(entries.flatMap(([name, each]) => (each === null ? [] : [[name, each]])));
@@ -67,7 +67,7 @@ export function currentWorkloadName(name: string): string {
   return name === 'log-ins' ? 'authentication' : name;
 }
 
-/** Skips the lines of crash tests and fuzzers, which measure no side. Throws SyntaxError or ShapeError. */
+/** Skips the lines of crash tests and fuzzers, which have no measurements. Throws SyntaxError or ShapeError. */
 export function parseLines(text: string): SuiteLine[] {
   const values = text.split('\n').flatMap((line) => (line.trim() === '' ? [] : [JSON.parse(line)]));
   return values.filter((value) => sides.some((side) => value?.summary?.[side] !== undefined)).map(lineShape);
@@ -81,7 +81,7 @@ export function newestLines(lines: readonly SuiteLine[]): Map<string, SuiteLine>
   return new Map(lines.toSorted((a, b) => a.at.localeCompare(b.at)).map((line) => [line.workload, line]));
 }
 
-/** Has the newest line of each workload. Throws ShapeError if there is none. */
+/** Builds a report from the newest line of each workload. Throws ShapeError if there are no lines. */
 export function reportOfLines(all: readonly SuiteLine[]): BenchReport {
   const lines = [...newestLines(all).values()];
   if (lines.length === 0) throw new json.ShapeError('has no results');

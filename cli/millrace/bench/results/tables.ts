@@ -18,7 +18,7 @@ export interface Table {
   readonly notes: readonly string[];
   readonly head: readonly string[];
   readonly rows: readonly (readonly string[])[];
-  /** On each figure of the first cluster, against the second. */
+  /** One verdict per figure, comparing the first cluster with the second. */
   readonly verdicts: readonly FigureVerdict[];
 }
 
@@ -72,7 +72,7 @@ export function labelOf(figure: string): string {
   return at < 0 || figure.endsWith('/s') ? figure : `${figure.slice(0, at)} (${unitOf(figure)})`;
 }
 
-/** A rate has half of the distance between its quartiles after it. */
+/** A rate is followed by half of its interquartile range. */
 function cellOf(measurement: Measurement, figure: string, value: number | undefined): string {
   if (typeof value !== 'number') return '';
   const { low, high, rounds } = spread(valuesOf(measurement, figure));
@@ -80,7 +80,7 @@ function cellOf(measurement: Measurement, figure: string, value: number | undefi
   return hasSpread ? `${show(value)} ±${Math.round((50 * (high - low)) / value)}%` : show(value);
 }
 
-/** The main figures of a table, as a phrase. Whatever is worse is among them. */
+/** Summarizes a table's main figures in a phrase, always including those that are worse. */
 export function findingsOf({ rows, verdicts }: Table): string {
   const isMain = (label: string, index: number): boolean =>
     index === 0 || /^(p99 |consumed records|broker (CPU \(cores|memory))/.test(label);

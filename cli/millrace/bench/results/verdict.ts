@@ -7,7 +7,7 @@ import { summaryOf, valuesOf } from './summary.ts';
 import { welchTest } from './welch-test.ts';
 
 export interface Significance {
-  /** A difference counts if chance produces one like it at most this often. */
+  /** The significance level. */
   readonly alpha: number;
   /** The medians must also differ by at least this share. */
   readonly threshold: number;
@@ -36,13 +36,13 @@ export interface Judgement {
   readonly mayBeWorse: boolean;
 }
 
-/** The exact test gets slow with more rounds than these. */
+/** The exact test is too slow for more rounds than this. */
 const maxRounds = 50;
-/** A ratio from which a difference is large, and the one-sided significance level at which it counts as excluded. */
+/** The ratio at which a difference counts as large, and the one-sided significance level for ruling it out. */
 const large = { ratio: 1.5, alpha: 0.05 };
 /** These describe the load, not the cluster. */
 const unjudgedFigures = /^(generator|client|compression ratio|sent MB)/;
-/** A few records decide these, so their rounds rarely exclude anything. */
+/** These figures depend on a few records, so their rounds are rarely conclusive. */
 const extremeFigures = /\b(max|p99\.9)\b/;
 
 /** The verdict on `afterRounds`. Neither list may be empty. */
@@ -78,11 +78,11 @@ function thinned(rounds: readonly number[]): number[] {
 
 export interface FigureVerdict extends Judgement {
   readonly figure: string;
-  /** Of the values that the tables show. */
+  /** The ratio of the values shown in the tables. */
   readonly ratio: number;
 }
 
-/** The verdict on one figure of `own`. Null if the two cannot be compared in it. */
+/** The verdict on one figure of `own`, or null if that figure is not comparable. */
 export function judgeFigure(
   own: Measurement,
   other: Measurement,
@@ -100,7 +100,7 @@ export function judgeFigure(
   const roundsOf = (each: Measurement, whole: number) =>
     valuesOf(each, figure).length > 0 ? valuesOf(each, figure) : [whole];
   const judged = judge(roundsOf(other, otherValue), roundsOf(own, value), lowerIsBetter(figure), significance);
-  // A stall in one of many rounds moves the percentiles of all records, but hardly the tests.
+  // A stall in one round shifts the overall percentiles, but barely affects the tests.
   const isContradicted = { same: isLarge, better: advantage <= 1, worse: advantage >= 1, unclear: false }[
     judged.verdict
   ];

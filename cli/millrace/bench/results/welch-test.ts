@@ -24,7 +24,7 @@ function momentsOf(values: readonly number[]): { readonly mean: number; readonly
   return { mean, variance: values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (length - 1) / length };
 }
 
-/** Student's t-distribution, by the finite series that it has for whole degrees of freedom. */
+/** The CDF of Student's t-distribution, using the finite series for integer degrees of freedom. */
 export function studentCdf(t: number, degrees: number): number {
   const angle = Math.atan(t / Math.sqrt(degrees));
   const isOdd = degrees % 2 === 1;

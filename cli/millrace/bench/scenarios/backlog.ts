@@ -1,4 +1,4 @@
-/** Consumers drain a backlog while the producers go on writing. */
+/** Consumers drain a backlog while the producers keep writing. */
 import { sizeText } from '../../../../operations/size-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import { replicasOn } from '../cluster/target.ts';

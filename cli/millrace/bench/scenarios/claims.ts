@@ -54,7 +54,7 @@ const claims: readonly PublishedClaim[] = [
   },
 ];
 
-/** Throws CommandError if there is none. */
+/** Throws CommandError if no claim matches. */
 export function claimsMatching(text: string): PublishedClaim[] {
   const exact = claims.filter(({ id }) => id === text);
   const chosen = exact.length > 0 ? exact : claims.filter(({ id }) => id.includes(text));

@@ -2,17 +2,16 @@ import { limits } from '../base/limits.ts';
 import { IngressBlock, type IngressMemory } from './ingress-memory.ts';
 
 /**
- * The bytes that a connection has received and not yet split into requests, and the memory for its next read.
+ * A connection's received bytes that are not yet split into requests, and the memory for its next read.
  *
- * An idle connection uses the thread's shared landing buffer, and bytes that arrive there are copied to a chunk of
- * their size. After a connection has filled the landing buffer, it reads into a chunk of its own. Each chunk that it
- * fills allows a larger one, so no size depends on what a frame claims. An incomplete frame at a chunk's end moves to
- * the next chunk. A frame beyond the largest chunk moves to the heap, into a block that doubles as bytes arrive; so
- * does one for which the arena has no chunk.
+ * An idle connection reads into the thread's shared receive buffer, from which the bytes are copied to a chunk of
+ * matching size. Once it fills that buffer, it reads into its own chunk. Each filled chunk allows a larger one, so no
+ * allocation depends on a frame's declared size. An incomplete frame at the end of a chunk moves to the next chunk. A
+ * frame that exceeds the largest chunk, or finds no free chunk, moves to a heap block that doubles as bytes arrive.
  *
- * `planReceive`, called at the end of each read, decides where the next one goes, and `receiveBuffer` takes a chunk for it.
- * Native sockets call that when there is something to read, so silent connections hold no memory. Node's streams call
- * it right after a read, however much later the next one comes, and the memory must be kept until then.
+ * After each read, `planReceive` decides where the next one goes, and `receiveBuffer` later allocates the chunk. Native
+ * sockets call it only when data is available, so idle connections hold no memory. Node's streams call it right after
+ * the previous read, so the memory stays held until more data arrives.
  */
 export class IngressBuffer {
   private readonly memory: IngressMemory;

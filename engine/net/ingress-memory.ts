@@ -6,7 +6,7 @@ export interface IngressMemory {
   /** The whole arena. Positions are indexes into it. */
   readonly bytes: Uint8Array;
   /**
-   * Position and size of the landing buffer that idle connections share. Its contents are only valid during a read
+   * The position and size of the receive buffer that idle connections share. Its contents are valid only during a read
    * callback.
    */
   readonly receiveStart: number;

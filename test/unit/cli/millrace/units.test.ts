@@ -6,6 +6,7 @@ import { makeProgram } from '../../../../cli/millrace/main.ts';
 import { durationMs, exactDurationText, parseRate } from '../../../../cli/millrace/units.ts';
 import { sizeText } from '../../../../operations/size-text.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import '../../../support/nodes/no-cloud-credentials.ts';
 
 test('rates are read with and without units', () => {
   const rates = ['50MB', '50 mb/s', '50M', '50000000', '1.5GiB', ' 1kB '].map(parseRate);

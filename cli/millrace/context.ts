@@ -19,12 +19,14 @@ export interface CommonOptions {
   readonly format: 'table' | 'json';
 }
 
-/** For people, who soon want to know that nothing runs; a node starts in less. Scripts wait as long as a call may take. */
+/**
+ * Interactive users want a quick failure, and a node starts faster than this. Scripts wait for the full call timeout.
+ */
 const waitAtTerminalMs = 10_000;
 
 type Style = Parameters<typeof styleText>[0];
 
-/** What a command of `millrace` works with: its streams, and the way to the cluster. */
+/** A `millrace` command's streams and access to the cluster. */
 export class Context {
   readonly streams: Streams;
   /** The exit status of a command that ends without an error. */
@@ -38,7 +40,7 @@ export class Context {
     this.streams.stdout.write(`${line}\n`);
   }
 
-  /** Colours the text if it goes to a terminal that shows colours. */
+  /** Styles the text if the output is a color terminal. */
   style(style: Style, text: string): string {
     return styleText(style, text, { stream: this.streams.stdout });
   }
@@ -50,7 +52,7 @@ export class Context {
     else for (const line of tableLines(rows)) this.say(line);
   }
 
-  /** Says on standard error why a list may be incomplete. */
+  /** Reports on standard error why a list may be incomplete. */
   reportGaps(gaps: readonly string[]): void {
     for (const gap of gaps) this.streams.stderr.write(`Note: ${gap}\n`);
   }
@@ -67,7 +69,7 @@ export class Context {
     }
   }
 
-  /** Connects, does the work and closes the connection. Throws CommandError for what the cluster refuses. */
+  /** Connects, runs `work` and disconnects. Throws CommandError if the cluster rejects a request. */
   async withClient<T>(command: Command, work: (client: Client, options: CommonOptions) => Promise<T>): Promise<T> {
     const options = command.optsWithGlobals<CommonOptions>();
     const client = await this.connect(options);
@@ -85,7 +87,7 @@ export class Context {
   }
 }
 
-/** Undefined: as long as a call may take. */
+/** Undefined means the call timeout. */
 export function waitMsFor(seconds: number | undefined, stderr: object): number | undefined {
   if (seconds !== undefined) return Math.round(1000 * seconds);
   return 'isTTY' in stderr && stderr.isTTY === true ? waitAtTerminalMs : undefined;
@@ -109,7 +111,7 @@ const headersByKey: Readonly<Record<string, string>> = {
   way: 'METHOD',
 };
 
-/** Headers are the keys of the first row; numbers stand to the right. */
+/** The first row's keys are the headers. Numbers are right-aligned. */
 function tableLines(rows: readonly Row[]): string[] {
   const [first] = rows;
   if (first === undefined) return [];
@@ -135,7 +137,7 @@ export function cellText(cell: Row[string] | undefined): string {
   return printable(Array.isArray(cell) ? cell.join(',') : String(cell));
 }
 
-/** Control characters in users' names would move the cursor of the terminal. */
+/** Removes control characters, which would let user-supplied names move the cursor. */
 export function printable(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is removed
   return stripVTControlCharacters(text).replace(/[\u0000-\u001f\u007f-\u009f]/g, '\u{fffd}');
@@ -148,7 +150,7 @@ export function keyAndValue(text: string): [string, string] {
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
-/** Adds up the values of an option that may be given several times. */
+/** Collects the values of a repeatable option. */
 export function collect(value: string, values: readonly string[] = []): string[] {
   return [...values, value];
 }

@@ -172,7 +172,7 @@ export class Session {
     }
   }
 
-  /** Requests to other clusters are left to finish, so that no topic is created after the clean-up. */
+  /** Requests to external clusters are allowed to finish, so that no topic is created after the cleanup. */
   private async interrupt(): Promise<void> {
     this.monitor.note('Stopping and cleaning up. Press Ctrl-C again to exit at once.');
     const own = this.targets.filter(({ local }) => local !== null);
@@ -216,7 +216,7 @@ export class Session {
   }
 }
 
-/** The fields of a report that say when, where and with which code a run starts. */
+/** The report fields that record the run's start time, host and version. */
 export function reportHeader() {
   return {
     format: 1,

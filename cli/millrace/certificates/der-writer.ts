@@ -17,13 +17,13 @@ export function sequence(...elements: readonly Uint8Array[]): Uint8Array {
   return der(tags.sequence, ...elements);
 }
 
-/** A positive number. */
+/** Encodes a positive INTEGER. */
 export function integer(bytes: Uint8Array): Uint8Array {
   const isNegative = (bytes[0] ?? 0) >= 0x80;
   return der(tags.integer, isNegative ? Buffer.from([0]) : Buffer.alloc(0), bytes);
 }
 
-/** An object identifier, from `2.5.29.15`. Each part fits a number. */
+/** Encodes an object identifier such as `2.5.29.15`. Each arc must fit in a number. */
 export function oid(text: string): Uint8Array {
   const [first = 0, second = 0, ...rest] = text.split('.').map(Number);
   const bytes = [first * 40 + second, ...rest].flatMap((arc) => {

@@ -21,7 +21,7 @@ export interface Credentials {
 
 const days = { authority: 3650, others: 825 } as const;
 const dayMs = 86_400_000;
-/** Certificates are valid from a day ago, because clocks of other machines may be slow. */
+/** Certificates are backdated by a day to tolerate clock skew. */
 const earlierMs = dayMs;
 const ecdsaWithSha256 = sequence(oid('1.2.840.10045.4.3.2'));
 const bitString = 0x03;
@@ -30,7 +30,7 @@ const utcTime = 0x17;
 const isTrue = der(boolean, Buffer.from([0xff]));
 const serverAndClient = sequence(oid('1.3.6.1.5.5.7.3.1'), oid('1.3.6.1.5.5.7.3.2'));
 
-/** Makes a new authority, which signs the certificates of a trial. */
+/** Creates a certificate authority for trial setups. */
 export function makeAuthority(name: string): Credentials {
   const keys = newKeys();
   return issue(
@@ -52,7 +52,7 @@ export function makeCertificate(authority: Credentials, subject: string, hosts: 
   const { certificate, key } = authority;
   const { raw, publicKey } = new X509Certificate(certificate);
   const issuer = subjectElement(raw).whole;
-  // This id tells two authorities of the same name apart. One that was made elsewhere may have another id.
+  // The key ID distinguishes CAs with the same name. A CA created by another tool may use a different ID.
   const signerId = keyIdOf(publicKey);
   const ofSigner = raw.includes(signerId) ? [extension('2.5.29.35', false, sequence(der(0x80, signerId)))] : [];
   const signer = createPrivateKey(key);
@@ -75,7 +75,7 @@ interface Keys {
   readonly privateKey: KeyObject;
 }
 
-/** With elliptic curves a handshake costs a node a tenth of what it costs with RSA. */
+/** An elliptic curve handshake costs a node a tenth as much as an RSA handshake. */
 function newKeys(): Keys {
   return generateKeyPairSync('ec', { namedCurve: 'P-256' });
 }

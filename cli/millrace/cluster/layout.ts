@@ -5,7 +5,7 @@ export interface ClusterShape {
   readonly brokers: number;
   /** Nodes that are only controllers; 0: the brokers are controllers too. */
   readonly controllers: number;
-  /** The first port. Each node uses two from there on, and others for HTTP at a distance above it. */
+  /** The first port. Each node uses two ports from here on, and HTTP ports at a fixed offset above. */
   readonly basePort: number;
 }
 
@@ -34,7 +34,6 @@ export function layOut({ brokers, controllers, basePort }: ClusterShape): LocalN
   }));
 }
 
-/** The addresses at which clients find the cluster. */
 export function bootstrapServers(nodes: readonly LocalNode[]): string {
   return nodes
     .filter(({ isBroker }) => isBroker)

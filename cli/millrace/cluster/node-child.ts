@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 
 export interface ChildEvents {
   line(text: string): void;
-  /** Null: a signal ended it. */
+  /** `status` is null if a signal killed the process. */
   ended(status: number | null): void;
 }
 

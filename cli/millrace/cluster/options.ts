@@ -4,7 +4,7 @@ import { PropertiesError, parseOverride } from '#engine/metadata/config/properti
 import { CommandError } from '../../kit/command-error.ts';
 import type { ClusterShape } from './layout.ts';
 
-/** As they are typed. */
+/** The raw command-line flags. */
 export interface ClusterFlags {
   readonly nodes?: number;
   readonly controllers?: number;
@@ -18,7 +18,7 @@ export interface ClusterArguments {
   readonly directory: string;
   readonly clean: boolean;
   readonly overrides: readonly (readonly [string, string])[];
-  /** The parts of the shape that the command line gives; an existing cluster keeps its own for the others. */
+  /** The shape fields given on the command line. An existing cluster keeps its values for the rest. */
   readonly asked: Partial<ClusterShape>;
 }
 

@@ -34,7 +34,7 @@ export interface PreparedNode extends LocalNode {
 export interface PreparedCluster {
   readonly clusterId: string;
   readonly nodes: readonly PreparedNode[];
-  /** Whether there was data already. */
+  /** Whether the cluster already existed. */
   readonly isOld: boolean;
 }
 
@@ -46,11 +46,11 @@ export interface PrepareOptions {
   readonly clean: boolean;
   readonly asked: Partial<ClusterShape>;
   readonly overrides: readonly (readonly [string, string])[];
-  /** Additional or changed properties of a node, for tests that stand between the nodes. */
+  /** Per-node property overrides, for tests that proxy the traffic between nodes. */
   readonly change?: (node: LocalNode) => Readonly<Record<string, string>>;
 }
 
-/** Writes the missing files; an existing cluster is continued. Throws CommandError. */
+/** Writes any missing files, reusing an existing cluster. Throws CommandError. */
 export async function prepareCluster(options: PrepareOptions): Promise<PreparedCluster> {
   const { directory } = options;
   const path = join(directory, factsFile);
@@ -104,7 +104,7 @@ export async function formatNode(
   await format(config, planFormat(config, args), true, () => {}, runAs);
 }
 
-/** Empties a directory only if it holds one of our clusters, and that is not running. */
+/** Empties a directory only if it holds a stopped local cluster. */
 async function removeCluster(directory: string, facts: string): Promise<void> {
   if (!existsSync(directory)) return;
   if (!existsSync(facts)) throw new CommandError(`${directory} contains no ${factsFile}, so it was not removed`);

@@ -1,4 +1,4 @@
-/** Runs the nodes of a local cluster until they are told to stop. */
+/** Runs the nodes of a local cluster until it is stopped. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { bootstrapServers } from './layout.ts';
 import { NodeChild } from './node-child.ts';
@@ -7,7 +7,7 @@ import type { PreparedCluster, PreparedNode } from './prepare.ts';
 export interface ClusterRun {
   /** The command that runs a node on its properties file. */
   readonly command: (node: PreparedNode) => readonly string[];
-  /** Whether a line says that the node serves. */
+  /** Whether a log line reports that the node is ready. */
   readonly serves: (line: string) => boolean;
   readonly say: (line: string) => void;
   /** How long to wait for a clean stop. */
@@ -21,7 +21,7 @@ export class ClusterProcesses {
   private readonly serving = new Set<PreparedNode>();
   private isStopping = false;
   private done: (status: number) => void = () => {};
-  /** The exit status: 0 if all nodes stopped cleanly after they were told to. */
+  /** The exit status: 0 if all nodes shut down cleanly on request. */
   readonly ended: Promise<number>;
 
   constructor(cluster: PreparedCluster, run: ClusterRun) {
@@ -51,7 +51,7 @@ export class ClusterProcesses {
     return [...this.children].find(([node]) => node.nodeId === nodeId)?.[1].pid;
   }
 
-  /** Brokers stop first, because they need a controller to leave in order; then the nodes that are only controllers. */
+  /** Stops brokers before dedicated controllers, because controlled shutdown needs a controller. */
   async stop(): Promise<void> {
     if (this.isStopping) {
       this.kill();
@@ -97,7 +97,7 @@ export class ClusterProcesses {
     if (this.isStopping) return;
     const how = status === null ? 'was killed' : `exited with status ${status}`;
     this.run.say(`node ${node.nodeId} ${how}`);
-    // If one node dies, the others show fail-over. If it never served, or no other is left, the cluster ends.
+    // The cluster keeps running to demonstrate failover, unless this node never became ready or was the last one.
     const isLast = [...this.children.values()].every(({ isRunning }) => !isRunning);
     if (!isLast && this.serving.has(node)) return;
     void this.stop().then(() => this.done(1));

@@ -30,7 +30,7 @@ export async function startCluster(options: ClusterArguments, say: (line: string
   });
   process.on('SIGINT', () => void cluster.stop());
   process.on('SIGTERM', () => void cluster.stop());
-  // The terminal is gone. It may say so twice, which must not count as a second Ctrl-C.
+  // A closed terminal may send SIGHUP twice, which must not count as a second Ctrl-C.
   process.once('SIGHUP', () => {
     process.on('SIGHUP', () => {});
     void cluster.stop();

@@ -3,7 +3,7 @@ import type { DestinationFlags } from '../backup/destination-commands.ts';
 import { type Context, wholeNumber } from '../context.ts';
 import { durationMs, parseRate, size, unitMs } from '../units.ts';
 
-/** Timers end at 24 days. */
+/** Node's timers are limited to about 24 days. */
 const longestIntervalMs = 24 * unitMs.d;
 /** If `--keep-within 7` meant seconds, it would delete the backups of the last week. */
 const parseRetention = durationMs(null, 1000);

@@ -3,7 +3,7 @@ import type { Context } from '../context.ts';
 import { addCreate, addMaintenance } from './backup-commands.ts';
 import { addRestore } from './restore.ts';
 
-/** Each function adds a subcommand, and loads the code behind it only when that runs. */
+/** Each function adds a subcommand, whose implementation is loaded on demand. */
 const subcommands: readonly ((backup: Command, context: Context) => void)[] = [addCreate, addMaintenance, addRestore];
 
 export function addBackup(program: Command, context: Context): void {

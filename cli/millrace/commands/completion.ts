@@ -4,7 +4,7 @@ import type { Context } from '../context.ts';
 const shells = ['bash', 'zsh', 'fish'] as const;
 type Shell = (typeof shells)[number];
 
-/** The words that may follow the words of a command. */
+/** The completions after a sequence of command words. */
 interface Step {
   /** Separated by spaces; empty for the first word. */
   readonly after: string;
@@ -62,7 +62,7 @@ ${cases.map((line) => `  ${line}`).join('\n')}
 complete -F _millrace millrace`;
 }
 
-/** zsh runs the completion of bash. */
+/** zsh reuses the bash completion. */
 function zsh(steps: readonly Step[]): string {
   return `autoload -U +X bashcompinit && bashcompinit\n${bash(steps)}`;
 }

@@ -11,7 +11,7 @@ import { type Context, collect, keyAndValue, type Row } from '../context.ts';
 const resourceTypes = { topic: 2, broker: 4, group: 32 } as const;
 type Kind = keyof typeof resourceTypes;
 const operations = { set: 0, delete: 1 } as const;
-/** Where a value that is not the default comes from. */
+/** The DEFAULT_CONFIG source in DescribeConfigs. */
 const defaultSource = 5;
 /** The type of a setting that the broker does not know. */
 const unknownType = 0;
@@ -85,7 +85,7 @@ function rowsOf(settings: readonly DescribeConfigsResourceResult[], withDefaults
     });
 }
 
-/** Brokers keep settings that they do not know. */
+/** Brokers store unknown configs instead of rejecting them. */
 function unknownAmong(given: readonly string[], settings: readonly DescribeConfigsResourceResult[]): string[] {
   const known = settings.filter(({ configType }) => configType !== unknownType).map(({ name }) => name);
   return settings

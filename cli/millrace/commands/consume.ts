@@ -18,9 +18,9 @@ interface ConsumeOptions {
   readonly committed?: true;
 }
 
-/** How long a read waits for records before it is asked whether the end was reached. */
+/** The poll timeout, after which the command checks whether it has reached the end. */
 const waitMs = 200;
-/** Other members have it all, or the brokers cannot serve groups: the user should know. */
+/** Warn after this long without an assignment: other members may own all partitions, or groups may be unavailable. */
 const slowGroupMs = 10_000;
 
 export function addConsume(program: Command, context: Context): void {
@@ -65,7 +65,7 @@ async function consume(
           `group ${options.group} has not assigned this consumer any partitions yet; still waiting\n`,
         );
       }
-      // Records that came after the start are left to the next call.
+      // Records produced after the command started are left for the next run.
       const due = ends === null ? records : records.filter(({ partition, offset }) => offset < ends.get(partition)!);
       await output.write(due.flatMap(encode));
       left -= due.length;

@@ -52,7 +52,7 @@ function tellMissing(bundle: Bundle, context: Context): void {
   for (const line of bundle.missingLines()) context.streams.stderr.write(`left out ${cellText(line)}\n`);
 }
 
-/** Made first, so that a wrong name is refused before the cluster is asked. */
+/** The file is created first, so that a bad path fails before the cluster is queried. */
 function create(path: string): number {
   try {
     return openSync(path, 'wx', 0o600);

@@ -31,9 +31,9 @@ interface PurgeOptions {
 
 type Format = CommonOptions['format'];
 
-/** A table shows so much of a message. */
+/** Messages are truncated to this length in tables. */
 const messageLength = 80;
-/** A message names so many letters or topics, and a replay prints so many reasons. */
+/** The maximum number of dead letters or topics in a message, and of reasons printed by a replay. */
 const maxNamed = 20;
 
 export function addDlq(program: Command, context: Context): void {
@@ -165,7 +165,7 @@ function letterRow(letter: DeadLetter, isShort: boolean): Row {
   };
 }
 
-/** Null for a timestamp that is no date. */
+/** Returns null for an invalid timestamp. */
 const timeText = (ms: number): string | null => (ms < 0 ? null : new Date(ms).toJSON());
 const placeText = ({ partition, offset }: LetterPlace): string => `${partition}:${offset}`;
 

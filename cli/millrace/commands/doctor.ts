@@ -47,7 +47,7 @@ function tell(context: Context, { isGood, isWarning, what, advice }: Finding): v
 
 const advertised = /^\s*advertised\.listeners\s*[=:]/;
 
-/** Where a node that runs on this machine has its `advertised.listeners`; null for others. */
+/** Where `advertised.listeners` is set for a node on this machine; null for remote nodes. */
 function placeOfAdvertised(nodeId: number): PropertyLine | null {
   const launcher = realpathSync(join(installation, 'bin/millrace.js'));
   const nodes = selectNodes(nodesAmong(listProcesses(), launcher, readPropertiesIfThere), {

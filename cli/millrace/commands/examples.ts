@@ -142,7 +142,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** Puts the examples of a command, and of those below it, into their help texts. */
+/** Adds the examples to the help of a command and its subcommands. */
 export function addExamples(command: Command, above = ''): void {
   const path = `${above}${command.name()}`;
   const lines = examples[path] ?? command.commands.flatMap((each) => examples[`${path} ${each.name()}`]?.[0] ?? []);

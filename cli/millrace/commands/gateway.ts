@@ -118,7 +118,7 @@ function checkAnonymous(
     logger.warn({}, `callers do not authenticate: everybody who reaches the gateway has ${rights}`);
 }
 
-/** Those that the gateway shows to its callers. The keys without a listener's name are for its connections to brokers. */
+/** The gateway's server certificates. Keys without a listener prefix configure its broker connections instead. */
 async function certificatesIn(properties: ReadonlyMap<string, string>): Promise<CertificateSource> {
   const { certificateSource } = await import('../../../gateway/http/certificates.ts');
   try {
@@ -132,7 +132,9 @@ function namesIn(list: string): string[] {
   return list.split(',').flatMap((name) => name.trim().toLowerCase() || []);
 }
 
-/** The gateway finds brokers whenever they come, but a wrong address should not stay unnoticed. Throws CommandError. */
+/**
+ * The gateway connects whenever brokers become available, but a wrong address should be noticed. Throws CommandError.
+ */
 async function warnIfAbsent(settings: ConnectSettings, { streams }: Context): Promise<void> {
   try {
     await (await connect(settings)).close();
@@ -143,7 +145,7 @@ async function warnIfAbsent(settings: ConnectSettings, { streams }: Context): Pr
   }
 }
 
-/** If the command itself authenticates, callers authenticate by the same mechanism with their own names. */
+/** If the gateway uses SASL, callers use the same mechanism with their own credentials. */
 function mechanismsOf(properties: ReadonlyMap<string, string>): string[] {
   const isAsked = (properties.get('security.protocol') ?? '').toUpperCase().startsWith('SASL');
   return isAsked ? [properties.get('sasl.mechanism') ?? 'GSSAPI'] : [];

@@ -56,7 +56,7 @@ export async function printQueues(
             deliveries.findLastIndex((count) => count > 0),
           ),
   }));
-  // Both names are released.
+  // Both field names have been released, so both must stay.
   context.print(format === 'json' ? rows.map((row) => ({ ...row, mostDeliveries: row.maxDeliveries })) : rows, format);
   for (const problem of new Set(queues.flatMap((each) => each.problem ?? []))) {
     context.streams.stderr.write(`dead letters cannot be written: ${problem}\n`);

@@ -124,13 +124,13 @@ async function placesIn(client: Client, topic: string, to: string) {
   const find = (at: Place) => client.admin.offsets(partitions.map(({ partition }) => ({ topic, partition, at })));
   if (typeof place === 'number') {
     const [first, end] = await Promise.all([find('earliest'), find('latest')]);
-    // As kafka-consumer-groups.sh: a place outside of the log would send the group to wherever its members begin.
+    // Clamp like kafka-consumer-groups.sh, because an out-of-range offset would trigger the consumers' offset reset.
     return first.map(({ partition, offset }, index) => {
       return { topic, partition, offset: Math.min(Math.max(place, offset), end[index]!.offset) };
     });
   }
   const found = await find(place);
-  // Where no record is so young, the next one is.
+  // Fall back to the end offset if no record is that recent.
   const ends = found.some(({ offset }) => offset < 0) ? await find('latest') : found;
   return found.map(({ partition, offset }, index) => {
     return { topic, partition, offset: offset < 0 ? ends[index]!.offset : offset };

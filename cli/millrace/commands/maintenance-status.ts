@@ -1,4 +1,4 @@
-/** What `balance` and `node` are doing to the cluster or have left behind, for `millrace status`. */
+/** Ongoing and leftover work of `balance` and `node`, for `millrace status`. */
 import type { Client } from '../../../client/client.ts';
 import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
 import type { QuorumMember } from '../../../client/quorum.ts';
@@ -15,12 +15,12 @@ import { throttledRates } from '../../../operations/throttle-configs.ts';
 import type { Obstacle } from '../doctor/advice.ts';
 import { runChecks } from './run-checks.ts';
 
-/** A field is left out if it could not be read; a warning then says so. */
+/** A field that could not be read is omitted and reported in a warning. */
 export interface MaintenanceFacts {
   lease?: LeaseStatus | null;
   /** As `topic-partition`. */
   reassignments?: string[];
-  /** Of a run of `balance` or `node`. */
+  /** The throttle set by `balance` or `node`. */
   throttleBytesPerSecond?: number | null;
   cordoned?: number[];
 }

@@ -35,7 +35,7 @@ function underLease(context: Context, command: Command, steps: (work: NodeWork) 
   );
 }
 
-/** The steps are loaded when they are needed: they bring the code that formats directories. */
+/** The steps are loaded on demand, because they import the storage formatting code. */
 export function addNodeCommands(program: Command, context: Context): void {
   const node = program.command('node').description('safely add, decommission, replace and restart nodes');
   const say = (line: string): void => context.say(line);

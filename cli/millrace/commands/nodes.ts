@@ -7,7 +7,7 @@ import { type ClusterFlags, clusterOptions } from '../cluster/options.ts';
 import { type Context, collect, wholeNumber } from '../context.ts';
 import type { FaultStartOptions } from '../faults/start-with-faults.ts';
 
-/** These commands work on this machine, so the address of a broker and the like mean nothing to them. */
+/** These commands act on the local machine, so the connection options do not apply. */
 const local = { showGlobalOptions: false };
 
 /** Commands that start and stop nodes. */

@@ -59,7 +59,7 @@ export function addProduce(program: Command, context: Context): void {
         } finally {
           progress.end();
           const { count } = progress;
-          // After a failure users must know where to go on.
+          // After a failure, the count tells the user where to resume.
           if (isDone || count > 0) stderr.write(`${count} ${count === 1 ? 'record' : 'records'} written\n`);
         }
       });
@@ -119,7 +119,7 @@ interface Writing {
   readonly progress: Progress;
 }
 
-/** Throws CommandError for a line that is no record, and what a broker refuses. */
+/** Throws CommandError for an invalid line, and propagates broker errors. */
 async function writeLines(client: Client, topic: string, { input, read, options, progress }: Writing): Promise<void> {
   const { compression = 'none' } = options;
   await using producer = client.producer({ compression, lingerMs: 5 });
@@ -146,7 +146,7 @@ async function writeLines(client: Client, topic: string, { input, read, options,
   if (failure !== null) throw failure;
 }
 
-/** Of a topic that the first record will make it is not known yet. */
+/** The count is unknown for a topic that the first record will auto-create. */
 async function countPartitions(client: Client, topic: string): Promise<number> {
   try {
     return (await client.admin.topic(topic)).partitions.length;

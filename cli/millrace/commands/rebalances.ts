@@ -1,10 +1,10 @@
-/** What `millrace group rebalances` says about the rebalances of a group. */
+/** The output of `millrace group rebalances`. */
 import type { NamedMembers, PastRebalance } from '../../../engine/protocol/group-calls.ts';
 import type { CommonOptions, Row } from '../context.ts';
 
 type Cause = 'timedOut' | 'left' | 'joined' | 'other';
 
-/** In order of suspicion: a member that timed out or left comes back later, and then counts as joined, too. */
+/** In order of precedence, because a member that timed out or left also counts as joined when it returns. */
 const causes: readonly Cause[] = ['timedOut', 'left', 'joined', 'other'];
 const blamedFrom = 0.3;
 
@@ -70,7 +70,7 @@ function causeOf(rebalance: PastRebalance): Cause {
 
 const uuid = /([0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g;
 
-/** Members of the consumer protocol have Kafka's shorter form. */
+/** Members that use the consumer protocol have Kafka's shorter UUID form. */
 const uuidAtEnd = /-([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[\w-]{22})$/;
 
 /** Each process gets a new uuid, so only the client id identifies an application over restarts. */

@@ -1,6 +1,6 @@
 /**
- * A record as a line of JSON: `millrace consume --format json` writes it and `millrace produce --json` reads it,
- * so that nothing of a record is lost on the way through a file.
+ * A lossless JSON line format for records, written by `millrace consume --format json` and read by `millrace produce
+ * --json`.
  */
 import { isUtf8 } from 'node:buffer';
 import type { ProducerRecord } from '../../../client/producer.ts';
@@ -10,7 +10,7 @@ import { CommandError } from '../../kit/command-error.ts';
 
 /** The timestamp of a record that has none. */
 const noTimestamp = -1;
-/** A Date reaches so far from 1970, which is less than some clients write by mistake. */
+/** The range of a Date. Some clients write larger timestamps by mistake. */
 const maxDateMs = 8.64e15;
 
 export function recordJson(record: ReadRecord): string {
@@ -28,7 +28,7 @@ export function recordJson(record: ReadRecord): string {
 
 const timeJson = (ms: number): string | number => (Math.abs(ms) > maxDateMs ? ms : new Date(ms).toISOString());
 
-/** Bytes that are no text stand beside it in a field of their own. */
+/** Binary data is written to a separate field. */
 function bytesJson(name: 'key' | 'value', bytes: Uint8Array | null): Readonly<Record<string, string | null>> {
   if (bytes === null) return { [name]: null };
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -41,7 +41,7 @@ type Fields = Readonly<Record<string, unknown>>;
 const recordFields = ['partition', 'offset', 'time', 'key', 'keyBase64', 'value', 'valueBase64', 'headers'];
 const headerFields = ['key', 'value', 'valueBase64'];
 
-/** Its offset is left out: the new record gets one of its own. Throws CommandError, which names the line. */
+/** Ignores the offset, since the broker assigns a new one. Throws CommandError with the line number. */
 export function recordOf(line: string, lineNumber: number): Omit<ProducerRecord, 'topic'> {
   try {
     return readRecord(line);

@@ -17,7 +17,7 @@ export async function offlineReplicas(client: Client): Promise<Obstacle[]> {
   return [...offlineOnRunningBrokers(metadata), ...leaderlessWithSurvivors(metadata)];
 }
 
-/** Partitions without a leader that an unclean election would bring back. */
+/** Leaderless partitions that an unclean election could recover. */
 function leaderlessWithSurvivors({ brokers, topics }: MetadataResponse): Obstacle[] {
   const running = new Set(brokers.map(({ nodeId }) => nodeId));
   const names = topics.flatMap(({ name, partitions }) =>
@@ -39,7 +39,7 @@ function leaderlessWithSurvivors({ brokers, topics }: MetadataResponse): Obstacl
   ];
 }
 
-/** Their logs are damaged, or their log directory has failed. */
+/** Replicas that are offline on a live broker, because of a corrupt log or a failed log directory. */
 function offlineOnRunningBrokers({ brokers, topics }: MetadataResponse): Obstacle[] {
   const byBroker = new Map(brokers.map(({ nodeId }): [number, string[]] => [nodeId, []]));
   for (const { name, partitions } of topics) {

@@ -7,7 +7,7 @@ import type { StatusCheck } from './status-checks.ts';
 /** `status` is needed most when parts of the cluster do not respond, so it does not wait for all retries. */
 const checkTimeoutMs = 20_000;
 
-/** A check that is not authorized or gets no response becomes a warning, so it is never taken for one that passed. */
+/** An unauthorized or unanswered check becomes a warning, so that it is never mistaken for a pass. */
 export async function runChecks(
   client: Client,
   checks: readonly StatusCheck[],

@@ -10,7 +10,7 @@ import type { Obstacle } from '../doctor/advice.ts';
 
 const waitMs = 15_000;
 
-/** By the reason of the failure. */
+/** Advice by failure reason. */
 const advices: Readonly<Record<string, string>> = {
   forbidden: 'Check the credentials and permissions that the broker has for the store.',
   full: 'Make room in the store, or raise its quota.',

@@ -16,7 +16,7 @@ interface TopOptions {
   readonly shards?: boolean;
 }
 
-/** For each table, where no terminal sets a limit. */
+/** Rows per table when the output is not a terminal. */
 const usualRows = 10;
 
 export function addTop(program: Command, context: Context): void {
@@ -54,7 +54,7 @@ async function printOnce(watch: ClusterMonitor, options: TopOptions, asJson: boo
   } else for (const { text } of screenOf(overview, rows, Number.POSITIVE_INFINITY, options.shards)) context.say(text);
 }
 
-/** Ends at once when told to, also while a broker is silent. */
+/** Exits immediately on request, even while a broker is unresponsive. */
 async function showLive(watch: ClusterMonitor, options: TopOptions, context: Context): Promise<void> {
   const { interval, rows = Number.POSITIVE_INFINITY } = options;
   const { stdin, stdout } = context.streams;

@@ -12,7 +12,7 @@ import type { Context } from '../context.ts';
 
 const maxCommandLength = 200;
 
-/** The work gets the means to take the lease, and does not hold it yet. */
+/** `work` can acquire the lease, but does not hold it yet. */
 export function withCluster(
   context: Context,
   command: Command,

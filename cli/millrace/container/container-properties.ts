@@ -6,7 +6,7 @@ import { parseProperties } from '#engine/metadata/config/properties.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Variables with the prefix that are for Java and its logs, or that are read elsewhere. */
+/** `KAFKA_*` variables that are not broker configs: JVM and logging options, and variables read elsewhere. */
 const noProperties: ReadonlySet<string> = new Set([
   'KAFKA_VERSION',
   'KAFKA_HEAP_OPTS',
@@ -22,13 +22,13 @@ const noProperties: ReadonlySet<string> = new Set([
   'KAFKA_KRAFT_CLUSTER_ID',
 ]);
 
-/** The one that apache/kafka takes if there is none, so that nodes without the variable are in one cluster. */
+/** The apache/kafka image's default, so that nodes without the variable form one cluster. */
 export const defaultClusterId = '5L6g3nShT-eMCtK--X86sw';
 
 const openGateway = 'millrace.http.allow.anonymous';
 const ownController = 'CONTROLLER://127.0.0.1:0';
 
-/** The properties of a cluster of one node, where nothing else is said. */
+/** Defaults for a single-node cluster. */
 const lonely = {
   'offsets.topic.replication.factor': '1',
   'transaction.state.log.replication.factor': '1',
@@ -44,9 +44,9 @@ export function clusterIdOf(environment: Environment): string | undefined {
 }
 
 /**
- * The text of the node's properties file: the mounted one, then the variables, which win, then what is still missing.
+ * Builds the node's properties file from the mounted file, the environment overrides and defaults for the rest.
  *
- * @param mounted the text of the user's file, empty without one.
+ * @param mounted the text of the user's file, or empty if there is none.
  */
 export function containerProperties(environment: Environment, mounted: string): string {
   const given = `${mounted}\n${linesOf(environment).join('\n')}\n`;
@@ -82,9 +82,9 @@ function keyOf(variable: string): string {
 function missingProperties(given: ReadonlyMap<string, string>): [string, string][] {
   const missing: [string, string][] = [];
   if (!given.has('log.dirs') && !given.has('log.dir')) missing.push(['log.dirs', '/var/lib/kafka/data']);
-  // A loopback address would be the container's own. Which ports others reach is for those who start the container.
+  // Loopback is unreachable from outside the container. The operator controls exposure by publishing ports.
   if (!given.has(openGateway)) missing.push([openGateway, 'true']);
-  // No roles: the variables are for one node, or for a broker with a ZooKeeper. This node is the whole cluster then.
+  // Without roles, the variables describe a single node or a ZooKeeper broker, so run a single-node cluster.
   if (given.has('process.roles')) return missing;
   const id = given.get('node.id') ?? given.get('broker.id') ?? '1';
   const listeners = given.get('listeners');

@@ -4,12 +4,12 @@ import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { Health } from '#engine/metrics/health.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
-/** Less than the time that the Dockerfile gives the check, so that the reason is printed. */
+/** Shorter than the Dockerfile's health check timeout, so that the reason is printed. */
 const timeoutMs = 5000;
 
 /**
- * Throws CommandError unless the node with this configuration serves. Without a known port for /healthz, a listener
- * that takes a connection counts.
+ * Throws CommandError unless the node is serving. If the /healthz port is unknown, a listener that accepts a connection
+ * suffices.
  */
 export async function checkHealth({ metricsListener, brokerListeners, controllerListeners }: BrokerConfig) {
   const listener = [metricsListener, ...brokerListeners, ...controllerListeners].find((each) => each?.port);

@@ -1,7 +1,7 @@
 /**
- * What the scripts of the container image run (docker/scripts): `configure` writes the node's properties file, `launch`
- * formats its directories if need be and becomes the node, and `run` does both. `health` checks the running node.
- * Further words are variables: KEY=VALUE.
+ * The entry point of the image's scripts (docker/scripts). `configure` writes the properties file, `launch` formats the
+ * directories if necessary and execs the node, and `run` does both. `health` checks the running node. Further arguments
+ * are KEY=VALUE variables.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -60,12 +60,12 @@ function configure(file: string, mounted: string, environment: Environment): voi
   }
 }
 
-/** Replaces this process by the node. Throws CommandError. */
+/** Replaces this process with the node. Throws CommandError. */
 async function launch(file: string, environment: Environment, streams: Streams): Promise<never> {
   const config = readBrokerConfig(file);
   const clusterId = clusterIdOf(environment);
   const isFormatted = existsSync(join(config.metadataLogDir, metaPropertiesFileName));
-  // A node that was formatted for a cluster that is not named again stays in it.
+  // A formatted node keeps its cluster ID if none is given.
   if (clusterId !== undefined || !isFormatted) {
     const parameters = formatParameters(config, clusterId ?? defaultClusterId, environment);
     const args = parseStorageArguments([...parameters, '-c', file]);
@@ -81,7 +81,7 @@ async function launch(file: string, environment: Environment, streams: Streams):
   throw new CommandError('the node could not replace this process');
 }
 
-/** STORAGE_FORMAT_ARGS has further ones, as for apache/kafka: for example --initial-controllers. */
+/** As in apache/kafka, STORAGE_FORMAT_ARGS adds arguments such as --initial-controllers. */
 function formatParameters(config: BrokerConfig, clusterId: string, environment: Environment): string[] {
   const parameters = ['format', '--ignore-formatted', '-t', clusterId];
   const further = (environment.STORAGE_FORMAT_ARGS ?? '').split(/\s+/).filter((word) => word !== '');
@@ -95,7 +95,7 @@ function readyMessage(nodeId: number): string {
   return `[KafkaServer id=${nodeId}] started: Kafka Server started, Transitioning from RECOVERY to RUNNING`;
 }
 
-/** The level of log4j by the name that Millrace has for it. */
+/** Maps a log4j level to Millrace's log level. */
 function levelOf(level = ''): string {
   const names: Readonly<Record<string, string>> = { ALL: 'debug', FATAL: 'error', OFF: 'silent' };
   return names[level.toUpperCase()] ?? level;

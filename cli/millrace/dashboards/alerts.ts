@@ -5,14 +5,14 @@ export interface Alert {
   /** How long the expression must hold. */
   readonly forMinutes: number;
   readonly summary: string;
-  /** What to do. */
+  /** What the operator should do. */
   readonly action: string;
 }
 
-/** Apache Kafka has many of these metrics too, and the advice is for Millrace. */
+/** Restricts an alert to Millrace nodes, because Apache Kafka exports many of the same metrics. */
 const ofMillrace = (expression: string): string => `${expression} and on (job, instance) millrace_build_info`;
 
-/** A job is taken for a cluster, and an instance for a node. */
+/** The rules assume that a job is a cluster and an instance is a node. */
 export const alerts: readonly Alert[] = [
   {
     name: 'MillraceNodeDown',
@@ -175,7 +175,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceLogDamaged',
     severity: 'critical',
-    // A log that is found damaged at a start is counted before the first scrape.
+    // Damage found at startup is counted before the first scrape.
     expression:
       'increase(millrace_damaged_logs_total[10m]) > 0 or (millrace_damaged_logs_total > 0 unless millrace_damaged_logs_total offset 10m)',
     forMinutes: 0,
@@ -219,7 +219,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceBackupLate',
     severity: 'critical',
-    // The look back keeps the alert alive when the command is dead and reports nothing.
+    // The lookback keeps the alert firing after the command has died and stopped reporting.
     expression:
       'time() - max by (place, topics) (max_over_time(millrace_backup_last_success_timestamp_seconds[7d])) > max by (place, topics) (last_over_time(millrace_backup_late_after_seconds[7d]))',
     forMinutes: 5,
@@ -228,7 +228,7 @@ export const alerts: readonly Alert[] = [
   },
 ];
 
-/** A file for Prometheus' `rule_files`. A text in JSON is one in YAML, too. */
+/** A file for Prometheus' `rule_files`. JSON strings are valid YAML. */
 export function rulesFile(): string {
   const rules = alerts.flatMap(({ name, severity, expression, forMinutes, summary, action }) => [
     `      - alert: ${name}`,

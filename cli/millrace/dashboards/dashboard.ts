@@ -10,7 +10,7 @@ interface Panel {
 interface Figure {
   readonly title: string;
   readonly expression: string;
-  /** It is shown in red below the first or from the second. */
+  /** Values outside this half-open range are shown in red. */
   readonly good: readonly [from: number, to: number];
 }
 

@@ -2,7 +2,7 @@ import { gzipSync } from 'node:zlib';
 
 const blockBytes = 512;
 
-/** A .tar.gz of text files. Their names are ours: ASCII, and shorter than 100 letters. */
+/** A .tar.gz of text files. The names must be ASCII and shorter than 100 characters. */
 export function archiveOf(files: ReadonlyMap<string, string>, timeMs: number): Buffer {
   const blocks = [...files].flatMap(([name, text]) => {
     const body = Buffer.from(text);
@@ -12,7 +12,7 @@ export function archiveOf(files: ReadonlyMap<string, string>, timeMs: number): B
   return gzipSync(Buffer.concat([...blocks, Buffer.alloc(2 * blockBytes)]));
 }
 
-/** POSIX ustar. The checksum is computed with blanks in its own place. */
+/** POSIX ustar. The checksum is computed with spaces in the checksum field. */
 function headerOf(name: string, sizeBytes: number, timeMs: number): Buffer {
   const header = Buffer.alloc(blockBytes);
   const octal = (value: number, at: number, digits: number) =>

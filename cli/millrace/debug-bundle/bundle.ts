@@ -1,14 +1,17 @@
 import { archiveOf } from './archive.ts';
 import { Secrets } from './secrets.ts';
 
-/** How long one part may take. The parts are collected at the same time. */
+/** The timeout per part. Parts are collected concurrently. */
 const partMs = 45_000;
 const folder = 'millrace-debug';
 
-/** The files of a debug bundle. A part that fails is noted, because bundles are made when things fail. */
+/**
+ * The files of a debug bundle. A failed part is recorded rather than fatal, because bundles are collected during
+ * outages.
+ */
 export class Bundle {
   readonly secrets = new Secrets();
-  /** For each part that is missing, why. */
+  /** The reason for each missing part. */
   readonly missing = new Map<string, string>();
   private readonly files = new Map<string, string>();
 
@@ -47,7 +50,7 @@ export class Bundle {
   }
 }
 
-/** Bytes in a response come from clients, and may be anything. */
+/** Byte fields are omitted, because they contain arbitrary client data. */
 function withoutBytes(this: Record<string, unknown>, key: string, value: unknown): unknown {
   if (key === 'unknownTaggedFields' || this[key] instanceof Uint8Array) return undefined;
   return typeof value === 'bigint' ? Number(value) : value;

@@ -1,4 +1,4 @@
-/** What a debug bundle asks a cluster. None of these requests returns records, credentials or tokens. */
+/** The cluster requests of a debug bundle. None of them returns records, credentials or tokens. */
 import { hostname } from 'node:os';
 import type { Client } from '../../../client/client.ts';
 import { type ConfigResource, configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
@@ -102,7 +102,7 @@ export function metricsListenerIn(
   return found === undefined ? String(key.defaultValue) : found.value;
 }
 
-/** Where this machine reaches the metrics of a broker that clients know as `host`. Throws if it cannot. */
+/** The metrics address of the broker advertised as `host`. Throws if it is unreachable from this machine. */
 export function metricsAddress(listener: string | null | undefined, host: string): string {
   const url = URL.parse(listener ?? '');
   if (url === null) throw new Error('the broker reports no metrics address');
@@ -114,7 +114,7 @@ export function metricsAddress(listener: string | null | undefined, host: string
   return url.origin;
 }
 
-/** Adds /healthz and /metrics of a node. With `expected`, the pages of any other node or program are not taken. */
+/** Adds a node's /healthz and /metrics. With `expected`, responses from any other node or program are rejected. */
 export async function addPages(
   bundle: Bundle,
   folder: string,
@@ -149,7 +149,7 @@ async function topicsOf(client: Client): Promise<object[]> {
   return described;
 }
 
-/** The text that a consumer commits with an offset is its own data, and is left out. */
+/** Offset commit metadata is application data, so it is omitted. */
 async function groupsOf(client: Client): Promise<object[]> {
   const listed = (await client.admin.listGroups()).visible;
   const groups: object[] = [];
@@ -163,7 +163,7 @@ async function groupsOf(client: Client): Promise<object[]> {
   return [...groups, ...listed.slice(maxGroups)];
 }
 
-/** What the cluster refuses for one item does not cost the others. */
+/** An error for one item does not fail the others. */
 function orRejection<T>(response: Promise<T>): Promise<T | string> {
   return response.catch((error: unknown) => {
     if (error instanceof KafkaError) return error.message;

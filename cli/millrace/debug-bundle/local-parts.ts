@@ -1,4 +1,4 @@
-/** What a debug bundle takes from this machine. It opens no file of a log directory. */
+/** The local parts of a debug bundle. No file in a log directory is opened. */
 import { closeSync, fstatSync, opendirSync, openSync, readSync, statSync } from 'node:fs';
 import * as os from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ const logTailBytes = 8 * 1024 * 1024;
 /** For each log directory. */
 const maxFiles = 20_000;
 
-/** Environment variables are left out, because containers get their passwords there. */
+/** Environment variables are omitted, because they hold passwords in containers. */
 export function machineFacts(): object {
   return {
     millrace: manifest.version,
@@ -45,7 +45,7 @@ function* filesIn(directory: string, depth: number): Generator<string> {
   using entries = opendirSync(directory);
   for (let entry = entries.readSync(); entry !== null; entry = entries.readSync()) {
     const path = join(directory, entry.name);
-    // A running node deletes files meanwhile, and `lost+found` belongs to root.
+    // A running node may delete files concurrently, and `lost+found` belongs to root.
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats === undefined || entry.name === 'lost+found') continue;
     if (stats.isDirectory() && depth > 0) yield* filesIn(path, depth - 1);
@@ -53,7 +53,7 @@ function* filesIn(directory: string, depth: number): Generator<string> {
   }
 }
 
-/** The last whole lines of a node's output. Throws for a file that is no text: segments end in `.log`, too. */
+/** The last complete lines of a node's output. Throws for binary files, because segments also end in `.log`. */
 export function logTail(path: string): string {
   if (!statSync(path).isFile()) throw new Error(`${path} is not a file`);
   const file = openSync(path, 'r');

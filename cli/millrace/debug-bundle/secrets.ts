@@ -4,10 +4,10 @@ import { isSensitive } from '../../../engine/metadata/config/types.ts';
 
 export const hidden = '[hidden]';
 
-/** A shorter value would be found by chance in all kinds of texts. */
+/** Shorter values would match unrelated text by chance. */
 const shortestSecret = 6;
 
-/** Forms in which secrets appear in texts. No pattern goes back further than a bounded piece. */
+/** Patterns that match secrets. All have bounded backtracking. */
 const forms: readonly (readonly [RegExp, string])[] = [
   [/(:\/\/)[^\s/"]{1,500}@/g, `$1${hidden}@`],
   [/(https?:\/\/[^\s?"]{1,500}\?)[^\s"\\]+/g, `$1${hidden}`],
@@ -23,8 +23,8 @@ export class Secrets {
   private readonly known = new Set<string>();
 
   /**
-   * The properties of a node, without passwords. A key that Millrace does not know may hold one too, and so may its
-   * name if it has no value: that is a line of a secret that was not continued properly.
+   * A node's properties with passwords redacted. Unknown keys may hold secrets too. So may a key without a value, which
+   * can be a badly continued line of a multi-line secret.
    */
   withoutSecrets(properties: ReadonlyMap<string, string>): Record<string, string> {
     const shown = [...properties].map(([name, value], at): [string, string] => {
@@ -33,7 +33,7 @@ export class Secrets {
         .find((each) => each !== undefined);
       if (key !== undefined && !isSensitive(key.type)) return [name, value];
       const quoted = Array.from(value.matchAll(/(?:password|secret|user_\w+)\s*=\s*"([^"]*)"/gi), ([, text]) => text!);
-      // A value that is no password by its key, and could be a number or a flag, is not searched for in other texts.
+      // Numbers and booleans under unknown keys are not redacted from other text.
       if (key !== undefined || !/^[\d.]*$|^(true|false)$/.test(value)) this.note(value, ...quoted);
       return [key !== undefined || /^[a-z][\w-]*(\.[\w-]+)+$/.test(name) ? name : `(key ${at + 1})`, hidden];
     });

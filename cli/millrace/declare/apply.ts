@@ -1,4 +1,4 @@
-/** `millrace apply`: shows how a cluster differs from the files, and changes that. */
+/** `millrace apply`: shows how a cluster differs from the files, and applies the changes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect } from '../../../client/client.ts';
 import { KafkaError } from '../../../client/errors.ts';
@@ -66,7 +66,7 @@ export async function apply(
     planning.note(`the cluster has ${counted(removalCount, 'thing')} that the files lack; see --prune --dry-run`);
   }
   if (steps.length === 0) return tell('The cluster is as declared.');
-  // Nothing is changed before the cluster has looked at all that it can check.
+  // Validate every step before changing anything.
   for (const step of steps) await step.check?.();
   if (options.dryRun) return tell(`${counted(changes.length, 'change')} to make; nothing was changed.`);
   const questions = steps.flatMap(({ question }) => question ?? []);
@@ -84,7 +84,7 @@ export async function apply(
       throw new CommandError('Nothing was changed. In scripts, add --yes.');
   }
   await executeLeased(steps, withLease, tell);
-  // A removal may have taken the user's own rights away.
+  // A removal may have revoked the user's own permissions.
   if (steps.length === additions.length) await settle({ ...planning, setsSecrets: false });
   tell(`${counted(changes.length, 'change')} made.`);
 }
@@ -153,7 +153,7 @@ async function execute(steps: readonly Step[], tell: Say, lease?: Lease): Promis
   }
 }
 
-/** Waits until the cluster shows the changes, so that the next line of a script finds them. */
+/** Waits until the changes are visible, so that the next command in a script sees them. */
 async function settle(planning: Planning): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const left = await firstDifference(planning);

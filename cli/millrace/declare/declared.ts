@@ -1,4 +1,4 @@
-/** What files say that a cluster should have, whichever format they are in. */
+/** The desired cluster state, independent of the file format. */
 import type { EntityNames } from '../../../client/quotas.ts';
 import { type AclContent, contentOf } from '../../../engine/metadata/acls.ts';
 import {
@@ -16,17 +16,17 @@ import { CommandError } from '../../kit/command-error.ts';
 import type { Field } from './field.ts';
 import type { Secret } from './secrets.ts';
 
-/** Lists of principals and topics multiply. */
+/** Lists of principals and topics expand to their cross product. */
 const maxAcls = 1_000_000;
 
-/** As Apache Kafka's commands write the entity that stands for all others. */
+/** The default entity's name in Apache Kafka's commands. */
 export const defaultName = '<default>';
 
 export type Kind = 'topics' | 'brokers' | 'mirrors' | 'groups' | 'schemas' | 'quotas' | 'users' | 'acls';
 export type GivenSettings = ReadonlyMap<string, string | Secret>;
 
 export interface DeclaredTopic {
-  /** Undefined: as the brokers are set for a new topic, and as it is for an old one. */
+  /** Undefined: the broker default for a new topic, and unchanged for an existing one. */
   readonly partitions: number | undefined;
   readonly replication: number | undefined;
   readonly configs: GivenSettings;
@@ -40,7 +40,7 @@ export interface DeclaredUser {
 
 export interface DeclaredMirror {
   readonly options: MirrorOptions;
-  /** The text of a properties file. Undefined: a new mirror has none, and an old one keeps its own. */
+  /** The text of a properties file. Undefined: none for a new mirror, and unchanged for an existing one. */
   readonly sourceConfig: Secret | undefined;
 }
 
@@ -49,7 +49,7 @@ export interface DeclaredQuota {
   readonly limits: ReadonlyMap<string, number>;
 }
 
-/** In the words of the registry's requests. */
+/** Uses the field names of the schema registry API. */
 export interface SchemaVersion {
   readonly schemaType: string;
   readonly schema: string;
@@ -64,10 +64,10 @@ export interface DeclaredSubject {
   readonly versions: readonly SchemaVersion[];
 }
 
-/** Things by name, each declared in one place only. */
+/** Declarations by name. Each name may be declared only once. */
 class Named<T> extends Map<string, T> {
   private readonly places = new Map<string, string>();
-  /** The configs of each as the file has them, for the lines in errors. */
+  /** Each entry's configs as written in the file, for line numbers in errors. */
   readonly writtenConfigs = new Map<string, Field>();
 
   declare(name: string, thing: T, at: Field, configs?: Field): void {
@@ -83,21 +83,21 @@ class Named<T> extends Map<string, T> {
 export type Resources = readonly [type: AclResource, name: string, pattern?: keyof typeof aclPattern];
 
 export class Declared {
-  /** The kinds that the files speak of. Only these are pruned. */
+  /** The resource kinds that the files mention. Only these are pruned. */
   readonly kinds = new Set<Kind>();
   /**
-   * The kinds of which the files claim to list everything. Of the others, only what Strimzi or JulieOps would remove is
-   * pruned: quotas of single users, SCRAM-SHA-512 credentials, and ACLs of named users.
+   * The kinds that the files list exhaustively. For other kinds, only what Strimzi or JulieOps would remove is pruned:
+   * per-user quotas, SCRAM-SHA-512 credentials, and ACLs of named users.
    */
   readonly complete = new Set<Kind>();
-  /** Reasons to suspect that the files are incomplete by mistake. `--prune --yes` refuses then. */
+  /** Signs that the files are accidentally incomplete. Any of them makes `--prune --yes` fail. */
   readonly doubts: string[] = [];
   /** Doubts that matter only if a topic would be deleted. */
   readonly topicDoubts: string[] = [];
-  /** What the files have and `apply` leaves out. */
+  /** Notes on declarations that `apply` ignores. */
   readonly notes: string[] = [];
   readonly topics = new Named<DeclaredTopic>();
-  /** Topics that begin so are never pruned. */
+  /** Topics with these prefixes are never pruned. */
   readonly keptPrefixes: string[] = [];
   readonly keptTopics = new Set<string>();
   /** Their credentials, quotas and ACLs are never pruned. */
@@ -108,7 +108,7 @@ export class Declared {
   readonly subjects = new Named<DeclaredSubject>();
   readonly quotas = new Named<DeclaredQuota>();
   readonly users = new Named<DeclaredUser>();
-  /** By their content. */
+  /** ACLs, keyed by content. */
   readonly rules = new Map<string, AclContent>();
 
   addComplete(kind: Kind): void {

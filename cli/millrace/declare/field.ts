@@ -7,7 +7,7 @@ import { didYouMean } from '../../../engine/base/similar-word.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
 const maxFileBytes = 16 * 1024 * 1024;
-/** Aliases repeat what they name, so a short file could stand for billions of values. */
+/** Alias expansion could turn a short file into billions of values. */
 const maxValues = 5_000_000;
 
 /** Scalars stay text: `9223372036854775807`, `0.10` and `no` reach the broker as they were written. */
@@ -65,7 +65,7 @@ export class Field {
     return this.oneOf({ true: true, false: false }, false);
   }
 
-  /** Takes a word in any style: `DescribeConfigs`, `DESCRIBE_CONFIGS`, `describe-configs`. */
+  /** Accepts any naming style: `DescribeConfigs`, `DESCRIBE_CONFIGS`, `describe-configs`. */
   oneOf<T>(choices: Readonly<Record<string, T>>, otherwise?: T): T {
     if (this.isAbsent && otherwise !== undefined) return otherwise;
     const plain = (word: string): string => word.replaceAll(/[-_\s]/g, '').toLowerCase();
@@ -93,7 +93,7 @@ export class Field {
     return this.entries().get(name) ?? new Field(this.file, this.line, name, null);
   }
 
-  /** Refuses all other fields: a misspelt one would be left out without a word. */
+  /** Rejects all other fields, so that a misspelled one is not silently ignored. */
   only<const Name extends string>(...names: readonly Name[]): Record<Name, Field> {
     for (const [name, field] of this.entries()) {
       if (names.includes(name as Name)) continue;
@@ -102,13 +102,13 @@ export class Field {
     return Object.fromEntries(names.map((name) => [name, this.get(name)])) as Record<Name, Field>;
   }
 
-  /** The field names a file, as seen from the file that it stands in. */
+  /** Resolves the value as a path relative to the containing file. */
   path(): string {
     return resolve(dirname(this.file), this.text());
   }
 }
 
-/** Takes UTF-8, and UTF-16 with its mark as Windows saves it. Throws CommandError. */
+/** Accepts UTF-8, and UTF-16 with a byte order mark as saved on Windows. Throws CommandError. */
 export function readText(path: string, { allowsLatin1 = false } = {}): string {
   try {
     const bytes = readAtMost(path, maxFileBytes + 1);
@@ -123,7 +123,7 @@ export function readText(path: string, { allowsLatin1 = false } = {}): string {
   }
 }
 
-/** Pipes and devices do not tell their size. */
+/** Reads in chunks, because pipes and devices report no size. */
 function readAtMost(path: string, maxBytes: number): Buffer {
   const descriptor = openSync(path, 'r');
   try {

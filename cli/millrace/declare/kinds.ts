@@ -11,11 +11,11 @@ import type { Planning, Sources, Step } from './steps.ts';
 
 interface KindCalls {
   plan(planning: Planning): Promise<Step[]>;
-  /** The section of a file; undefined if the cluster has no such things. */
+  /** Exports a section of the file, or undefined if the cluster has no resources of this kind. */
   export(sources: Sources): Promise<object | undefined>;
 }
 
-/** In the order of the work. ACLs come last, because an ACL may take away what the other steps need. */
+/** In execution order. ACLs come last, because they may revoke permissions that other steps need. */
 const kinds: Readonly<Record<Kind, KindCalls>> = {
   brokers: { plan: planBrokers, export: exportBrokers },
   topics: { plan: planTopics, export: exportTopics },
@@ -30,7 +30,7 @@ const kinds: Readonly<Record<Kind, KindCalls>> = {
 export interface Plan {
   /** Steps that add or change something. */
   readonly steps: readonly Step[];
-  /** Steps that remove what the files do not have. */
+  /** Steps that remove undeclared resources. */
   readonly removals: readonly Step[];
 }
 
@@ -43,7 +43,7 @@ export async function makePlan(planning: Planning): Promise<Plan> {
   return { steps: all.filter((step) => !removes(step)), removals: all.filter(removes) };
 }
 
-/** The text of a file that declares what the cluster has. The same cluster gives the same text. */
+/** Exports the cluster state as a file. The output is deterministic. */
 export async function exportText(sources: Sources, isJson: boolean): Promise<string> {
   const file: Record<string, object | undefined> = {};
   for (const [kind, calls] of Object.entries(kinds)) file[kind] = await calls.export(sources);

@@ -1,4 +1,4 @@
-/** What the rounds of a workload show, and the reasons to doubt them. */
+/** Derives figures and warnings from the rounds of a workload. */
 import { crc32 } from 'node:zlib';
 import { countText } from '../../../../operations/count-text.ts';
 import { sizeText } from '../../../../operations/size-text.ts';
@@ -36,7 +36,7 @@ export function roundOf(kind: ScenarioKind, workload: Workload, outcome: LoadOut
   return { startedAtMs, endedAtMs, figures };
 }
 
-/** End-to-end latencies only mean something at a fixed rate and without a backlog. */
+/** End-to-end latencies are meaningful only at a fixed rate and without a backlog. */
 export function latencyOf(kind: ScenarioKind, { rate }: Workload, outcome: LoadOutcome): Measurement['latency'] {
   if (kind === 'consume' || (kind === 'end-to-end' && rate === null)) return undefined;
   return { endToEnd: kind === 'end-to-end' ? outcome.endToEndLatency : [], produce: outcome.produceLatency };
@@ -183,7 +183,7 @@ export function describeWorkload(workload: Workload & { readonly replicas: numbe
   return parts.filter((part) => part !== false).join(', ');
 }
 
-/** The default payload is only named where it matters. A checksum tells payload files apart. */
+/** The default payload is mentioned only where it matters. Payload files are identified by checksum. */
 function describePayload({ payload: { randomShare, bytes, lines, isJson }, compression }: Workload): string | false {
   const values = lines ?? (bytes && [bytes]);
   if (values !== undefined) {

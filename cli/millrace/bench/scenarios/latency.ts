@@ -15,7 +15,7 @@ const searchPrecision = 1.07;
 const maxTrials = 12;
 /** Below this share of the highest rate, the load is not what violates the SLO. */
 const minShare = 1 / 1000;
-/** A rate that passed a single round may fail over all of them. It is then lowered this many times. */
+/** A rate that passed one round may fail the full set, and is then lowered up to this many times. */
 const confirmation = { attempts: 4, factor: 0.8 };
 
 export interface Slo {

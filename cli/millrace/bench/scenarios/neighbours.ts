@@ -19,7 +19,7 @@ const workload: Workload = {
   consumers: 1,
   rate: 200,
 };
-/** A tenant that reaches less than this share of its rate was held back. */
+/** A tenant below this fraction of its target rate counts as slowed down. */
 const minRateShare = 0.8;
 
 export interface NeighbourFlags {
@@ -45,7 +45,7 @@ async function measureBeside(runner: Runner, tenant: Tenant, intensity: number):
   );
   const round: typeof runRound = async (context, target, plan) => {
     const client = clients.get(target)!;
-    // Operations that are under way at the end of the round may write a little more.
+    // Operations in flight at the end of the round may write a little more.
     const load = await tenant.prepare(client, { context, plan, intensity, amount: rate * plan.seconds + 1 });
     const outcome = await runRound(context, target, {
       ...plan,

@@ -10,7 +10,7 @@ import { readBytes, readText } from '../results/report.ts';
 
 const maxFileBytes = 64 * 1024;
 
-/** The stock workloads ask for this rate or more when they mean the highest. */
+/** The stock workloads use this rate or higher to mean unlimited. */
 const unlimitedRate = 10_000_000;
 
 const share = json.ruled(json.number, (value) => (value >= 0 && value <= 1 ? null : 'must be from 0 to 1'));
@@ -25,7 +25,7 @@ const shapes = {
   payloadFile: json.optional(json.text),
   useRandomizedPayloads: json.optional(json.flag),
   randomBytesRatio: json.optional(share),
-  // Every record of a batch has another value here, whatever the size of the pool.
+  // Ignored: the records of a batch always have distinct values.
   randomizedPayloadPoolSize: json.optional(json.whole(0)),
   subscriptionsPerTopic: json.whole(1, limits.subscriptions),
   producersPerTopic: json.whole(1, limits.clients),

@@ -13,7 +13,7 @@ const minRetentionMs = 3_600_000;
 
 export class RoundTopics {
   partitions: readonly LoadPartition[] = [];
-  /** What has been written to one replica. */
+  /** The bytes written to one replica. */
   bytes = 0;
   records = 0;
   private readonly target: BenchTarget;

@@ -16,7 +16,10 @@ export interface RoundPlan {
   /** Whether the consumers run at the same time as the producers, rather than after them. */
   readonly isConcurrent: boolean;
   readonly seconds: number;
-  /** At a fixed rate, the latencies of this first part are not counted. The default is a tenth, up to a second. */
+  /**
+   * At a fixed rate, latencies are not recorded during this initial period. Defaults to a tenth of the round, up to a
+   * second.
+   */
   readonly leadInSeconds?: number;
   /** The round ends when it has produced this much. The default is a share of the disk budget. */
   readonly maxBytes?: number | undefined;

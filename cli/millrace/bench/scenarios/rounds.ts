@@ -1,8 +1,11 @@
-/** The order of rounds in every benchmark: a warm-up until they agree, then the measured ones, with the sides in turn. */
+/**
+ * Schedules every benchmark's rounds: warm-up until the results are steady, then measured rounds with the sides
+ * alternating.
+ */
 import type { Measurement } from '../results/report.ts';
 
 const roundsThatAgree = 3;
-/** The ratio between the highest and the lowest of those rounds. */
+/** The largest ratio between the highest and lowest of the rounds that counts as steady. */
 const maxDisagreement = 1.1;
 /** A side that is not steady after its minimum warm-up gets twice as long again, but at most this much. */
 const maxExtraSeconds = 60;
@@ -12,7 +15,7 @@ export interface Contender<Outcome> {
   /** With 0 there is no warm-up, apart from `minWarmUpRounds`. */
   readonly minWarmUpSeconds: number;
   readonly minWarmUpRounds?: number;
-  /** Measures one round. Those of the warm-up count down from -1. */
+  /** Runs one round. Warm-up rounds count down from -1. */
   run(round: number): Promise<Outcome>;
   /** How long the load of a round lasted. */
   secondsOf(outcome: Outcome): number;
@@ -65,7 +68,7 @@ export function warmUpWarnings(warmUp: Measurement['warmUp']): string[] {
     : [];
 }
 
-/** A side that is warm idles while the others go on. */
+/** A side that has warmed up idles while the others continue. */
 export async function warmUpAll<Outcome>(sides: readonly RoundSeries<Outcome>[]): Promise<void> {
   for (let round = 0; sides.some(({ isWarm }) => !isWarm); round++) {
     for (const side of inTurn(sides, round)) if (!side.isWarm) await side.run(-1 - round);

@@ -22,7 +22,7 @@ export interface Timing {
   readonly warmUpSeconds: number;
   /** The minimum for the second cluster, if it differs. */
   readonly secondWarmUpSeconds?: number | undefined;
-  /** With it, the measured rounds start at fixed wall clock times, and so at the same time on several hosts. */
+  /** If set, measured rounds start at fixed wall-clock times, which synchronizes several hosts. */
   readonly startAtMs?: number | undefined;
 }
 
@@ -51,7 +51,7 @@ export class Runner {
   /** The topics of a workload with groups, which last for the whole run. */
   private readonly keptTopics: ReadonlyMap<BenchTarget, RoundTopics>;
   private startedRounds = 0;
-  /** With two clusters, the one that has the load. It starts the names in the time series. */
+  /** With two clusters, the one under load. It prefixes the time series names. */
   private side = '';
 
   constructor(session: Session, timing: Timing) {
@@ -92,7 +92,7 @@ export class Runner {
     const planned = { ...scenario, workload, rounds };
     const sides = targets.map((target) => this.seriesOn(target, planned, warmUpShare));
     await warmUpAll(sides);
-    // Brokers that someone else has started would count as other programs.
+    // Brokers that the benchmark did not start would be counted as noise.
     const noise = this.session.targets.every(({ local }) => local !== null) ? monitorMachine() : () => [];
     try {
       await measureAll(sides, rounds);
@@ -135,7 +135,7 @@ export class Runner {
     return new RoundSeries({
       minWarmUpSeconds: scenario.warmUpSeconds ?? warmUpShare * minSeconds,
       run: (round) => {
-        // Groups take a while to connect, so shorter rounds would mostly warm up that.
+        // Groups are slow to connect, so shorter rounds would mostly exercise connection setup.
         if (round < 0)
           return run(this.contextOf(name, target, 'warm-up'), target, {
             ...plan,
@@ -151,7 +151,7 @@ export class Runner {
       secondsOf: ({ loadSeconds }) => loadSeconds,
       levelOf: (outcome) => {
         const { figures } = roundOf(kind, workload, outcome);
-        // The linger dominates the latency of such a load, so CPU time is the better sign of a compiler at work.
+        // Linger dominates this workload's latency, so CPU time is a better indicator of JIT warm-up.
         return (workload.hasGroups ? figures['broker CPU cores'] : undefined) ?? Object.values(figures)[0];
       },
     });

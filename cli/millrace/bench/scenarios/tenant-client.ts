@@ -22,7 +22,7 @@ export interface TenantRound {
   readonly context: RoundContext;
   readonly plan: RoundPlan;
   readonly intensity: number;
-  /** The most that the tenant does in this round, in the unit of its rate. */
+  /** The tenant's maximum amount of work in this round, in the unit of its rate. */
   readonly amount: number;
 }
 

@@ -23,7 +23,7 @@ export interface Tenant {
   /** The name of its rate in the results. */
   readonly figure: string;
   readonly rate: number;
-  /** The most operations that are under way at a time. */
+  /** The maximum number of concurrent operations. */
   readonly concurrency: number;
   /** Its rounds are this many times as long as the others. */
   readonly roundFactor?: number;

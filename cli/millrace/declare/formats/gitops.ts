@@ -1,4 +1,4 @@
-/** Services, roles and custom ACLs of kafka-gitops, as the same ACLs that it makes of them. */
+/** Translates kafka-gitops services, roles and custom ACLs into the same ACLs that kafka-gitops creates. */
 import { clusterName, wildcard } from '../../../../engine/security/acl-codes.ts';
 import type { Declared } from '../declared.ts';
 import { Field, parseFields, readText } from '../field.ts';
@@ -24,7 +24,7 @@ interface Service {
   readonly field: Field;
   readonly principal: string;
   readonly declared: Declared;
-  /** Allows the topics that `produces` and `consumes` of a field name. */
+  /** Grants access to the topics in a field's `produces` and `consumes`. */
   allowTopics(user: Field): void;
 }
 
@@ -71,7 +71,7 @@ function readStreams({ field, principal, declared }: Service): void {
   const id = field
     .only('type', 'principal', 'produces', 'consumes', 'application-id')
     ['application-id'].text(field.name);
-  // Some releases of kafka-gitops keep the prefix of the service's name, and others that of its application id.
+  // Depending on its release, kafka-gitops protects topics prefixed with the service name or with the application ID.
   declared.keptPrefixes.push(id, field.name);
   const onOwnTopics = [
     'Read',

@@ -1,4 +1,4 @@
-/** Topologies of JulieOps, with the names and ACLs that its default settings give. */
+/** Reads JulieOps topologies, with the names and ACLs that its default settings produce. */
 import { type AclResource, clusterName, wildcard } from '../../../../engine/security/acl-codes.ts';
 import type { Declared, Resources } from '../declared.ts';
 import type { Field } from '../field.ts';
@@ -10,7 +10,7 @@ export function isJulie(root: Field): boolean {
   return root.entries().has('context');
 }
 
-/** Names the parts that are meant for other servers than brokers and the registry. */
+/** Notes the ignored sections, which target services other than brokers and the schema registry. */
 function leaveOut(fields: Readonly<Record<string, Field>>, declared: Declared): void {
   for (const field of Object.values(fields)) {
     if (!field.isAbsent)
@@ -19,7 +19,7 @@ function leaveOut(fields: Readonly<Record<string, Field>>, declared: Declared): 
   }
 }
 
-/** JulieOps has made ACLs for the parts that are left out, and would keep them. */
+/** JulieOps created ACLs for the ignored sections, and would not prune them. */
 function keepPrincipalsIn(field: Field, declared: Declared): void {
   const { value, name } = field;
   if (typeof value !== 'string') for (const inner of value?.values() ?? []) keepPrincipalsIn(inner, declared);
@@ -30,7 +30,7 @@ export function readJulie(root: Field, declared: Declared): void {
   for (const kind of ['topics', 'acls'] as const) declared.addComplete(kind);
   // The default of `kafka.internal.topic.prefixes`.
   declared.keptPrefixes.push('_');
-  // Every other field at the top is a part of the topics' names.
+  // Every other top-level field is a component of the topic names.
   const others = [...root.entries()].filter(([name]) => name !== 'context' && !sections.includes(name));
   const prefix = [root.get('context'), ...others.map(([, field]) => field)].map((field) => `${field.text()}.`).join('');
   for (const project of root.get('projects').list()) readProject(project, prefix, declared);
@@ -116,7 +116,7 @@ function readSchemas(schemas: Field, subjectOf: (side: string, recordType: Field
   }
 }
 
-/** A star at the end makes a prefix of a name. */
+/** A trailing `*` makes the name a prefix. */
 function starred(type: AclResource, name: string): Resources {
   return name.length > 1 && name.endsWith('*') ? [type, name.slice(0, -1), 'prefixed'] : [type, name];
 }

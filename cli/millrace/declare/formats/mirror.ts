@@ -38,7 +38,7 @@ export function readMirror(mirror: Field, declared: Declared): void {
   if (!mirrorNamePattern.test(mirror.name)) mirror.refuse('must be a name of at most 64 letters, digits, - and _');
   const fields = mirror.only(...Object.values(fieldNames), 'source-config');
   const patterns = (field: Field): string[] => field.list().flatMap((each) => parsed(each, parsePatterns));
-  // Unlike the name of a topic, that of a group can contain a comma, so the items of a list stay whole.
+  // Unlike topic names, group IDs can contain commas, so list items are not split.
   const groupPatterns = (field: Field): string[] =>
     Array.isArray(field.value) ? field.list().map((each) => parsed(each, checkedPattern)) : patterns(field);
   const optional = <T>(field: Field, parse: (text: string) => T) => (field.isAbsent ? null : parsed(field, parse));

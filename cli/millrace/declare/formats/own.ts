@@ -1,4 +1,4 @@
-/** Millrace's format: that of kafka-gitops, with sections for what that one lacks. */
+/** Millrace's own format, which extends that of kafka-gitops with further sections. */
 import { addressQuotaNames, quotaNames } from '../../../../client/quotas.ts';
 import { scramMechanisms } from '../../../../engine/security/sasl/mechanisms.ts';
 import { type Declared, defaultName, type SchemaVersion } from '../declared.ts';
@@ -122,7 +122,7 @@ const mechanismsByName = Object.fromEntries(scramMechanisms.map((each) => [each.
 function readUser(user: Field, declared: Declared): void {
   const { password, mechanisms, roles } = user.only('password', 'mechanisms', 'principal', 'roles');
   if (!roles.isAbsent) readRoles(user, declared);
-  // Users of kafka-gitops have no passwords, so its files say nothing about the users of SCRAM.
+  // kafka-gitops users have no passwords, so its files do not declare SCRAM users.
   if (password.isAbsent && mechanisms.isAbsent) return;
   const named = mechanisms.list().map((each) => each.oneOf(mechanismsByName));
   const credentials = {

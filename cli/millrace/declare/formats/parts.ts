@@ -1,4 +1,4 @@
-/** Parts that several formats have. */
+/** Parsers shared by several formats. */
 import { extname } from 'node:path';
 import type { AclContent } from '../../../../engine/metadata/acls.ts';
 import {
@@ -50,7 +50,7 @@ export const resourceTypes = Object.fromEntries(Object.keys(aclResource).map((ty
 export interface AclFields {
   readonly principal: string;
   readonly type: AclResource;
-  /** The cluster needs none. */
+  /** Not needed for the cluster resource. */
   readonly name: Field;
   readonly pattern: Field;
   readonly host: Field;
@@ -78,7 +78,7 @@ export function addAcls(declared: Declared, fields: AclFields): void {
 
 const schemaTypes = { AVRO: 'AVRO', JSON: 'JSON', PROTOBUF: 'PROTOBUF' };
 
-/** Without a type, the end of the file's name tells it. */
+/** The type defaults to the one implied by the file extension. */
 export function schemaOf(type: Field, file: Field, text?: Field): SchemaVersion {
   if (text !== undefined && !text.isAbsent) {
     if (!file.isAbsent) file.refuse('cannot be combined with schema');

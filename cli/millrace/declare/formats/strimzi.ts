@@ -10,7 +10,7 @@ export function isKubernetes(root: Field): boolean {
   return root.entries().has('apiVersion') && root.entries().has('kind');
 }
 
-/** `secrets`: a folder with a folder for each of Kubernetes' secrets, and in it a file for each key. */
+/** `secrets` is a folder with a subfolder per Kubernetes secret, and a file per key. */
 export function readStrimzi(resource: Field, declared: Declared, secrets?: string): void {
   const kind = resource.get('kind').text();
   if (kind === 'KafkaTopic') readTopic(resource, declared);

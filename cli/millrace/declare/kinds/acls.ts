@@ -45,7 +45,7 @@ function isUndeclared({ rules, complete, keptPrincipals }: Declared, rule: AclCo
   return complete.has('acls') || /^User:(?!\*$|ANONYMOUS$)/.test(rule.principal);
 }
 
-/** Brokers accept such ACLs, and they match nothing. */
+/** Notes ACLs that brokers accept but that match nothing. */
 function noteLikelyMistakes(
   { principal, resourceType, resourceName, patternType }: AclContent,
   { note }: Planning,

@@ -12,7 +12,7 @@ function brokerKey(name: string) {
   return keys.find((key) => key !== undefined);
 }
 
-/** The key of a plugin has no known type, so its name decides. */
+/** A plugin's config has no known type, so guess from its name. */
 export function isSecretKey(name: string): boolean {
   const key = brokerKey(name);
   return key === undefined ? /password|secret|jaas|credential|\.key$/i.test(name) : key.type === 'PASSWORD';
@@ -25,9 +25,9 @@ export function unknownKeyNote(name: string): string | undefined {
 }
 
 /**
- * Throws CommandError if a broker has refused configs. The message has no secret, and names the line of the config.
+ * Throws CommandError if a broker rejected the configs. The message gives the config's line, with secrets redacted.
  *
- * @param written the configs as the file has them.
+ * @param written the configs as written in the file.
  */
 export function refuseConfigs(
   { errorCode, errorMessage }: { readonly errorCode: number; readonly errorMessage: string | null },
@@ -37,7 +37,7 @@ export function refuseConfigs(
 ): void {
   if (errorCode === 0) return;
   const secrets = [...configs].filter(([key, value]) => typeof value !== 'string' || isSecretKey(key));
-  // A broker quotes a value trimmed, or one item of a list.
+  // A broker's message may quote the trimmed value or a single list item.
   const pieces = secrets
     .map(([, value]) => (typeof value === 'string' ? value : value.read()))
     .flatMap((text) => [text, ...text.split(',')].flatMap((piece) => piece.trim() || []))

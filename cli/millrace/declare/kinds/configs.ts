@@ -28,7 +28,7 @@ type Owner = 'topic' | 'broker' | 'group';
 /** By the name of the resource. */
 export type SettingsByName = ReadonlyMap<string, readonly Setting[]>;
 
-/** Moves of partitions set and remove these while they run. */
+/** Reassignments set these throttles temporarily. */
 const ofMoves = /^(leader|follower)\.replication\.throttled\.|^replica\.alter\.log\.dirs\.io\.max/;
 /** `configType` of DescribeConfigs. */
 const types = { boolean: 1, int: 3, short: 4, long: 5, double: 6, list: 7 } as const;
@@ -37,12 +37,12 @@ function resourceOf(owner: Owner, name: string): ConfigResource {
   return { type: resourceType[owner], name: owner === 'broker' && name === defaultName ? '' : name };
 }
 
-/** Each broker responds for itself. */
+/** Each broker must be queried separately. */
 function weightOf(owner: Owner): number {
   return owner === 'broker' ? Number.POSITIVE_INFINITY : 4;
 }
 
-/** With the defaults that apply to each resource. */
+/** Includes inherited defaults. */
 export async function allSettings(client: Client, owner: Owner, names: readonly string[]): Promise<SettingsByName> {
   const found = new Map<string, Setting[]>();
   for (const some of inRequests(names, () => weightOf(owner))) {
@@ -60,13 +60,13 @@ function ownAmong(owner: Owner, name: string, all: readonly Setting[]): Setting[
   return all.filter((each) => each.configSource === source);
 }
 
-/** The settings that were given to each resource itself. */
+/** Only each resource's own overrides. */
 export async function ownSettings(client: Client, owner: Owner, names: readonly string[]): Promise<SettingsByName> {
   const found = await allSettings(client, owner, names);
   return new Map(Array.from(found, ([name, all]) => [name, ownAmong(owner, name, all)]));
 }
 
-/** Brokers respond with their own spelling of a value: `0.0` for `0`, `a,b` for `a, b`. */
+/** Brokers normalize values: `0` becomes `0.0`, and `a, b` becomes `a,b`. */
 function isSame(given: string, { value, configType }: Setting): boolean {
   const [ours, theirs] = [given.trim(), value?.trim() ?? ''];
   if (ours === theirs) return true;
@@ -138,7 +138,10 @@ function withLoss(change: Difference, values: Edit['values'], before: readonly S
   return { ...change, details: [...change.details, loss], isIrreversible: true };
 }
 
-/** Hidden values can be neither exported nor put back after a removal. The cordon of all directories is a drain's. */
+/**
+ * Excludes sensitive values, which can be neither exported nor restored, and a cordon of all directories, which belongs
+ * to a drain.
+ */
 function declarable(own: readonly Setting[]): Setting[] {
   const isOfDrain = ({ name, value }: Setting): boolean =>
     name === 'cordoned.log.dirs' && (value === '*' || value === '');
@@ -150,7 +153,7 @@ function isOfMirror(key: string): boolean {
   return [mirrorNameKey, mirrorStartKey, sourceTopicIdKey, sourceEpochKey].includes(key) || isMirrorConfig(key);
 }
 
-/** The steps that give the resources of `present` the wanted settings, and no others. */
+/** The steps that give the resources in `present` exactly the declared configs. */
 export function configSteps(
   owner: Owner,
   wanted: ReadonlyMap<string, GivenSettings>,

@@ -26,7 +26,7 @@ export function protectionByAcls({ ownUser, prunesProtected }: Planning, rules: 
   };
 }
 
-/** @param users all that have SCRAM credentials. */
+/** @param users all users with SCRAM credentials. */
 export async function protectionOfUsers(planning: Planning, users: readonly string[]): Promise<UserProtection> {
   if (planning.prunesProtected) return () => undefined;
   const rules = (await describeAcls(planning.client)) ?? [];
@@ -37,7 +37,7 @@ export async function protectionOfUsers(planning: Planning, users: readonly stri
   const { superUsers, usesScram } = brokers;
   const mayBeBroker = (user: string): boolean =>
     superUsers.has(`User:${user}`) || asBroker(`User:${user}`) !== undefined;
-  // The brokers' login is hidden, so without an authorizer any user may be theirs.
+  // The inter-broker login is hidden, so without an authorizer it could be any user.
   const otherwise = usesScram && !users.some(mayBeBroker) ? 'the brokers may authenticate as that user' : undefined;
   return (principal) => byRules(principal) ?? (superUsers.has(principal) ? 'it is in super.users' : otherwise);
 }

@@ -1,4 +1,4 @@
-/** Changes the number of replicas of topics that exist. */
+/** Changes the replication factor of existing topics. */
 import { partitionName } from '../../../../client/ask-leaders.ts';
 import type { Client } from '../../../../client/client.ts';
 import type { KnownPartition, KnownTopic } from '../../../../client/cluster.ts';
@@ -10,7 +10,7 @@ import { CommandError } from '../../../kit/command-error.ts';
 import { type Difference, inRequests, type Planning, type Step } from '../steps.ts';
 import type { SettingsByName } from './configs.ts';
 
-/** A partition that is being moved counts with the replicas that it will have. */
+/** A partition being reassigned counts with its target replicas. */
 export async function withTargetReplicas(client: Client, topics: readonly KnownTopic[]): Promise<KnownTopic[]> {
   const moves = await listReassignments(client);
   return topics.map((topic) => ({
@@ -23,15 +23,15 @@ export async function withTargetReplicas(client: Client, topics: readonly KnownT
 }
 
 export interface Placing {
-  /** Of the brokers that run and are not cordoned. */
+  /** The racks of the live, uncordoned brokers. */
   readonly racks: ReadonlyMap<number, string | null>;
   /** The replicas of the topic on each broker; `resized` keeps it up to date. */
   readonly loads: Map<number, number>;
 }
 
 /**
- * The replicas of a partition after some were added or removed. The leader and replicas in sync stay; other racks and
- * brokers with few replicas come first.
+ * Grows or shrinks a partition's replica list. Prefers to keep the leader and ISR, and to add unused racks and lightly
+ * loaded brokers.
  */
 export function resized(
   { replicas, leader, inSyncReplicas }: KnownPartition,
@@ -109,7 +109,7 @@ async function readBrokers(client: Client): Promise<Brokers> {
   };
 }
 
-/** Throws CommandError for what the controller would refuse, because it cannot validate a reassignment beforehand. */
+/** Throws CommandError for moves that the controller would reject, because reassignments have no validate-only mode. */
 function movesOf({ name, partitions }: KnownTopic, count: number, { racks, cordoned }: Brokers) {
   if (count > racks.size && partitions.some(({ replicas }) => replicas.length < count)) {
     const open = `${racks.size} brokers are running${cordoned.length > 0 ? ' that are not cordoned' : ''}`;
@@ -134,7 +134,7 @@ function changeOf({ name, partitions }: KnownTopic, count: number): Difference {
   return { action: 'change', kind: 'topic', name, details, isIrreversible: true };
 }
 
-/** Another command may have moved replicas while the user read the question, or while `apply` waited for the lease. */
+/** Another command may have moved replicas during the prompt, or while `apply` waited for the lease. */
 async function refuseChanged(client: Client, planned: readonly KnownTopic[]): Promise<void> {
   const placement = ({ id, partitions }: KnownTopic): string =>
     JSON.stringify([id, partitions.map(({ replicas }) => replicas)]);

@@ -14,7 +14,7 @@ export async function planSchemas({ registry, declared }: Planning): Promise<Ste
     throw new CommandError('schemas are declared: specify their registry with --registry URL');
   const present = new Set(await registry.call<string[]>('GET', '/subjects'));
   const steps: Step[] = [];
-  /** Subjects that get versions: schemas that refer to them cannot be checked beforehand. */
+  /** Subjects that will get new versions. Schemas that reference them cannot be validated in advance. */
   const changing = new Set<string>();
   for (const [name, subject] of referredFirst(declared.subjects)) {
     const step = await subjectStep(registry, name, subject, present.has(name), changing);
@@ -33,7 +33,7 @@ export async function planSchemas({ registry, declared }: Planning): Promise<Ste
   return steps;
 }
 
-/** Each subject comes after those that it refers to. */
+/** Sorts subjects topologically, with referenced subjects first. */
 function referredFirst<T extends Pick<DeclaredSubject, 'versions'>>(subjects: ReadonlyMap<string, T>): [string, T][] {
   const ordered: [string, T][] = [];
   const seen = new Set<string>();
@@ -85,7 +85,7 @@ async function subjectStep(
         if (level !== undefined) await setLevel(level);
         return register();
       }
-      // A history was written under the levels of its time.
+      // Earlier versions may have been registered under other compatibility levels.
       await setLevel('NONE');
       const last = compatibility ?? before;
       await register().finally(() => (last ? setLevel(last) : registry.call('DELETE', `/config/${path}`)));

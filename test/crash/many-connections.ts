@@ -1,7 +1,7 @@
 /**
- * A load client in a process of its own: opens `idle` connections that say who they are and then nothing, and, when told
- * to by a line on its standard input, `busy` ones that produce one record after the other for a while. What it did goes
- * to standard output, a line of JSON a step.
+ * A load client that runs in its own process. It opens `idle` connections that identify themselves and then stay
+ * silent. After a line on standard input, it opens `busy` connections that produce one record at a time for a while. It
+ * prints one line of JSON per step.
  *
  *     node many-connections.ts PORT IDLE BUSY SECONDS TOPIC PARTITIONS
  */
@@ -23,7 +23,7 @@ export interface BusyReport {
 const atOnce = 100;
 const aboutUs = { clientSoftwareName: 'many', clientSoftwareVersion: '1' };
 
-/** Connects and says who it is; a hundred at a time, so that the listener's queue does not overflow. */
+/** Opens and identifies a hundred connections at a time, so that the listen backlog does not overflow. */
 async function open(port: number, count: number): Promise<TestConnection[]> {
   const clients: TestConnection[] = [];
   while (clients.length < count) {
@@ -37,7 +37,7 @@ async function open(port: number, count: number): Promise<TestConnection[]> {
 
 async function produceUntil(client: TestConnection, connection: number, endMs: number): Promise<number> {
   let count = 0;
-  // Also the slowest has its turn.
+  // Even the slowest connection sends at least one record.
   for (; count === 0 || performance.now() < endMs; count++) {
     const records = batchOf([Buffer.from(`${connection}/${count}`)]);
     const response = await produce(client, [{ topic, partition: connection % partitions, records }]);

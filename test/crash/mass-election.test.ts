@@ -12,7 +12,7 @@ import { until } from '../support/nodes/until.ts';
 const topics = byLength(['a', 'b'], ['a', 'b', 'c', 'd']);
 const partitionsEach = 6000;
 
-test('status names the way out when the last in-sync broker of very many partitions returns empty', async (t) => {
+test('status suggests a remedy when the last in-sync broker of many partitions returns with an empty disk', async (t) => {
   const cluster = await TestCluster.start(
     [
       { id: 1, roles: 'controller' },

@@ -1,4 +1,4 @@
-/** Snapshots of the metadata in a running node, the log deleted up to them, and restarts from what is left. */
+/** Metadata snapshots on a running node, deletion of the log that they cover, and restarts from them. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ async function inTurn(names: readonly string[], change: (some: string[]) => Prom
   }
 }
 
-test('thousands of topics made, deleted and made again are the same after snapshots, a kill and a restart', async (t) => {
+test('thousands of created, deleted and recreated topics survive snapshots, a kill and a restart', async (t) => {
   const properties = {
     'metadata.log.max.record.bytes.between.snapshots': '100000',
     'internal.metadata.log.segment.bytes': '200000',

@@ -1,4 +1,4 @@
-/** What a running node tells those who look from outside, under load and when something of it breaks. */
+/** The metrics and health that a running node reports under load and during failures. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
@@ -38,7 +38,7 @@ async function health(port: number): Promise<{ readonly status: number; readonly
   return { status, body: JSON.parse(text) as Health };
 }
 
-/** Until the node gives these reasons and no others: on a busy machine a thread may be late for a moment. */
+/** Waits for exactly these reasons, because a thread may be briefly late on a busy machine. */
 async function untilHealth(port: number, status: number, reasons: readonly string[]): Promise<Health> {
   return eventually(async () => {
     const response = await health(port);
@@ -80,7 +80,7 @@ test('a private API is counted under its own name, and not under its carrier', a
   );
 });
 
-test('after a load the counters are what the clients sent and got, to the last record', async (t) => {
+test('after a load the counters match exactly what the clients sent and received', async (t) => {
   const { node, port } = await embedded(t);
   await createTopic(node.port, 'one', 4);
   await createTopic(node.port, 'two', 1);
@@ -97,7 +97,7 @@ test('after a load the counters are what the clients sent and got, to the last r
         sent.records += count;
         sent.bytes += batch.length;
         sent.requests += 1;
-        // While the load runs: the page is whole, and what it says is on its way to what it will say.
+        // Scrapes under load must be complete and consistent with the final values.
         if (request % 10 === 0) pages.push(scrape(port));
       }
     }),
@@ -107,7 +107,7 @@ test('after a load the counters are what the clients sent and got, to the last r
   const [client] = clients;
   assert.equal((await client!.produce('two', 0, testBatch({ count: 5, timestampMs: Date.now() }))).errorCode, 0);
   const tooOld = testBatch({ count: 1, timestampMs: Date.now() });
-  // Its crc does not fit: refused, and no failure of the broker's.
+  // A CRC mismatch is rejected, but does not count as a broker failure.
   tooOld[tooOld.length - 1]! ^= 1;
   assert.equal((await client!.produce('two', 0, tooOld)).errorCode, errorCode.CORRUPT_MESSAGE);
   let read = 0;
@@ -150,7 +150,7 @@ test('after a load the counters are what the clients sent and got, to the last r
   assert.ok(before > 0, 'pages were made while records came');
 });
 
-test('groups are told of by their states, with their offsets and what was done to them', async (t) => {
+test('group metrics report states, offsets and activity', async (t) => {
   const { node, port } = await embedded(t, {
     'group.initial.rebalance.delay.ms': '0',
     'offsets.topic.num.partitions': '1',
@@ -161,13 +161,13 @@ test('groups are told of by their states, with their offsets and what was done t
   await awaitCoordinator(listener);
   const manager = 'kafka_coordinator_group_groupmetadatamanager_';
   const events = 'kafka_server_group_coordinator_metrics_';
-  /** What a shard holds is written down now and then. */
+  /** Shards update their gauges only periodically. */
   const untilTold = (expected: Readonly<Record<string, number>>): Promise<boolean> =>
     eventually(async () => {
       const page = await scrape(port);
       return Object.entries(expected).every(([name, value]) => page.value(name) === value);
     }, JSON.stringify(expected));
-  // By version 3 a member is one at once.
+  // With version 3, a member joins in one round trip.
   const longTimeouts = { sessionTimeoutMs: 1_000_000, rebalanceTimeoutMs: 1_000_000 };
   const joined = (await listener.ask(apiKey.JoinGroup, 3, joining('members', longTimeouts))) as JoinGroupResponse;
   assert.equal(joined.errorCode, 0);
@@ -190,14 +190,14 @@ test('groups are told of by their states, with their offsets and what was done t
   });
 });
 
-test('a node that is stopped as soon as it serves stops, whatever its metrics thread is at', async (t) => {
+test('a node stops right after startup, whatever the state of its metrics thread', async (t) => {
   for (let start = 0; start < 2; start++) {
     const properties = { 'millrace.metrics.listener': 'http://127.0.0.1:0' };
     await (await EmbeddedNode.start(t, { properties })).stop();
   }
 });
 
-test('connections, open and gone, are those of the clients', async (t) => {
+test('the counts of open and closed connections match the clients', async (t) => {
   const { node, port } = await embedded(t);
   const clients = await Promise.all(Array.from({ length: 6 }, () => NodeClient.connect(node.port, t)));
   for (const client of clients) await client.logDirs();
@@ -212,7 +212,7 @@ test('connections, open and gone, are those of the clients', async (t) => {
   assert.equal(page.sum(`${metric}close_total`, listener), 2);
 });
 
-test('counters never go back over the deaths of shards, and a death is told of', async (t) => {
+test('counters never decrease across shard crashes, and each crash is reported', async (t) => {
   const { node, port } = await embedded(t);
   await createTopic(node.port, 'deaths', 4);
   const load = new IdempotentLoad(t, node.port, 'deaths', 4);
@@ -244,12 +244,12 @@ test('counters never go back over the deaths of shards, and a death is told of',
   await look();
   assert.deepEqual(counts, []);
   assert.equal((await scrape(port)).sum('millrace_shard_restarts_total'), 4);
-  // Batches that were sent again are counted once, those that got lost in a ring never came.
+  // Retried batches are counted once, and batches lost in a ring are not counted.
   const records = (await scrape(port)).value(`${traffic}messagesin_total`, { topic: 'deaths' })!;
   assert.ok(records >= load.count, `${records} were counted, ${load.count} acknowledged`);
 });
 
-test('a topic beyond the limit is counted with all others only, partitions likewise', async (t) => {
+test('topics and partitions beyond the limit are counted only in the totals', async (t) => {
   const { node, port } = await embedded(t, {
     'millrace.metrics.topics.max': '1',
     'millrace.metrics.partitions.max': '1',
@@ -309,7 +309,7 @@ test('healthz: 200 while all is well, 503 while a shard is stuck, and 200 again'
   await node.inflict({ shard: 1, kind: 'block', forMs: 10_000 });
   const ill = await eventually(async () => {
     const response = await health(port);
-    // On a busy machine the other may be late, too, for a moment.
+    // On a busy machine the other shard may be briefly late too.
     return response.body.reasons.length === 1 && response.body.reasons[0]!.startsWith('shard 1') && response;
   }, 'the shard is missed');
   assert.equal(ill.status, 503);
@@ -317,7 +317,7 @@ test('healthz: 200 while all is well, 503 while a shard is stuck, and 200 again'
   await eventually(async () => (await health(port)).status === 200, 'it goes on');
 });
 
-test('healthz: a directory that is offline is told of, and the node is well', async (t) => {
+test('healthz: an offline directory is reported, and the node stays healthy', async (t) => {
   const home = tempDirFor(t, 'millrace-health-');
   const [metricsPort] = await freePorts(1);
   const data = [join(home, 'a'), join(home, 'b')];
@@ -355,7 +355,7 @@ test('healthz: a directory that is offline is told of, and the node is well', as
   assert.ok(spaceOf(data[1]!, 'total')! >= spaceOf(data[1]!, 'usable')! && spaceOf(data[1]!, 'usable')! > 0);
 });
 
-test('healthz: a node that is only a controller is well without being registered as a broker', async (t) => {
+test('healthz: a controller-only node is healthy without a broker registration', async (t) => {
   const [port, metricsPort] = await freePorts(2);
   const listener = `CONTROLLER://127.0.0.1:${port}`;
   const properties = {
@@ -371,7 +371,7 @@ test('healthz: a node that is only a controller is well without being registered
   await node.stop();
 });
 
-test('a port in use stops a node that was told to listen there, and none that was not', async (t) => {
+test('a port conflict stops the node only if the port was configured explicitly', async (t) => {
   const hold = async (port: number): Promise<void> => {
     const holder = createServer();
     t.after(() => holder.close());
@@ -380,7 +380,7 @@ test('a port in use stops a node that was told to listen there, and none that wa
         holder.once('error', reject);
         holder.listen(port, '127.0.0.1', resolve);
       });
-    // Another test may have it for a moment; what has it for good holds it as well as we would.
+    // Another test may hold the port briefly. A permanent holder causes the same conflict as we would.
     for (let tries = 0; tries < 50; tries++) {
       try {
         await listen();
@@ -411,10 +411,10 @@ test('a port in use stops a node that was told to listen there, and none that wa
   await node.stop();
 });
 
-test('at start and at stop a node says what it is and how it fares', async (t) => {
+test('a node logs its setup and status at startup and shutdown', async (t) => {
   const node = await startMillrace({}, t);
   await node.stop();
-  // V8 would complain here of a flag that it does not know (bin/millrace.js).
+  // V8 would report an unknown flag from bin/millrace.js here.
   assert.equal((await node.ended).stderr, '');
   const said = (pattern: RegExp): boolean => node.lines.some((line) => pattern.test(line));
   assert.ok(said(/"shards":\d+,"natives":.*"msg":"Millrace \d+\.\d+\.\d+, node 1 of cluster [\w-]{22}"/));

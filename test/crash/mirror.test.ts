@@ -30,7 +30,7 @@ const from = ({ address }: Cluster) => `--from ${address} --refresh-interval 200
 test('a mirror', async (t) => {
   t.after(stop);
 
-  await t.test('has the same batches after kill -9 and cut networks on either side', async () => {
+  await t.test('has identical batches after kill -9 and network partitions on either side', async () => {
     await east.createTopics({ orders: { partitions: 6, replicas: 3, configs: { 'min.insync.replicas': 2 } } });
     await atWest.run(`mirror create all ${from(east)} --topics orders`);
     await using producer = source.producer({ deliveryTimeoutMs: 600_000 });

@@ -57,7 +57,7 @@ async function startNode(t: TestContext) {
   return { node, open, port: ports[0]! };
 }
 
-/** Commands all connections to one shard, and waits until `count` are there and none is elsewhere. */
+/** Moves all connections to one shard, and waits until it has `count` and the others have none. */
 async function gather(node: EmbeddedNode, to: number, count: number): Promise<void> {
   const deadline = performance.now() + waitTimeoutMs;
   for (;;) {
@@ -78,7 +78,7 @@ test('connections move between threads', { skip }, async (t) => {
       await createTopic(port, protocol, partitions.length);
       await using producer = await open(protocol);
       await using consumer = await open(protocol, 'TLSv1.2');
-      // Before they have authenticated, this command has to wait.
+      // The move is deferred until the connections have authenticated.
       for (let shard = 0; shard < shards; shard++) node.command(shard, { kind: 'moveConnections', to: 0, ids: 'all' });
       if (protocol.startsWith('SASL'))
         for (const each of [producer, consumer]) await each.authenticate(ownAuthentication('PLAIN'));
@@ -118,7 +118,7 @@ test('connections move between threads', { skip }, async (t) => {
     await gather(node, 1, 1);
   });
 
-  await t.test('moves leave nothing behind', async () => {
+  await t.test('moves leak no resources', async () => {
     await gather(node, 0, 0);
     const before = resourcesInUse(await node.quietStats());
     const clients = await Promise.all(Array.from({ length: 20 }, () => open('SSL')));

@@ -1,4 +1,4 @@
-/** Replicas that are moved between log directories of a running node: what is in them, and what a crash leaves. */
+/** Replica moves between the log directories of a running node, including crashes during a move. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ interface Started {
   readonly paths: readonly [string, string, string];
 }
 
-/** A node with three directories, the first for its metadata alone; quick to delete. */
+/** Starts a node with a short deletion delay and three directories, the first of them only for metadata. */
 async function start(t: TestContext, options: MillraceOptions = {}): Promise<Started> {
   const home = tempDirFor(t, 'millrace-moves-');
   const paths = [join(home, 'a'), join(home, 'b'), join(home, 'c')] as const;
@@ -34,7 +34,7 @@ async function start(t: TestContext, options: MillraceOptions = {}): Promise<Sta
   return { node, client: await NodeClient.connect(node.port, t), paths };
 }
 
-/** Makes a topic of one partition whose log lies in the directory. */
+/** Creates a single-partition topic whose log is in this directory. */
 async function makeLog(client: NodeClient, topic: string, path: string, batches: number): Promise<void> {
   await client.createTopic(topic);
   assert.deepEqual(await client.moveLogs(path, topic, [0]), [0]);
@@ -56,7 +56,7 @@ function moved(client: NodeClient, topic: string, path: string): Promise<true> {
 
 const namesIn = (path: string): string[] => readdirSync(path).filter((name) => /^t-/.test(name));
 
-test('a log is moved while it is produced to and read, and nothing is missing', async (t) => {
+test('a log move during produces and fetches loses no records', async (t) => {
   const { node, client, paths } = await start(t);
   const [a, b] = paths;
   await makeLog(client, 't', a, 60);
@@ -90,7 +90,7 @@ test('a log is moved while it is produced to and read, and nothing is missing', 
   assert.equal((await again.produce('t', 0)).errorCode, errorCode.NONE);
 });
 
-test('a throttled move is seen, can be sent elsewhere or called off, and goes on over kill -9', async (t) => {
+test('a throttled move is visible, can be redirected or cancelled, and resumes after kill -9', async (t) => {
   const { node, client, paths } = await start(t);
   const [a, b, c] = paths;
   await makeLog(client, 't', a, 60);
@@ -99,7 +99,7 @@ test('a throttled move is seen, can be sent elsewhere or called off, and goes on
   assert.deepEqual(await client.placeOf('t', 0), { current: a, future: b });
   const [future] = namesIn(b);
   assert.match(future!, /^t-0\.[0-9a-f]{32}-future$/);
-  // Asked for once more it goes on as it was.
+  // Repeating the request does not restart the move.
   assert.deepEqual(await client.moveLogs(b, 't', [0]), [0]);
   assert.deepEqual(namesIn(b), [future]);
   assert.deepEqual(await client.moveLogs(c, 't', [0]), [0]);
@@ -126,7 +126,7 @@ test('a throttled move is seen, can be sent elsewhere or called off, and goes on
   assert.equal(records.length, 600);
 });
 
-test('a directory that fails ends the moves to it, and nothing else; none is begun while one is offline', async (t) => {
+test('a directory failure aborts only the moves to that directory, and no move starts while it is offline', async (t) => {
   const { client, paths } = await start(t, { program: faultyNode });
   const [a, b, c] = paths;
   await makeLog(client, 't', a, 60);
@@ -142,12 +142,12 @@ test('a directory that fails ends the moves to it, and nothing else; none is beg
   assert.equal((await client.read('t')).length, 610);
   assert.deepEqual(await client.moveLogs(b, 't', [0]), [errorCode.KAFKA_STORAGE_ERROR]);
   assert.deepEqual(await client.moveLogs(c, 't', [0]), [errorCode.KAFKA_STORAGE_ERROR]);
-  // Where it is it may stay.
+  // A move to the current directory is still accepted.
   assert.deepEqual(await client.moveLogs(a, 't', [0]), [0]);
   assert.deepEqual(await client.moveLogs('/nowhere', 't', [0]), [errorCode.LOG_DIR_NOT_FOUND]);
 });
 
-test('a log whose directory fails while it is moved is offline, and is there again after a restart', async (t) => {
+test('a log whose directory fails during a move is offline until a restart', async (t) => {
   const { node, client, paths } = await start(t, { program: faultyNode });
   const [a, b] = paths;
   await makeLog(client, 't', a, 60);
@@ -173,7 +173,7 @@ test('a topic that is deleted while its log is moved leaves nothing behind', asy
   assert.deepEqual(await client.moveLogs(b, 't', [0]), [0]);
   assert.deepEqual(await client.deleteTopics(['t']), [0]);
   await eventually(() => namesIn(a).length === 0 && namesIn(b).length === 0, 'all its files are removed');
-  // One of that name that is made again is another one.
+  // A recreated topic with the same name is unaffected.
   await makeLog(client, 't', b, 1);
   await node.kill();
   await node.restart();
@@ -182,7 +182,7 @@ test('a topic that is deleted while its log is moved leaves nothing behind', asy
   assert.equal((await again.read('t')).length, 10);
 });
 
-test('kill -9 under load, at any moment of a move: nothing acknowledged is missing, and the move goes on', async (t) => {
+test('kill -9 at any point of a move under load loses no acknowledged record, and the move resumes', async (t) => {
   const { node, client, paths } = await start(t);
   const [a, b] = paths;
   await makeLog(client, 't', a, 30);
@@ -192,7 +192,7 @@ test('kill -9 under load, at any moment of a move: nothing acknowledged is missi
   for (let round = 0; round < 5; round++) {
     const [mover, producer] = [await NodeClient.connect(node.port, t), await NodeClient.connect(node.port, t)];
     const { current, future } = await mover.placeOf('t', 0);
-    // What the last round began goes on by itself.
+    // A move from the previous round resumes automatically.
     if (future === null) assert.deepEqual(await mover.moveLogs(current === a ? b : a, 't', [0]), [0]);
     let isOver = false;
     const load = (async () => {
@@ -200,7 +200,7 @@ test('kill -9 under load, at any moment of a move: nothing acknowledged is missi
         const sent = await producer.produce('t', 0, { count: 10, valueBytes: 1000 }).catch(() => undefined);
         if (sent === undefined) return;
         if (sent.errorCode === 0) acknowledgedEnd = Number(sent.baseOffset) + 10;
-        // Slower than the throttle, or no move would come to its end.
+        // Produce below the throttle rate, or the move would never finish.
         await setTimeout(10);
       }
     })();
@@ -223,7 +223,7 @@ test('kill -9 under load, at any moment of a move: nothing acknowledged is missi
   await moved(last, 't', future ?? current!);
   assert.equal((await last.read('t')).length, acknowledgedEnd);
   const places = () => [a, b].filter((path) => namesIn(path).includes('t-0'));
-  // What it was before loses its name when the other has it.
+  // The old log is renamed only after the future log has taken its name.
   await eventually(() => places().length === 1, 'there is one log');
   assert.deepEqual(places(), [future ?? current]);
 });

@@ -19,7 +19,7 @@ test('batches larger than any chunk are produced to and fetched from every shard
   const sent: [Buffer[], Buffer[]] = [[], []];
   for (const client of clients) {
     const values = [randomBytes(10 * mib), randomBytes(5 * mib)];
-    // Both at once, so that one goes to another shard, and a small one after that must not overtake.
+    // Send both at once so that one goes to another shard. A small batch that follows must not overtake it.
     const batches = values.map((value, partition) => ({ topic: 'large', partition, records: batchOf([value]) }));
     const small = [0, 1].map((partition) => ({ topic: 'large', partition, records: batchOf([Buffer.from('small')]) }));
     const results = await Promise.all([produce(client, batches), produce(client, small)]);
@@ -71,12 +71,12 @@ test('a request larger than any chunk goes to the other shard in pieces', async 
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('a request that names partitions again and again, with nothing for them, completes and blocks no other request', async () => {
+test('a request with many empty duplicate partitions completes and blocks no other request', async () => {
   await createTopic(node.port, 'empty', 2);
   const before = resourcesInUse(await node.quietStats());
   const [client, other] = await Promise.all([TestConnection.connect(node.port), TestConnection.connect(node.port)]);
   const nothing = new Uint8Array(0);
-  // One lies in a chunk, the other on the heap.
+  // The first request fits in a chunk, and the second goes on the heap.
   for (const count of [300_000, 800_000]) {
     const batches = Array.from({ length: count }, (_, index) => ({
       topic: 'empty',
@@ -94,7 +94,7 @@ test('a request that names partitions again and again, with nothing for them, co
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('requests beyond queued.max.request.bytes wait for each other and all get through', async (t) => {
+test('requests beyond queued.max.request.bytes are queued and all complete', async (t) => {
   const node = await EmbeddedNode.start(t, {
     properties: { 'queued.max.request.bytes': '9000000', 'socket.request.max.bytes': '9000000' },
   });
@@ -117,7 +117,7 @@ test('requests beyond queued.max.request.bytes wait for each other and all get t
     await sleep(5);
   }
   await responses;
-  // The one that is granted while anything is left may go beyond; a second may not.
+  // One request may overshoot the limit if any budget remains, but a second may not.
   assert.ok(max <= 9_000_000 + 9 * mib, `${max} bytes were taken`);
   for (const client of clients) client.close();
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);

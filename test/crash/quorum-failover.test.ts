@@ -1,4 +1,4 @@
-/** A quorum of processes with real files: its leader is killed, others go on, and the one that was away catches up. */
+/** Leader failover and catch-up in a quorum of real processes with real files. */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { type ClusterNode, startQuorum } from '../support/nodes/cluster.ts';
 import { eventually } from '../support/nodes/until.ts';
 
 const nodes = await startQuorum({ after }, 3, {
-  // Followers would wait longer for a silent leader than these tests do: they know by its connections.
+  // The timeout outlasts these tests, so followers must detect a dead leader by its closed connections.
   'controller.quorum.fetch.timeout.ms': '600000',
   'internal.metadata.log.segment.bytes': '8192',
   'metadata.log.max.record.bytes.between.snapshots': '8192',
@@ -17,7 +17,7 @@ const nodes = await startQuorum({ after }, 3, {
 });
 const places = nodes.map(({ place }) => place);
 
-/** Until it has all that the leader has. */
+/** Waits until the node has caught up with the leader. */
 async function catchesUp({ place }: ClusterNode): Promise<void> {
   await eventually(async () => {
     const { ends, highWatermark } = await leaderOf(places);
@@ -25,7 +25,7 @@ async function catchesUp({ place }: ClusterNode): Promise<void> {
   }, `${place.id} has all`);
 }
 
-test('kill -9 of the active controller: another leads, topics can be made, and the killed one catches up', async (t) => {
+test('after kill -9 of the active controller, a new leader creates topics and the killed node catches up', async (t) => {
   const first = await leaderOf(places);
   assert.deepEqual([...first.ends.keys()].sort(), [1, 2, 3]);
   await eventually(() => isTopicMade(places[0].port, 'before'), 'a first topic');
@@ -45,7 +45,7 @@ test('kill -9 of the active controller: another leads, topics can be made, and t
   await eventually(() => isTopicMade(killed.place.port, 'returned'), 'a topic by the returned one');
 });
 
-test('a node that was away while the log was deleted up to a snapshot loads the snapshot, and the log after it', async () => {
+test('a node that falls behind the log start offset loads the snapshot and then the log', async () => {
   const { leaderId } = await leaderOf(places);
   const away = nodes.find(({ place }) => place.id !== leaderId)!;
   const leader = nodes.find(({ place }) => place.id === leaderId)!;
@@ -83,7 +83,7 @@ test('a graceful stop hands leadership over', async (t) => {
   await eventually(() => isTopicMade(others[0].place.port, 'after'), 'a topic after the hand-over');
 });
 
-test('five nodes lose two, the leader among them, and go on', async (t) => {
+test('a five-node quorum survives the loss of two nodes, including the leader', async (t) => {
   const five = await startQuorum(t, 5);
   const { leaderId } = await leaderOf(five.map(({ place }) => place));
   const [another] = five.filter(({ place }) => place.id !== leaderId);

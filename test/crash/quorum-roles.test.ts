@@ -1,4 +1,4 @@
-/** Nodes that are only controllers, and nodes that are only brokers. */
+/** Controller-only and broker-only nodes. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { getPage } from '../support/nodes/read-metrics.ts';
 import { dieWithUs } from '../support/nodes/run-command.ts';
 import { eventually } from '../support/nodes/until.ts';
 
-test('three controllers and two brokers apart from them: brokers observe, and survive the active controller', async (t) => {
+test('two brokers observe three dedicated controllers, and survive the loss of the active one', async (t) => {
   const controllers = await freePlaces(3);
   const brokers = await freePlaces(2, 11);
   const nodes = [
@@ -64,7 +64,7 @@ test('a broker whose only controller is gone stays healthy for clients, and warn
   await hasWarnings(0);
 });
 
-test('a node of several voters that was not formatted is refused as Apache Kafka refuses it', async (t) => {
+test('an unformatted node of a multi-voter quorum refuses to start, as in Apache Kafka', async (t) => {
   const places = await freePlaces(3);
   const node = new ClusterNode(places[0]!, places);
   t.after(() => node.end());
@@ -73,7 +73,7 @@ test('a node of several voters that was not formatted is refused as Apache Kafka
   assert.match(stderr, /No readable meta\.properties files found\./);
 });
 
-test('nor does one without data that is told of a single other controller make a cluster of its own', async (t) => {
+test('an empty node configured with a single remote controller does not form its own cluster', async (t) => {
   const places = await freePlaces(1);
   const { controllerPort } = places[0]!;
   const bootstrap = `127.0.0.2:${controllerPort}`;
@@ -85,7 +85,7 @@ test('nor does one without data that is told of a single other controller make a
   assert.match(stderr, /No readable meta\.properties files found\./);
 });
 
-test('a node that finds no quorum and is given up stays one that was stopped in order', async (t) => {
+test('a node that is stopped while waiting for a quorum keeps its clean shutdown state', async (t) => {
   const nodes = await startQuorum(t, 2);
   const last = nodes[1]!;
   const marker = join(last.properties['log.dirs']!, cleanShutdownFileName);
@@ -115,7 +115,7 @@ test('under nohup a closed terminal does not end a node that still waits for its
     return true;
   }, 'it listens, and looks for the other');
   child.kill('SIGHUP');
-  // Signals come in the order of their numbers: the first would have ended it, with status 129.
+  // Signals are delivered in numeric order, so an unignored SIGHUP would give status 129.
   child.kill('SIGTERM');
   assert.equal(await ended, 143);
 });

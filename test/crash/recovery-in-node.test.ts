@@ -1,4 +1,4 @@
-/** What a node that was killed does with the logs that it left. */
+/** Log recovery after a node is killed. */
 import assert from 'node:assert/strict';
 import { appendFileSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -58,7 +58,7 @@ test('flush.messages moves the recovery point, and only what lies beyond it is v
   await eventually(() => checkpoint(node, 'replication-offset-checkpoint', 'flushed-0') === 8, 'and the watermark');
   assert.equal(checkpoint(node, point, 'lazy-0'), 0);
   await node.kill();
-  // Bytes below the recovery point are not looked at, others are; a torn tail goes.
+  // Only bytes above the recovery point are verified, and a torn tail is truncated.
   flipByte(segments(node, 'flushed-0')[0]!, 100_000);
   appendFileSync(segments(node, 'flushed-0').at(-1)!, Buffer.alloc(1000, 1));
   const [lazySegment] = segments(node, 'lazy-0');
@@ -73,7 +73,7 @@ test('flush.messages moves the recovery point, and only what lies beyond it is v
   assert.equal((await again.produce('lazy', 0, large)).baseOffset, BigInt(lazyEnd));
 });
 
-test('flush.ms makes records durable without being asked', async (t) => {
+test('flush.ms makes records durable automatically', async (t) => {
   const node = await startMillrace({ properties: often }, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('timed', 1, { configs: { 'flush.ms': '100' } });
@@ -83,7 +83,7 @@ test('flush.ms makes records durable without being asked', async (t) => {
   await eventually(() => (checkpoint(node, point, 'timed-0') ?? 0) >= 1, 'the recovery point moves by time');
 });
 
-test('after a kill all logs are recovered in the background, and a broken one takes only its partition', async (t) => {
+test('after a kill all logs are recovered in the background, and a corrupt log affects only its partition', async (t) => {
   const partitions = 40;
   const node = await startMillrace({}, t);
   const client = await NodeClient.connect(node.port, t);

@@ -1,4 +1,4 @@
-/** A broker comes back with an empty log directory: what it had acknowledged is not there any more (KAFKA-14139). */
+/** A broker restarts with an empty log directory, having lost the records that it acknowledged (KAFKA-14139). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -10,11 +10,11 @@ import { callOnce } from '../support/clients/test-connection.ts';
 import { ClusterNode, freePlaces, reached, startAll } from '../support/nodes/cluster.ts';
 import { until } from '../support/nodes/until.ts';
 
-/** Nobody is given up for being slow: who died is known by its connections. */
+/** Slow brokers never time out here. Dead ones are detected by their closed connections. */
 const properties = { 'broker.session.timeout.ms': '600000', 'replica.lag.time.max.ms': '600000' };
 const unclean = 1;
 
-test('a replaced disk does not lead, though it was the last in sync, until it has replicated what another has', async (t) => {
+test('a broker with a replaced disk does not lead until it has caught up, even if it was the last in the ISR', async (t) => {
   const controllers = await freePlaces(1);
   const controller = new ClusterNode(controllers[0]!, controllers, { roles: 'controller', properties });
   const places = await freePlaces(2, 11);
@@ -39,7 +39,7 @@ test('a replaced disk does not lead, though it was the last in sync, until it ha
 
   await replaced.replaceDisk();
   await Promise.all(brokers.map(({ running }) => running.restart()));
-  // The controller was told where the new logs are: whoever could lead now does.
+  // The controller now knows the directories of the new logs, so every possible leader has been elected.
   await becomes('single', 11, 1);
   const topicPartitions = [{ topic: 'kept', partitions: [0] }];
   const request = { electionType: unclean, topicPartitions, timeoutMs: 30_000 };

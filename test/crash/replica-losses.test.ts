@@ -1,4 +1,4 @@
-/** Brokers that are killed one after the other, and do not come back, while producers ask for acks=all. */
+/** Brokers are killed permanently, one at a time, while producers use acks=all. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,21 +9,24 @@ import { PersistentProducer, viewTopic } from '../support/clients/persistent-pro
 import { ClusterNode, freePlaces, reached, startAll } from '../support/nodes/cluster.ts';
 import { until } from '../support/nodes/until.ts';
 
-/** Whoever is killed first and second, there is a partition that it leads and one that it follows. */
+/** Every broker leads one partition and follows another, so the kill order does not matter. */
 const replicas = [
   [11, 12, 13],
   [12, 13, 11],
   [13, 11, 12],
 ];
-/** Acknowledges what one broker has, where only that is in sync. */
+/** This topic acknowledges writes with a single in-sync replica. */
 const open = 'open';
-/** Acknowledges only what two have. */
+/** This topic requires two in-sync replicas. */
 const careful = 'careful';
 
-/** Nobody is given up for being slow, or one could be in sync alone, and be killed: who died is known by its connections. */
+/**
+ * Slow brokers never time out here, or the only in-sync replica could be killed. Dead ones are detected by their closed
+ * connections.
+ */
 const properties = { 'broker.session.timeout.ms': '600000', 'replica.lag.time.max.ms': '600000' };
 
-/** Three controllers, and three brokers apart from them. */
+/** Starts three dedicated controllers and three brokers. */
 async function startBrokers(t: TestContext): Promise<ClusterNode[]> {
   const voters = await freePlaces(3);
   const places = await freePlaces(3, 11);
@@ -60,14 +63,14 @@ async function kill(brokers: readonly ClusterNode[], id: number): Promise<void> 
   }, `${id} has left the ISRs`);
 }
 
-/** What lies in the broker's log, committed or not. */
+/** The contents of the broker's log, including uncommitted records. */
 function logText({ running }: ClusterNode, topic: string, partition: number): string {
   const directory = join(running.directory, `${topic}-${partition}`);
   const segments = readdirSync(directory).filter((name) => name.endsWith('.log'));
   return segments.map((name) => readFileSync(join(directory, name), 'latin1')).join('');
 }
 
-test('two of three brokers are killed in turn: all that was acknowledged is on the last, and min.insync.replicas=2 acknowledges nothing that one has alone', async (t) => {
+test('after two of three brokers are killed, the last has every acknowledged record, and min.insync.replicas=2 blocks further acknowledgements', async (t) => {
   const brokers = await startBrokers(t);
   const last = brokers[0]!;
   await createTopic(last.place.port, open, replicas.length, { replicas, configs: { 'min.insync.replicas': '1' } });

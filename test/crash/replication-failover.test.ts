@@ -1,4 +1,4 @@
-/** Three nodes in processes of their own: leaders are killed while a producer asks for acks=all. */
+/** Leaders in a three-process cluster are killed while a producer uses acks=all. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { eventually } from '../support/nodes/until.ts';
 
 const topic = 'kept';
 
-test('kill -9 of leaders under acks=all: nothing acknowledged is lost, and who comes back is in sync again', async (t) => {
+test('kill -9 of leaders under acks=all loses no acknowledged record, and restarted brokers rejoin the ISR', async (t) => {
   if (!requireKcat(t)) return;
   const nodes = await startQuorum(t, 3, {
     'num.io.threads': '2',

@@ -20,7 +20,7 @@ import { SeededRandom } from '../support/samples/seeded-random.ts';
 
 const partitions = 4;
 
-/** A record that says whose it is, in every byte. */
+/** A value filled with a byte that identifies its client. */
 function marked(client: number, number: number, bytes = 100): Buffer {
   const value = Buffer.alloc(bytes, client + 1);
   value.writeUInt32BE(number, 0);
@@ -100,7 +100,7 @@ test('connections that are reset in the middle of produces, fetches and long pol
   assert.deepEqual(node.fatal, []);
 });
 
-/** Produces of several sizes, or fetches that find something, or one that waits for what never comes. */
+/** Sends produces of several sizes, fetches that return data, or a fetch that stays delayed. */
 function sendMany(
   client: TestConnection,
   index: number,
@@ -131,7 +131,7 @@ function startsOf(ends: ReadonlyMap<number, number>): Map<number, number> {
   return new Map([...ends.keys()].map((partition) => [partition, 0]));
 }
 
-test('connections are spread evenly over the shards, however the kernel deals them', async (t) => {
+test('connections are spread evenly over the shards, however the kernel distributes them', async (t) => {
   if (duplicateDescriptor(0) === null) {
     skipForWant(t, 'a C compiler');
     return;
@@ -141,7 +141,7 @@ test('connections are spread evenly over the shards, however the kernel deals th
     await Promise.all(clients.map((client) => client.call(apiKey.ApiVersions, 0, {})));
     const [first, second] = (await node.stats()).map(({ connections }) => connections);
     assert.equal(first! + second!, 8);
-    // Some come while others are on their way from thread to thread.
+    // Some connections arrive while others are still moving between threads.
     assert.ok(Math.abs(first! - second!) <= 2, `${first} and ${second}`);
     for (const client of clients) client.close();
     while ((await node.stats()).some(({ connections }) => connections > 0)) await sleep(20);
@@ -149,7 +149,7 @@ test('connections are spread evenly over the shards, however the kernel deals th
 });
 
 test('one Produce and one Fetch that name 10,000 partitions', async () => {
-  // One request creates no more than this of a topic; the two together are 10,000.
+  // Two topics make up the 10,000, because one request can create only a limited number of partitions.
   const count = 5000;
   for (const topic of ['wide-a', 'wide-b']) await createTopic(node.port, topic, count);
   const before = resourcesInUse(await node.quietStats());

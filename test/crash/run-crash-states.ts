@@ -1,7 +1,7 @@
 /**
- * `node test/crash/run-crash-states.ts [--seeds 4] [--seed 1] [--life PART] [--subsets 12] [--drops 60]`: every crash state
- * of every life, or of those whose names have that part in them, kept in results/. Where more than `--subsets` changes could
- * be lost at a step, so many states of it are drawn as `--drops` says.
+ * `node test/crash/run-crash-states.ts [--seeds 4] [--seed 1] [--life PART] [--subsets 12] [--drops 60]` checks the
+ * crash states of every scenario, or of those whose name contains PART, and records the outcome in results/. If a step
+ * has more than `--subsets` unsynced changes, `--drops` of its states are sampled.
  */
 import { parseArgs } from 'node:util';
 import { keepRun } from '../support/nodes/recovery-results.ts';

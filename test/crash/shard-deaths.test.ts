@@ -17,7 +17,7 @@ function openDescriptors(): number {
 
 const times = byLength(8, 20);
 
-test(`a shard killed ${times} times under idempotent load loses and doubles nothing acknowledged`, async (t) => {
+test(`killing a shard ${times} times under idempotent load neither loses nor duplicates acknowledged records`, async (t) => {
   const node = await EmbeddedNode.start(t, { shardDeathsAllowed: 100, shardHeapMb: 96 });
   await createTopic(node.port, 'deaths', partitions);
   const before = resourcesInUse(await node.quietStats());
@@ -30,7 +30,7 @@ test(`a shard killed ${times} times under idempotent load loses and doubles noth
     const count = load.count;
     await node.inflict({ shard: death % 2, kind: death % 4 < 2 ? 'throw' : 'heap' });
     await until(() => node.deaths() === death + 1);
-    // Both live and serve again: everything moves.
+    // Progress shows that both shards are serving again.
     await until(() => load.count > count + 100);
   }
   await load.stop();
@@ -66,7 +66,7 @@ test('the connections of the other shards stay open when one dies', async (t) =>
   for (const client of clients) client.close();
 });
 
-test('one death more than allowed within a minute, and the node is given up', async (t) => {
+test('the node exits when shards crash more often than allowed within a minute', async (t) => {
   const node = await EmbeddedNode.start(t, {});
   for (let death = 1; death <= 3; death++) {
     await node.inflict({ shard: 0, kind: 'throw' });
@@ -76,7 +76,7 @@ test('one death more than allowed within a minute, and the node is given up', as
   assert.deepEqual(node.fatal, ['shard 0 died: 3 crashes within a minute']);
 });
 
-test('a request that throws costs its connection and is logged once; the rest goes on', async (t) => {
+test('a request that throws closes only its own connection, and is logged once', async (t) => {
   const node = await EmbeddedNode.start(t);
   await createTopic(node.port, 'faulty', 1);
   const load = new IdempotentLoad(t, node.port, 'faulty', 1);
@@ -95,7 +95,7 @@ test('a request that throws costs its connection and is logged once; the rest go
   assert.deepEqual(values.toSorted(), load.acknowledged[0]!.toSorted());
 });
 
-test('a request to the controller that is larger than any chunk costs its connection and no shard', async (t) => {
+test('a controller request larger than any chunk closes its connection without crashing the shard', async (t) => {
   const node = await EmbeddedNode.start(t);
   const client = await TestConnection.connect(node.port);
   const name = 'x'.repeat(200);
@@ -107,7 +107,7 @@ test('a request to the controller that is larger than any chunk costs its connec
   await node.stats();
 });
 
-test('a blocked shard is logged with what it does, heartbeats stop, and all goes on when it does', async (t) => {
+test('a blocked shard is logged with its current activity, and heartbeats pause until it resumes', async (t) => {
   const properties = { 'broker.session.timeout.ms': '3000', 'broker.heartbeat.interval.ms': '200' };
   const node = await EmbeddedNode.start(t, { properties });
   await createTopic(node.port, 'blocked', 2);

@@ -31,8 +31,8 @@ const configs = Object.entries({
 }).map(([name, value]) => ({ name, value }));
 
 /**
- * The offsets that one leader delivered. On a slow machine a lock can run out, so a record may come again: but only
- * with a higher delivery count, and never after its acknowledgement was confirmed.
+ * The offsets that one leader delivered. On a slow machine a lock can expire, so a record may be redelivered, but only
+ * with a higher delivery count and never after its acknowledgement was confirmed.
  */
 function deliveredOffsets(lines: readonly string[]): number[] {
   const counts = new Map<number, number>();
@@ -53,7 +53,7 @@ function deliveredOffsets(lines: readonly string[]): number[] {
   return [...counts.keys()].sort((a, b) => a - b);
 }
 
-test('after kill -9 of the leader its locked records come again, finished ones do not, and no dead letter is lost', async (t) => {
+test('after kill -9 of the leader, acquired records are redelivered, finished ones are not, and no dead letter is lost', async (t) => {
   if (!requireApacheKafka(t)) return;
   const cluster = await TestCluster.start(
     [1, 2, 3].map((id) => ({ id, properties })),
@@ -97,7 +97,7 @@ test('after kill -9 of the leader its locked records come again, finished ones d
     const { leader } = partitions[0]!;
     return leader > 1 && fetchAll(cluster.portOf(leader), 'dlq.jobs', 0);
   });
-  // A letter whose write got no response is written again, so only the set is certain.
+  // A dead letter write without a response is retried, so duplicates are ignored.
   const rejected = upTo(0, count).filter((n) => n % 10 === 9);
   assert.deepEqual(new Set(letters.map(({ value }) => value)), new Set(rejected.map((n) => `job ${n}`)));
 });

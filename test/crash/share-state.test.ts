@@ -1,4 +1,4 @@
-/** Share state on a node with two shards and no setting for it: through pruning, kill -9 and the deletion of its topic. */
+/** Share state on a two-shard node with default share settings, across pruning, kill -9 and topic deletion. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -14,7 +14,7 @@ import { eventually, until } from '../support/nodes/until.ts';
 const groupId = 'workers';
 const numbers = Array.from({ length: 12 }, (_, partition) => partition);
 
-test('acknowledged writes of share state outlast the pruning of their log, and a kill', async (t) => {
+test('acknowledged share state writes survive log pruning and a kill', async (t) => {
   const properties = {
     'num.io.threads': '2',
     'millrace.shards.max': '2',

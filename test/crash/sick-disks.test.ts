@@ -1,4 +1,4 @@
-/** Three nodes whose disks fill up or hang. None of them ends, and all is well again without a restart. */
+/** Three nodes whose disks fill up or hang. No node exits, and all recover without a restart. */
 import assert from 'node:assert/strict';
 import { rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ function becomes(cluster: TestCluster, leader: number | null, inSync: number): P
   }, `${leader} leads, with ${inSync} in sync`);
 }
 
-test('full disks reject producers, while reads, commits, markers and deletions go on', async (t) => {
+test('full disks reject produces, while fetches, commits, markers and deletions continue', async (t) => {
   const home = tempDirFor(t);
   const volumes = ids.map((id) => join(home, String(id)));
   try {

@@ -1,4 +1,4 @@
-/** Three nodes in processes of their own, with partitions that fall asleep after a moment. */
+/** A three-process cluster whose partitions go to sleep quickly. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,14 +29,14 @@ async function untilGaugesAreFresh(port: number): Promise<void> {
   await until(async () => (await idleTimes()).every((value, shard) => value !== before[shard]), 'the gauges are fresh');
 }
 
-test('partitions sleep on all replicas, keep their records when a leader is killed or loses its files, and wake with the next', async (t) => {
+test('partitions sleep on all replicas, keep their records when a leader is killed or loses its files, and wake on the next record', async (t) => {
   const places = await freePlaces(3);
   const ports = await freePorts(3);
   const nodes = places.map((place, at) => {
     const properties = {
       'millrace.partition.idle.ms': '500',
       'millrace.metrics.listener': `http://127.0.0.1:${ports[at]}`,
-      // Calls of several shards reach a follower with one.
+      // A single-shard follower receives calls from several shards.
       'num.io.threads': at === 1 ? '2' : '1',
     };
     return new ClusterNode(place, places, { properties });

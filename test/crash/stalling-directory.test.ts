@@ -1,4 +1,4 @@
-/** A log directory that stalls for 500 ms of every 2 s holds up nobody who writes to another one. */
+/** A log directory that stalls for 500 ms every 2 s does not delay writes to another directory. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,12 +10,12 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
 const faultyNode = join(import.meta.dirname, '../support/nodes/faulty-disk-node.ts');
 const partitions = 4;
-/** Each round holds one stall at least, and lets the directory be used directly again. */
+/** Each round includes at least one stall, and enough time for direct I/O on the directory to resume. */
 const roundMs = 2500;
 const attempts = 20;
-/** As the faulty node has them. */
+/** Must match the faulty node's setting. */
 const stallMs = 500;
-/** What a machine shared with other tests adds to either side. */
+/** Allows for noise from other tests on the machine. */
 const slackMs = 2;
 
 function quantile(latencies: readonly number[], share: number): number {
@@ -37,7 +37,7 @@ test('while one directory stalls the p99 of the other is at most twice the undis
       .filter((name) => name.startsWith('t-'))
       .map((name) => Number(name.slice(2)));
 
-  /** Writes to both directories for a round; the latencies of those to the sound one, and the longest of the others. */
+  /** Writes to both directories for one round. Returns the healthy directory's latencies and the other's maximum. */
   async function round(): Promise<{ latencies: number[]; longestOther: number }> {
     const endMs = performance.now() + roundMs;
     const latencies: number[] = [];
@@ -60,7 +60,7 @@ test('while one directory stalls the p99 of the other is at most twice the undis
   }
 
   await round();
-  // Who is held up by the stalls is so every time. What else a machine does comes and goes.
+  // Delays caused by the stalls recur in every attempt, whereas machine noise does not.
   for (let attempt = 1; ; attempt++) {
     const undisturbed = await round();
     setFault(stalling!, 'stalls', true);

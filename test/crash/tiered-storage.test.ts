@@ -36,7 +36,7 @@ const cluster = await TestCluster.start(
 const client = await connect({ bootstrap: cluster.bootstrap(1) });
 after(() => client.close());
 
-/** With replicas on both brokers; `leader` leads. */
+/** Creates a topic with replicas on both brokers. */
 async function create(name: string, leader: number): Promise<TieredTopic> {
   const configs = Object.entries(tieredAtOnce).map(([name, value]) => ({ name, value }));
   const assignments = [{ partitionIndex: 0, brokerIds: [leader, 3 - leader] }];
@@ -54,7 +54,7 @@ function limitCopies(node: number, bytesPerSecond: string | null): Promise<void>
   return alterConfigs(client, { type: resourceType.broker, name: String(node) }, change);
 }
 
-test('a store that is gone delays nothing but the uploads, and status, metrics and log say why', async () => {
+test('an unavailable store delays only uploads, and status, metrics and the log report the cause', async () => {
   const topic = await create('gone', 1);
   await topic.write(100);
   await topic.leftDisk();
@@ -88,12 +88,12 @@ test("the store's settings are neither described nor logged", async () => {
   assert.doesNotMatch(described + cluster.node(1).running.output(), /hunter2/);
 });
 
-test('a leader is killed within a copy, and a topic is deleted while it is down', async () => {
+test('a leader is killed during an upload, and a topic is deleted while it is down', async () => {
   const [kept, deleted] = [await create('kept', 2), await create('deleted', 2)];
   for (const topic of [kept, deleted]) await topic.write(100);
   for (const topic of [kept, deleted]) await topic.leftDisk();
   await limitCopies(2, '1');
-  // The thread learns of this topic no earlier than of the quota.
+  // The remote thread sees the quota before it sees this topic.
   const interrupted = await create('cut', 2);
   await interrupted.write(100);
   const hanging = await eventually(async () => (await interrupted.segments())[0]);

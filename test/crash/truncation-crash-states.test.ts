@@ -1,4 +1,4 @@
-/** Power failures while a log that was durable as a whole is truncated, and after: what is left has no hole. */
+/** Power failures during and after the truncation of a fully flushed log must leave no offset gap. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '../../engine/base/promised.ts';
@@ -25,7 +25,7 @@ async function assertHasNoHole(log: PartitionLog, description: string): Promise<
   }
 }
 
-/** A log that was durable as a whole, and is truncated to a third. */
+/** Truncates a fully flushed log to a third of its length. */
 async function truncatedLog() {
   const disk = new RecordingDisk<'truncating' | 'appending'>(new SimulatedDisk());
   const log = await openTestLog(disk, logFixture(), { config });
@@ -40,7 +40,7 @@ async function truncatedLog() {
 
 type TruncatedLog = Awaited<ReturnType<typeof truncatedLog>>;
 
-/** After a power failure anywhere since then. */
+/** Checks recovery from a power failure at every step after `since`. */
 async function assertRecovers(
   { disk, truncationOffset }: TruncatedLog,
   since: 'truncating' | 'appending',
@@ -59,12 +59,12 @@ async function assertRecovers(
   assert.ok(states > 30, `${states} states`);
 }
 
-test('a truncation that a crash interrupts leaves the log whole up to some point at or beyond the truncation', async () => {
+test('a crash during truncation leaves the log intact at least up to the truncation offset', async () => {
   const life = await truncatedLog();
   await assertRecovers(life, 'truncating', life.recoveryPoint);
 });
 
-test('what is appended after a truncation is verified by the recovery point that the truncation has left', async () => {
+test('truncation lowers the recovery point, so that later appends are verified', async () => {
   const life = await truncatedLog();
   const { disk, log } = life;
   const { recoveryPoint } = log;

@@ -1,4 +1,4 @@
-/** A leader that is deposed truncates its log to the new leader's, while a consumer is being sent what is truncated. */
+/** A deposed leader truncates records while it is sending them to a consumer. */
 import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,10 +18,10 @@ import { callOnce, wasClosed } from '../support/clients/test-connection.ts';
 import { ClusterNode, freePlaces, reached, startAll } from '../support/nodes/cluster.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 
-test('a consumer that is being sent what a deposed leader truncates gets all of it, or loses its connection', async (t) => {
+test('a consumer whose records are truncated in mid-response gets all of them or is disconnected', async (t) => {
   const places = await freePlaces(2);
   const voters = places.slice(0, 1);
-  // Nobody is given up for being slow.
+  // Slow brokers never time out here.
   const properties = { ...oneShard, 'broker.session.timeout.ms': '600000' };
   const [first, second] = [
     new ClusterNode(places[0]!, voters, { properties }),
@@ -40,7 +40,7 @@ test('a consumer that is being sent what a deposed leader truncates gets all of 
     (await metadata(at, river)).topics[0]!.partitions.map(({ leaderId, isrNodes }) => `${leaderId} of ${isrNodes}`);
   const all = (what: string) => new Array(riverPartitions).fill(what).join();
 
-  // The second is away while most records come, and gets next to none of them when it is back.
+  // The second broker is down while most records are produced, and replicates almost none after its restart.
   await fillRiver(t, port, async () => {
     await reached(first, second);
     await second.running.kill();
@@ -52,7 +52,7 @@ test('a consumer that is being sent what a deposed leader truncates gets all of 
   const reader = await readSlowly(t, port);
   await second.running.restart();
 
-  // Whoever is unregistered leads nothing any longer.
+  // An unregistered broker loses all its leaderships.
   await callOnce(port, apiKey.UnregisterBroker, 0, { brokerId: 1 });
   await eventually(async () => {
     const now = await leaders(second.place.port);
@@ -62,7 +62,7 @@ test('a consumer that is being sent what a deposed leader truncates gets all of 
     join(first.running.directory, `${river}-${partition}`, '00000000000000000000.log'),
   );
   await until(() => files.every((file) => statSync(file).size < 4_000_000), 'the first has truncated its logs');
-  // What was read into memory, because the directory stalled a moment ago, is sent as it was.
+  // If a recent directory stall caused the records to be read into memory, they are sent intact.
   const outcome = await reader.read().then(
     (response) => {
       assertFirstSegments(response);

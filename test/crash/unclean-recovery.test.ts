@@ -1,4 +1,4 @@
-/** All replicas of a partition die one after the other: who led last brings it back, with all that was acknowledged. */
+/** All replicas of a partition die in turn. The last leader brings it back online with every acknowledged record. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ import { eventually } from '../support/nodes/until.ts';
 const topic = 'kept';
 const partitionChange = 5;
 
-/** As the node says once it is so. */
+/** Waits until the node's description of the partition satisfies `isSo`. */
 function partitionAt(
   { place }: ClusterNode,
   what: string,
@@ -40,7 +40,7 @@ function partitionAt(
   }, what);
 }
 
-/** Each value is acknowledged by all who are in sync; what is sent again may be there twice. */
+/** Produces with acks=all. Retries may cause duplicates. */
 async function produce({ place }: ClusterNode, values: readonly string[]): Promise<void> {
   for (const value of values) {
     const records = batchOf([Buffer.from(value)]);
@@ -67,9 +67,9 @@ async function valuesAt({ place }: ClusterNode): Promise<Set<string>> {
   }
 }
 
-test('kill -9 of all replicas, one after the other: the last leader leads again, and no other', async (t) => {
+test('after kill -9 of every replica in turn, only the last leader is re-elected', async (t) => {
   const controllers = await freePlaces(1);
-  // Nobody is given up for being slow: who died is known by its connections.
+  // Slow brokers never time out here. Dead ones are detected by their closed connections.
   const properties = { 'broker.session.timeout.ms': '600000', 'replica.lag.time.max.ms': '600000' };
   const controller = new ClusterNode(controllers[0]!, controllers, { roles: 'controller', properties });
   const brokers = (await freePlaces(3, 11)).map(
@@ -89,7 +89,7 @@ test('kill -9 of all replicas, one after the other: the last leader leads again,
     await broker.running.kill();
   }
 
-  // Who lacks what was acknowledged since waits.
+  // A replica that lacks acknowledged records is not elected.
   await first.running.restart();
   const waiting = await partitionAt(
     first,
@@ -100,7 +100,7 @@ test('kill -9 of all replicas, one after the other: the last leader leads again,
   await reached(controller, first, 2);
   await first.running.kill();
 
-  // Without this mark the node takes it that the whole machine went down, and may have lost what it had not synced.
+  // Without this marker, the node assumes that the machine crashed and may have lost unsynced data.
   rmSync(join(last.running.directory, runningMarkerName));
   await last.running.restart();
   const recovered = await partitionAt(last, 'the last leads', ({ leaderId }) => leaderId === 13);

@@ -1,4 +1,4 @@
-/** What the lives in this folder have in common: a life is recorded once, and then cut short in every way. */
+/** Shared code for crash scenarios ("lives"). Each is recorded once, and then checked in every possible crash state. */
 
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import {
@@ -14,11 +14,11 @@ import type { StoreImage } from '../../support/worlds/simulated-store.ts';
 export interface RecordedLife<M> {
   readonly start: StoreImage;
   readonly recorded: readonly Recorded<M>[];
-  /** Starts again from what a crash left, and throws unless all is there that was promised. */
+  /** Recovers from a crash state, and throws if any durability guarantee is violated. */
   check(state: CrashState<M>): Promise<void>;
   /**
-   * Starts on the disk as the next process does that follows a killed one, and makes all durable that it found. Returns
-   * what holds from then on.
+   * Restarts on the disk of a killed process, and flushes everything that it finds. Returns the guarantees that hold
+   * from then on.
    */
   restart(disk: SimulatedDisk, marks: readonly M[]): Promise<M>;
 }
@@ -35,9 +35,9 @@ export interface ExploredLife {
   readonly maxPending: number;
 }
 
-/** A few states of a life, spread over its steps: what a normal test run looks at. */
+/** A sample of states spread over the steps, used in normal test runs. */
 export const sampled = { maxDropped: 3, dropsPerStep: 2, everyNthStep: 4 } as const;
-/** Every step, and every subset of up to three changes unless there are too many to name all; then some by chance. */
+/** Covers every step and every subset of up to three changes, sampling randomly where there are too many. */
 export const exhaustive = { maxDropped: 3, dropsPerStep: 60, allSubsetsUpTo: 12 } as const;
 
 export async function explore<M>(

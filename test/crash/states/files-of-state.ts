@@ -1,4 +1,4 @@
-/** What a crash left, as files: those that are replaced as a whole must be old or new, and never in between. */
+/** The files of a crash state. Atomically replaced files must have either their old or their new contents. */
 import assert from 'node:assert/strict';
 import { checkpointFileNames, parseCleanShutdown, parseOffsetCheckpoint } from '../../../engine/log/checkpoints.ts';
 import { parseEpochs } from '../../../engine/log/epoch-checkpoint.ts';
@@ -30,7 +30,7 @@ export function assertReplacedFilesAreWhole(files: Files): void {
   }
 }
 
-/** What the checkpoint files say of one log. */
+/** The checkpointed offsets of one log. */
 export function checkpointed(files: Files, log: string) {
   const offsetIn = (name: keyof typeof checkpointFileNames): number => {
     let found = 0;
@@ -46,7 +46,7 @@ export function checkpointed(files: Files, log: string) {
   };
 }
 
-/** The files right in one directory, by their names. */
+/** The files directly inside a directory, by name. */
 export function partitionFilesOf(files: Files, directory: string): Map<string, Uint8Array> {
   const prefix = `${directory}/`;
   const inside = Object.entries(files).filter(([path]) => path.startsWith(prefix));

@@ -4,11 +4,11 @@ import { metadataLife } from './metadata-life.ts';
 import { movesLife } from './moves-life.ts';
 import { topicsLife } from './topics-life.ts';
 
-/** What is recorded and cut short. */
+/** The crash scenarios. */
 export const lives: readonly {
   readonly name: string;
   readonly life: Life<never>;
-  /** A normal test run looks at one step of so many; at the usual number where this is not given. */
+  /** Overrides the interval at which a normal test run samples steps. */
   readonly everyNthStep?: number;
 }[] = [
   { name: "a partition's log from appends to retention and clean stops", life: logLife as Life<never> },

@@ -1,6 +1,6 @@
 /**
- * One partition's log over several processes: appends that roll, flushes, checkpoint files, DeleteRecords, retention,
- * deaths of the process and clean stops; all of it on a disk that loses power.
+ * One partition's log across restarts on a disk that loses power. Covers appends, rolls, flushes, checkpoint files,
+ * DeleteRecords, retention, crashes and clean shutdowns.
  */
 import assert from 'node:assert/strict';
 import type { Disk } from '../../../engine/base/disk.ts';
@@ -19,13 +19,13 @@ import type { RecordedLife } from './crash-life.ts';
 import { assertReplacedFilesAreWhole, checkpointed, partitionFilesOf } from './files-of-state.ts';
 
 interface LogMark {
-  /** All below was said to be durable. */
+  /** All records below this offset were reported durable. */
   readonly durableEnd: number;
-  /** The log's start was said to be durable up to here. */
+  /** The highest log start offset that was reported durable. */
   readonly durableStart: number;
-  /** The log's start had not moved beyond. */
+  /** An upper bound on the log start offset. */
   readonly highestStart: number;
-  /** What was appended after a kill, in the place of all that would have come. */
+  /** The append after a kill, which replaces the rest of the recording. */
   readonly after?: Appended;
 }
 
@@ -74,17 +74,17 @@ class LogLife {
     this.#disk.mark(this.#mark);
   }
 
-  /** As a node that starts does. What the last process kept in memory is gone. */
+  /** Opens the log as at node startup, without the previous process's in-memory state. */
   async #open(isFirst: boolean): Promise<void> {
     this.#fixture = logFixture();
     this.#epoch += isFirst ? 0 : 1;
     this.#log = await openAsNodeDoes(this.#disk.inner as SimulatedDisk, this.#fixture, this.#disk);
-    // What the process before wrote is in the page cache still.
+    // The previous process's writes are still in the page cache.
     assert.equal(this.#log.logEndOffset, this.appended.at(-1)?.endOffset ?? 0);
   }
 
   async #append(): Promise<void> {
-    // Acknowledged when it is durable, or when it is written.
+    // Some appends are acknowledged after the flush, and the others after the write.
     const flushMessages = this.#random.oneIn(6) ? 1 : Number.MAX_SAFE_INTEGER;
     this.#log.setConfig({ ...defaultLogConfig, ...config, flushMessages });
     for (let batches = 1 + this.#random.below(3); batches > 0; batches--) this.#stage();
@@ -140,7 +140,7 @@ class LogLife {
 
   async #applyRetention(): Promise<void> {
     this.#note({ highestStart: this.#log.logEndOffset });
-    // Once in a while all is too old, and the log goes on empty.
+    // Occasionally every segment expires, leaving an empty log.
     const retentionMs = this.#random.oneIn(4) ? 1000 : -1;
     this.#log.setConfig({ ...defaultLogConfig, ...config, retentionMs });
     this.segmentsDeleted += await promised<number>((done) => this.#log.applyRetention(2_000_000, done));
@@ -215,7 +215,7 @@ async function check(state: CrashState<LogMark>, appended: readonly Appended[]):
   const { logStartOffset, logEndOffset } = log;
   assert.ok(logEndOffset >= mark.durableEnd, `the log ends at ${logEndOffset}, durable was ${mark.durableEnd}`);
   assert.ok(logStartOffset >= mark.durableStart, `the log starts at ${logStartOffset}, was ${mark.durableStart}`);
-  // While nothing is durable the name of the first segment may be lost, and that of the second be kept.
+  // Before the first flush, the first segment's directory entry may be lost while the second's survives.
   const mayStart = Math.max(mark.highestStart, mark.durableEnd === 0 ? logEndOffset : 0);
   assert.ok(logStartOffset <= mayStart, `the log starts at ${logStartOffset}, had not gone beyond ${mayStart}`);
   const { after } = mark;
@@ -236,7 +236,7 @@ async function check(state: CrashState<LogMark>, appended: readonly Appended[]):
   assert.equal(checked.endOffset, logEndOffset + 1);
 }
 
-/** Every record that is there is the one that was appended at its offset. */
+/** Checks that every surviving record matches the one appended at its offset. */
 async function checkRecords(log: PartitionLog, appended: readonly Appended[]): Promise<void> {
   let index = appended.findIndex((batch) => batch.endOffset > log.logStartOffset);
   for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {

@@ -6,7 +6,7 @@ import { SteppedClock } from '../../support/worlds/stepped-clock.ts';
 
 export const noQuota: ReplicationQuota = { isExceeded: () => false, record: () => {} };
 
-/** Of a node that has no others around it. */
+/** The replication host of a single-node cluster. */
 export const lonelyReplication: ReplicationHost = {
   nodeId: 1,
   brokers: { activeEpoch: () => undefined, isAlive: () => false, rackOf: () => 0 },
@@ -20,7 +20,7 @@ export const lonelyReplication: ReplicationHost = {
   lines: new PartitionLines(new MemoryLogger(), new SteppedClock()),
 };
 
-/** Moves of logs take no time but many steps, and no controller keeps account of directories. */
+/** Log moves are unthrottled but take many steps, and no controller tracks directory assignments. */
 export const unboundedMoves: MoveBounds = {
   atOnce: () => 1,
   copyBytes: () => 500,

@@ -1,6 +1,6 @@
 /**
- * A controller's life on two log directories: formatting (meta.properties, bootstrap.checkpoint, the first snapshot), the
- * metadata log with quorum-state, segments and snapshots of which old ones go, deaths and clean ends.
+ * A controller with two log directories. Covers formatting (meta.properties, bootstrap.checkpoint, the first snapshot),
+ * quorum-state, creating and deleting segments and snapshots, crashes and clean shutdowns.
  */
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -34,7 +34,7 @@ import type { RecordedLife } from './crash-life.ts';
 import { assertReplacedFilesAreWhole, partitionFilesOf } from './files-of-state.ts';
 
 interface MetadataMark {
-  /** The node had been told that its directories are formatted. */
+  /** Set once formatting has been reported complete. */
   readonly clusterId: string | null;
   readonly committed: ReadonlyMap<string, number>;
   readonly ledEpochs: ReadonlySet<number>;
@@ -94,7 +94,7 @@ class MetadataLife {
       for (let append = 0; append < appendsPerProcess; append++) await this.#append(node);
       await node.driver.snapshotsSettled();
       assert.deepEqual(node.failures, []);
-      // Else the process dies: what it began is in the page cache.
+      // Otherwise the process crashes, and its unsynced writes stay in the page cache.
       if (this.#random.oneIn(2)) await node.driver.close();
     }
   }

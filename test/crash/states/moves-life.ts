@@ -1,6 +1,6 @@
 /**
- * Logs that are moved to and fro between two log directories while they are appended to: future logs, changes of place,
- * moves that are called off or sent back, clean stops and deaths.
+ * Logs move between two log directories during appends. Covers future logs, swaps, cancelled and reversed moves, clean
+ * shutdowns and crashes.
  */
 import assert from 'node:assert/strict';
 import { batchBaseOffset, batchSizeBytes } from '../../../engine/protocol/records/batch-view.ts';
@@ -15,11 +15,11 @@ import { assertReplacedFilesAreWhole, partitionFilesOf } from './files-of-state.
 import { SmallNode } from './small-node.ts';
 
 interface MovesMark {
-  /** By partition: what was said to be durable. */
+  /** The end offset that was reported durable, by partition. */
   readonly durableEnds: readonly number[];
-  /** By partition: nothing below was ever deleted, nothing from here on. */
+  /** No record at or above this offset was deleted, by partition. */
   readonly deletedBefore: readonly number[];
-  /** By partition: what was appended after a kill, in the place of all that would have come. */
+  /** The append after a kill, which replaces the rest of the recording, by partition. */
   readonly after?: readonly { readonly offset: number; readonly bytes: Uint8Array }[];
 }
 
@@ -141,7 +141,7 @@ async function check(state: CrashState<MovesMark>, appended: readonly Uint8Array
   const disk = new SimulatedDisk(state.image);
   const node = await SmallNode.start(disksOf(disk), [topic], config);
   await checkRecords(node, mark, appended);
-  // Moves that were in progress come to their end, and take everything along.
+  // Interrupted moves finish without losing records.
   const ends = all.map((partition) => node.append('t', partition, testBatch({ count: 2 })) + 2);
   node.step(200);
   await checkRecords(node, mark, appended, ends);
@@ -158,7 +158,7 @@ async function check(state: CrashState<MovesMark>, appended: readonly Uint8Array
   for (const path of Object.keys(files)) assert.ok(!path.includes('-future/'), `${path} is left`);
 }
 
-/** `ends`: where the logs end for sure; what is beyond what was sent is not looked at. */
+/** `ends` holds the known log end offsets. Records beyond the recorded appends are not checked. */
 async function checkRecords(
   node: SmallNode,
   { durableEnds, deletedBefore, after }: MovesMark,

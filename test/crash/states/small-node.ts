@@ -1,4 +1,4 @@
-/** What a node does with its log directories, without its threads: the real parts, one after the other, on any Disk. */
+/** A node's real storage components, run sequentially without threads on any Disk. */
 
 import assert from 'node:assert/strict';
 import type { Disk } from '../../../engine/base/disk.ts';
@@ -61,7 +61,7 @@ export class SmallNode {
     this.#checkpoints = new LogCheckpoints(this.#directories, this.#metadata, this.fixture.logger);
   }
 
-  /** The metadata are known, as the metadata log has them. */
+  /** `topics` stands in for the contents of the metadata log. */
   static async start(
     disks: Disk | readonly Disk[],
     topics: readonly SmallTopic[],
@@ -92,7 +92,7 @@ export class SmallNode {
     return node;
   }
 
-  /** What a broker does in the background; without it no clean stop may be claimed. */
+  /** Runs the broker's background recovery, which a clean shutdown requires. */
   #recover(topics: readonly SmallTopic[]): void {
     for (const { name, partitions } of topics) {
       for (let partition = 0; partition < partitions; partition++) {
@@ -137,7 +137,7 @@ export class SmallNode {
     });
   }
 
-  /** As the publisher does: what a topic of that name left in the checkpoint files goes first. */
+  /** Like the publisher, first removes the checkpoint entries of any earlier topic with this name. */
   async create(made: SmallTopic): Promise<void> {
     const changes = { createdTopics: new Map([[made.id, made]]), removedTopics: new Map() };
     await new Promise<void>((resolve) => {
@@ -155,7 +155,7 @@ export class SmallNode {
     this.#writer.createTopic(topic, states);
   }
 
-  /** The topic's metadata go, and then its files. */
+  /** Deletes the topic's metadata and then its files. */
   remove({ name, id, partitions }: SmallTopic): void {
     const gone = { topic: { name, id }, partitions: undefined };
     const changes = { createdTopics: new Map(), removedTopics: new Map([[id, gone]]) };
@@ -174,7 +174,7 @@ export class SmallNode {
     this.#writer.reclaim(this.#offset);
   }
 
-  /** Appends as a produce does; the batch's offset. */
+  /** Appends like a Produce request, and returns the base offset. */
   append(topic: string, partition: number, bytes: Uint8Array): number {
     let response: { code: number; offset: number } | null = null;
     const sink = appendSink((_tag, code, offset) => void (response = { code, offset }));
@@ -204,7 +204,7 @@ export class SmallNode {
     return found;
   }
 
-  /** Has a log moved to another directory. */
+  /** Starts moving a log to another directory. */
   async move(topic: string, partition: number, directory: number): Promise<void> {
     const code = await new Promise((resolve) =>
       alterLogDirectory(this.#replicas, topic, partition, directory, resolve),
@@ -212,13 +212,13 @@ export class SmallNode {
     assert.equal(code, 0, `${topic}-${partition} can not be moved`);
   }
 
-  /** So much of the moves that are in progress as takes that long. */
+  /** Advances the clock and the moves in progress. */
   step(ms: number): void {
     for (let at = 0; at < ms; at++) this.fixture.clock.advance(1);
     this.#replicas.moves.tick();
   }
 
-  /** Where the log is moved to; -1: it is not. */
+  /** The directory of the future log, or -1 if there is none. */
   futureOf(topic: string, partition: number): number {
     return this.#metadata.runtime.futureDirectory(this.#row(topic, partition));
   }

@@ -1,6 +1,6 @@
 /**
- * A broker's log directory while topics are made, deleted and made again under the same name: directories renamed and
- * removed, partition.metadata, the checkpoint files of many logs, clean stops and deaths.
+ * A broker's log directory while topics are created, deleted and recreated. Covers renaming and removing directories,
+ * partition.metadata, checkpoint files with many logs, clean shutdowns and crashes.
  */
 import assert from 'node:assert/strict';
 import { batchSizeBytes } from '../../../engine/protocol/records/batch-view.ts';
@@ -15,9 +15,9 @@ import { SmallNode, type SmallTopic } from './small-node.ts';
 
 interface TopicsMark {
   readonly topics: readonly SmallTopic[];
-  /** By topic id and partition: what was said to be durable. */
+  /** The end offset that was reported durable, by topic ID and partition. */
   readonly durableEnds: ReadonlyMap<string, number>;
-  /** By topic id and partition: what was appended after a kill, in the place of all that would have come. */
+  /** The append after a kill, which replaces the rest of the recording, by topic ID and partition. */
   readonly after?: ReadonlyMap<string, { readonly offset: number; readonly bytes: Uint8Array }>;
 }
 
@@ -65,7 +65,7 @@ class TopicsLife {
 
   async #create(name: string): Promise<void> {
     const topic = { name, id: `${String(this.#nextId++).padStart(21, 'A')}A`, partitions };
-    // The metadata log has it before any file is touched.
+    // The topic is in the metadata log before any file is touched.
     this.#note({ topics: [...this.#mark.topics, topic] });
     await this.#node.create(topic);
   }
@@ -145,7 +145,7 @@ async function check(state: CrashState<TopicsMark>, appended: ReadonlyMap<string
       const durableEnd = mark.durableEnds.get(key) ?? 0;
       const { startOffset, endOffset, batches } = await recordsOf(node, topic, partition);
       assert.ok(endOffset >= durableEnd, `${name} ends at ${endOffset}, durable was ${durableEnd}`);
-      // While nothing is durable the name of the first segment may be lost, and that of the second be kept.
+      // Before the first flush, the first segment's directory entry may be lost while the second's survives.
       assert.ok(startOffset === 0 || durableEnd === 0, `${name} starts at ${startOffset}`);
       batches.forEach((batch, index) => {
         const offset = startOffset + index;

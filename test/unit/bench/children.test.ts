@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { endWithUs } from '../../../bench/children.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 
-test('many processes are one exit listener, and none when they have ended', async () => {
+test('child processes share one exit listener, which is removed when they have exited', async () => {
   const before = process.listenerCount('exit');
   const children = Array.from({ length: 20 }, () => spawn('sleep', ['60']));
   for (const child of children) endWithUs(child);
@@ -18,7 +18,7 @@ test('many processes are one exit listener, and none when they have ended', asyn
   assert.equal(process.listenerCount('exit'), before);
 });
 
-test('SIGTERM ends the processes too, and removes what they kept', async () => {
+test('SIGTERM also stops the child processes and removes their data', async () => {
   const directory = join(makeTempDir('millrace-children-'), 'kept');
   const source = `
     import { spawn } from 'node:child_process';
@@ -43,7 +43,7 @@ test('SIGTERM ends the processes too, and removes what they kept', async () => {
   await gone(pid);
 });
 
-/** Waits until there is no such process; the test's own time limit ends this if it stays. */
+/** Waits until the process has exited, bounded only by the test timeout. */
 async function gone(pid: number): Promise<void> {
   while (existsSync(`/proc/${pid}`)) await new Promise((done) => setTimeout(done, 10));
 }

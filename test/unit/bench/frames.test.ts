@@ -15,14 +15,14 @@ import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
 const topic = { name: 'bench', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 6 };
 
-test('a batch is filled up to its size and holds one record at least', async () => {
+test('a batch is filled up to its size and holds at least one record', async () => {
   const full = await batchOf({ recordBytes: 100, batchBytes: 65_536 }, 1);
   assert.ok(full.bytes.length <= 65_536 && full.bytes.length > 65_536 - 120);
   assert.ok(full.records > 550);
   assert.equal((await batchOf({ recordBytes: 100, records: 1 }, 1)).records, 1);
 });
 
-test('batches of so many records have as many, keys and codecs change what they should', async () => {
+test('batches have the requested record count, keys and codec', async () => {
   const plain = await batchOf({ recordBytes: 100, records: 10 }, 1);
   const keyed = await batchOf({ recordBytes: 100, records: 10, isKeyed: true }, 1);
   assert.deepEqual([plain.records, keyed.records], [10, 10]);
@@ -32,13 +32,13 @@ test('batches of so many records have as many, keys and codecs change what they 
     const { bytes, records } = await batchOf({ recordBytes: 100, batchBytes: 65_536, codec }, 1);
     assert.equal(records, full.records, name);
     assert.equal(bytes[batchLayout.attributes + 1] & 7, codec, name);
-    // As much as codecs make of a log, neither noise nor one record many times.
+    // The ratio is typical of log data, unlike that of random bytes or one repeated record.
     const share = bytes.length / full.bytes.length;
     assert.ok(codec === compressionCodec.none ? share === 1 : share > 0.2 && share < 0.8, `${name}: ${share}`);
   }
 });
 
-test('groups are dealt to the connections that commit for them, and a response shows its error code', async () => {
+test('groups are distributed over the committing connections, and the error code is located in each response', async () => {
   const { frames, responses, errorAt } = await commitFrames(topic, 2, ['one', 'two', 'three']);
   assert.deepEqual(
     frames.map(({ connection, bytes }) => [connection, /one|two|three/.exec(bytes.toString('latin1'))?.[0]]),
@@ -49,11 +49,11 @@ test('groups are dealt to the connections that commit for them, and a response s
     ],
   );
   assert.equal(responses[0]!.readInt16BE(errorAt), 0);
-  // After it are only the empty tagged fields of partition, topic and response.
+  // Only the empty tagged fields of the partition, topic and response follow the error code.
   assert.equal(responses[0]!.length - errorAt - 2, 3);
 });
 
-test('the client reads each different frame once', async (t) => {
+test('the client reads each distinct frame once', async (t) => {
   const set = await produceFrames({ topic, connections: 40, shape: { recordBytes: 10, records: 1 }, acks: -1 });
   const file = join(tempDirFor(t), 'frames');
   writeFrames(file, set.frames);
@@ -67,7 +67,7 @@ test('the client reads each different frame once', async (t) => {
   assert.throws(() => writeFrames(file, [huge]), /at most/);
 });
 
-test('every connection produces to every partition, and knows where its responses have their error code', async () => {
+test('every connection produces to every partition, and knows the position of the error code in its responses', async () => {
   const set = await produceFrames({ topic, connections: 4, shape: { recordBytes: 10, records: 1 }, acks: -1 });
   assert.equal(set.frames.length, 24);
   assert.equal(set.responses.length, 6);
@@ -83,7 +83,7 @@ test('the connections of a fetch share the partitions', async () => {
   assert.ok(set.responses[0].length > 3 * 4 * batch.bytes.length);
 });
 
-test('the load client and the sink understand each other', async (t) => {
+test('the load client works against the sink', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const frames = await produceFrames({ topic, connections: 2, shape: { recordBytes: 10, records: 1 }, acks: -1 });
   const sink = await startSink(frames);

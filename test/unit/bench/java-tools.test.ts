@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readConsumerPerformance, readProducerPerformance } from '../../../bench/java-tools.ts';
 
-test('the totals after the warm-up are what counts', () => {
+test('only the totals after the warm-up are used', () => {
   const said = `1000 records sent, 10.0 records/sec (0.50 MB/sec), 1.0 ms avg latency, 2.0 ms max latency.
 2000 records sent, 20.0 records/sec (1.00 MB/sec), 1.00 ms avg latency, 99.00 ms max latency, 1 ms 50th, 2 ms 95th, 3 ms 99th, 4 ms 99.9th.
 1800 steady state records sent, 345678.5 records/sec (32.50 MB/sec), 1.50 ms avg latency, 88.00 ms max latency, 5 ms 50th, 6 ms 95th, 7 ms 99th, 8 ms 99.9th.
@@ -35,7 +35,7 @@ test('consumer totals are found by their names', () => {
   });
 });
 
-test('output without totals is an error that shows it', () => {
+test('output without totals raises an error that quotes the output', () => {
   assert.throws(() => readProducerPerformance('Exception in thread "main"'), /no totals: Exception/);
   assert.throws(() => readConsumerPerformance('MB.sec\n'), /no totals/);
   assert.throws(() => readConsumerPerformance(''), /no totals/);

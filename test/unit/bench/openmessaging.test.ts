@@ -6,7 +6,7 @@ import { findBenchmark } from '../../../bench/openmessaging/installation.ts';
 import { figuresOf, periodOf } from '../../../bench/openmessaging/reports.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
-test("the benchmark's line for ten seconds gives the rate and the publish latency, not the delay after it", () => {
+test("the benchmark's ten-second line yields the rate and the publish latency, not the publish delay", () => {
   const line =
     'INFO Pub rate  5012.5 msg/s /  4.9 MB/s | Pub err     0.0 err/s | Cons rate  5011.0 msg/s /  4.9 MB/s | Backlog:  0.0 K | ' +
     'Pub Latency (ms) avg:  2.1 - 50%:  1.4 - 99%: 17.3 - 99.9%: 40.0 - Max: 52.0 | Pub Delay Latency (us) avg: 80.0 - 50%: 60.0 - 99%: 900.0';
@@ -14,7 +14,7 @@ test("the benchmark's line for ten seconds gives the rate and the publish latenc
   assert.equal(periodOf('INFO ----- Aggregated Pub Latency (ms) avg:  2.1 - 50%:  1.4'), null);
 });
 
-test('a report gives median rates and CPU time for a GB; one with errors gives nothing', () => {
+test('a report yields median rates and CPU time per GB, unless it has errors', () => {
   const report = {
     messageSize: 1000,
     publishRate: [3000, 1000, 990],

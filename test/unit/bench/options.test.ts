@@ -4,7 +4,7 @@ import { readOptions } from '../../../bench/options.ts';
 
 const read = (...args: string[]) => readOptions(args, 'host')!;
 
-test('nothing said is the short suite: seven rounds, five of points, and short ones', () => {
+test('the default is the short suite with short rounds: seven per workload and five per point', () => {
   const options = read();
   assert.deepEqual([options.workloads, options.points, options.full], [[], [], false]);
   assert.deepEqual([options.rounds, options.seconds, options.warmUpSeconds], [7, 1.2, 0.4]);
@@ -12,7 +12,7 @@ test('nothing said is the short suite: seven rounds, five of points, and short o
   assert.equal(options.results, 'results/host.jsonl');
 });
 
-test('the whole suite, and what is asked for by name, have longer rounds', () => {
+test('the full suite and named workloads have longer rounds', () => {
   for (const args of [['--full'], ['--workload', 'fetch'], ['--point', 'batch=1']]) {
     const options = read(...args);
     assert.deepEqual([options.rounds, options.seconds, options.warmUpSeconds], [7, 5, 2]);
@@ -20,7 +20,7 @@ test('the whole suite, and what is asked for by name, have longer rounds', () =>
   }
 });
 
-test('what is said of rounds and their length holds for workloads and points', () => {
+test('the round count and duration options apply to workloads and points', () => {
   const options = read('--rounds', '2', '--first-rounds', '4', '--seconds', '0.5', '--warm-up', '0');
   const times = { rounds: 2, firstRounds: 4, seconds: 0.5, warmUpSeconds: 0 };
   assert.deepEqual(options.pointTimes, times);
@@ -43,7 +43,7 @@ test('workloads, points and properties may be repeated', () => {
   assert.deepEqual(options.properties, { a: 'b=c', d: 'e' });
 });
 
-test('help is no run; unknown options, workloads and axes are refused', () => {
+test('--help runs nothing, and unknown options, workloads and axes are rejected', () => {
   assert.equal(readOptions(['--help'], 'host'), null);
   assert.throws(() => read('--speed', '9'), /Unknown option/);
   assert.throws(() => read('--workload', 'nothing'), /there is no workload nothing/);

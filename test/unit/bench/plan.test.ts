@@ -13,24 +13,24 @@ test('the short suite has every workload but long ones', () => {
   for (const name of workloadNames) assert.equal(names.includes(name), !longWorkloads.includes(name), name);
 });
 
-test('the whole suite has all of the short one, more rates and more points; no name stands twice', () => {
+test('the full suite extends the short suite with more rates and points, and its names are unique', () => {
   const full = namesOf('--full');
   assert.equal(new Set(full).size, full.length);
   for (const name of namesOf()) assert.ok(full.includes(name), name);
   assert.ok(full.includes('latency rate=20000') && full.includes('produce batch=1 partitions=1000'));
 });
 
-test('what is asked for by name is all that is run', () => {
+test('only the named workloads are run', () => {
   assert.deepEqual(namesOf('--workload', 'fetch', '--point', 'acks=1'), ['fetch', 'produce batch=64k acks=1']);
   assert.deepEqual(namesOf('--full', '--only', 'batch=64k codec=l'), ['produce batch=64k codec=lz4']);
   assert.deepEqual(namesOf('--workload', 'latency', '--rate', '50'), ['latency rate=50']);
 });
 
-test('a load that is not the usual one has results of its own', () => {
+test('a non-default load is recorded under its own name', () => {
   const other = ['--connections', '1', '--in-flight', '2', '--acks', '1', '--threads', '1', '--property', 'a.b=c'];
   assert.deepEqual(namesOf(...other, '--workload', 'produce-1', '--point', 'batch=1'), [
     'produce-1 connections=1 in-flight=2 acks=1 threads=1 a.b=c',
-    // A point says for itself how many connections it has, and what they ask for.
+    // A point defines its own connection count and requests.
     'produce batch=1 threads=1 a.b=c',
   ]);
   const stored = ['--sink-stores', '--partitions', '12', '--gather', '4'];

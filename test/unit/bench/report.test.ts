@@ -12,7 +12,7 @@ test('a result records its flags, but no local paths', () => {
   assert.doesNotMatch(line, /private|unit/);
 });
 
-test('a ratio is that of the medians, and its spread that of opposite quartiles', () => {
+test('a ratio compares the medians, and its spread compares opposite quartiles', () => {
   const side = (target: 'ours' | 'peer', values: number[]) => values.map((ms) => ({ target, figures: { ms } }));
   const rounds = [...side('ours', [4, 8, 12]), ...side('peer', [0, 4, 6])];
   const line = lineOf({ workload: 'fetch', rounds, details: {} }, readOptions([], 'host')!, 'suite');

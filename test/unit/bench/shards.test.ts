@@ -55,7 +55,7 @@ test('--shards of the suite configures only Millrace, and is part of the names o
   assert.throws(() => readOptions(['--shards', '1,2'], 'host'), /--shards must be a positive integer/);
 });
 
-test('requests carry many partitions, and each connection starts with other ones', async () => {
+test('requests carry many partitions, and each connection starts with different ones', async () => {
   const topic = { name: 'bench', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 6 };
   const load = { topic, connections: 2, shape: { recordBytes: 100, records: 1 }, acks: -1 };
   const { frames, errorAt } = await multiPartitionFrames(load, 3);
@@ -97,7 +97,7 @@ test('the table has the median of each column, and its ratio to the first', () =
   assert.deepEqual(rows[0], ['broker CPU (µs)', '2', '6', '4 (2×)', '0.333×', 'inconclusive']);
 });
 
-test('each column of Millrace is a line of results with Apache Kafka as its peer, and without paths', () => {
+test('each Millrace column yields a result line with Apache Kafka as its peer and no paths', () => {
   const args = ['--log-root', import.meta.dirname, '--results', '/some/file', '--rate-factor', '2'];
   const textOf = (chosen: typeof cells): string =>
     linesOf({ row: 'one-record', cells: chosen, doubts: [] }, readShardsOptions(args, 'host')!, 'now')

@@ -11,7 +11,7 @@ function scenarioOf(name: string, valueAt: (sample: number) => number, count = 4
   return { beatMs: 1000, samples, restartsAtMs: [150_000], tallies: {} };
 }
 
-test('what fills at first, rises and falls, or has a few peaks is stable', () => {
+test('a series that levels off, oscillates or has a few spikes is stable', () => {
   for (const valueAt of [
     (at: number) => Math.min(at, 90),
     (at: number) => 100 + (at % 30) * 10,
@@ -21,13 +21,13 @@ test('what fills at first, rises and falls, or has a few peaks is stable', () =>
   }
 });
 
-test('steady growth is named, also below waves and above a large base', () => {
+test('steady growth is detected despite oscillation or a large baseline', () => {
   assert.deepEqual(complaintsOf(scenarioOf('groups', (at) => at)), ['groups grows from 150 to 350']);
   assert.match(verdictOf(scenarioOf('table, KB', (at) => at + (at % 30) * 5)), /^table, KB grows/);
   assert.match(verdictOf(scenarioOf('resident memory, MB', (at) => 200 + at / 5)), /^resident memory, MB grows/);
 });
 
-test('a short run says nothing about growth', () => {
+test('a short run gives no verdict on growth', () => {
   assert.equal(verdictOf(scenarioOf('groups', (at) => at, 20)), 'the run was too short to judge growth');
 });
 
@@ -40,7 +40,7 @@ test('a chore may fail now and then, but not often or always', () => {
   ]);
 });
 
-test('the chart has a line for a series, also if that is always zero', () => {
+test('the chart plots a series even if it is always zero', () => {
   const chart = soakChart(
     'A run',
     scenarioOf('tier, KB', () => 0),

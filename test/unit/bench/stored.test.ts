@@ -25,7 +25,7 @@ function verdicts(before: SuiteLine[], after: SuiteLine[], isAbsolute = false): 
   );
 }
 
-test('what slows both brokers alike is no change, unless the figures are compared as they are', () => {
+test('an equal slowdown of both brokers is not a change, unless absolute figures are compared', () => {
   const [before, after] = [full, half].map((values) => [line({ ours: values, peer: values })]);
   assert.deepEqual(verdicts(before, after), ['ratio to the peer in MB/s: same']);
   assert.deepEqual(verdicts(before, after, true), ['MB/s: worse']);

@@ -9,7 +9,7 @@ import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 const root = resolve(import.meta.dirname, '../../..');
 const git = (...words: string[]): string => execFileSync('git', words, { cwd: root, encoding: 'utf8' });
 
-test('a first word is a command unless it can be a file; help is there behind every word', () => {
+test('the first argument is a command unless it could be a file, and help works after any argument', () => {
   const cases: readonly (readonly [string, string | null])[] = [
     ['', null],
     ['start', null],
@@ -39,7 +39,7 @@ test('a first word is a command unless it can be a file; help is there behind ev
   }
 });
 
-test('git keeps as executable what users and npm execute', () => {
+test('scripts that users and npm run are executable in git', () => {
   const { bin } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { bin: Record<string, string> };
   const commands = new Set(Object.values(bin));
   const lines = git('ls-files', '--stage', 'bin').trimEnd().split('\n');
@@ -51,7 +51,7 @@ test('git keeps as executable what users and npm execute', () => {
   assert.deepEqual([...commands], []);
 });
 
-test('bin/millrace runs with the Node of `npm ci`, whatever the system has, and through links', (t) => {
+test("bin/millrace prefers the Node installed by `npm ci` to the system's, even through symlinks", (t) => {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
   const link = join(tempDirFor(t), 'millrace');
   symlinkSync(join(root, 'bin/millrace'), link);
@@ -60,7 +60,7 @@ test('bin/millrace runs with the Node of `npm ci`, whatever the system has, and 
   assert.equal(execFileSync(link, ['--version'], { env, encoding: 'utf8' }), `${version}\n`);
 });
 
-test('a clone that `npm ci` has not completed says so in one sentence', (t) => {
+test('a clone without a complete `npm ci` fails with a one-sentence error', (t) => {
   const clone = tempDirFor(t);
   for (const path of ['bin', 'package.json']) cpSync(join(root, path), join(clone, path), { recursive: true });
   mkdirSync(join(clone, 'engine/protocol'), { recursive: true });
@@ -72,13 +72,13 @@ test('a clone that `npm ci` has not completed says so in one sentence', (t) => {
   }
 });
 
-test('a start after `git pull` makes the codecs that are absent or older than their schemas', (t) => {
+test('a start after `git pull` regenerates missing or stale codecs', (t) => {
   const clone = tempDirFor(t);
   for (const path of ['bin', 'package.json', 'tools/generate', 'engine/protocol/schemas']) {
     cpSync(join(root, path), join(clone, path), { recursive: true });
   }
   const codecs = join(clone, 'engine/protocol/generated/fetch-request.js');
-  // There is no node behind the launcher here, so each start ends soon.
+  // This clone has no broker code, so each start exits quickly.
   const start = () => spawnSync(process.execPath, [join(clone, 'bin/millrace.js')]);
   assert.equal(String(start().stdout), '');
   assert.ok(existsSync(codecs));

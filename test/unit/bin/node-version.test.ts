@@ -6,10 +6,10 @@ import { test } from 'node:test';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
 const root = resolve(import.meta.dirname, '../../..');
-/** Makes this Node say that it is an old one. */
+/** Fakes an old Node version. */
 const old = `data:text/javascript,Object.defineProperty(process,'versions',{value:{...process.versions,node:'20.1.0'}})`;
 
-test('a Node that is too old is told in one sentence, by the node and by the commands', () => {
+test('the node and the commands reject an old Node version in one sentence', () => {
   const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { engines: { node: string } };
   const needed = engines.node.replace('>=', '');
   for (const args of [['bin/millrace.js'], ['bin/command.js', 'cluster']]) {
@@ -22,7 +22,7 @@ test('a Node that is too old is told in one sentence, by the node and by the com
   }
 });
 
-test('bin/millrace.js imports by name nothing that an old Node lacks', () => {
+test('bin/millrace.js has no named imports that an old Node lacks', () => {
   // A missing name is a SyntaxError before the version can be checked.
   const source = readFileSync(join(root, 'bin/millrace.js'), 'utf8');
   assert.match(source, /^import '\.\/node-version\.js';$/m);

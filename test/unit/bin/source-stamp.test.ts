@@ -6,7 +6,7 @@ import { bundles, isBundled, sourceStamp } from '../../../bin/source-stamp.js';
 import { threadModuleUrl } from '../../../workers/thread-module-url.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 
-test('any change of a source is another stamp, and nothing else is', () => {
+test('the stamp changes if and only if a source file changes', () => {
   const root = makeTempDir();
   for (const folder of [...bundles.broker.folders, 'engine/log', 'native-bindings/prebuilt'])
     mkdirSync(join(root, folder), { recursive: true });
@@ -25,7 +25,7 @@ test('any change of a source is another stamp, and nothing else is', () => {
   assert.notEqual(sourceStamp(root, 'broker'), renamed);
 });
 
-test('a bundle is used only if it was made from the present sources, or if there are none', () => {
+test('a bundle is used only if it was built from the current sources, or if there are none', () => {
   const root = makeTempDir();
   mkdirSync(join(root, 'dist'));
   assert.ok(isBundled(root, 'broker'));
@@ -37,7 +37,7 @@ test('a bundle is used only if it was made from the present sources, or if there
   assert.ok(!isBundled(root, 'broker'));
 });
 
-test('a copy of a checkout with its bundle is used like the first one, and quickly from the second start on', () => {
+test('a copied checkout uses its bundle, and checks it quickly from the second start on', () => {
   const root = makeTempDir();
   for (const folder of ['dist', ...bundles.broker.folders]) mkdirSync(join(root, folder));
   const source = join(root, 'engine/reader.ts');
@@ -52,12 +52,12 @@ test('a copy of a checkout with its bundle is used like the first one, and quick
   writeFileSync(source, 'two');
   utimesSync(source, 1, 2);
   utimesSync(join(root, 'engine'), 1, 2);
-  // As large and as old as before: only the contents tell, and they are not looked at in vain.
+  // The size and mtime are unchanged. Only the contents differ, and they are read only when necessary.
   writeFileSync(join(root, 'dist/stamp'), made);
   assert.ok(!isBundled(root, 'broker'));
 });
 
-test('a module is found beside its importer, as what the importer is', () => {
+test("a module is resolved next to its importer, with the importer's extension", () => {
   assert.equal(threadModuleUrl('./jobs/a.ts', 'file:///m/workers/pool.ts').href, 'file:///m/workers/jobs/a.ts');
   assert.equal(
     threadModuleUrl('./jobs/a.ts', 'file:///m/dist/workers/shard.js').href,

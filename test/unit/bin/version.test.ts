@@ -13,10 +13,10 @@ const root = resolve(import.meta.dirname, '../../..');
 const readText = (path: string): string => readFileSync(join(root, path), 'utf8');
 const { version } = JSON.parse(readText('package.json')) as { version: string };
 
-test('the package, its lock file, the examples, the command and the node name one version', async () => {
+test('the package, its lock file, the examples, the command and the node agree on the version', async () => {
   const lock = JSON.parse(readText('package-lock.json'));
   assert.deepEqual([lock.version, lock.packages[''].version], [version, version]);
-  // The node tells this one to clients, to the log and in `millrace_build_info`.
+  // The node reports this version to clients, in the log and in `millrace_build_info`.
   assert.equal(millraceVersion(), version);
   assert.equal((await runOurs(run, ['--version'])).stdout, `${version}\n`);
   const examples = globSync('examples/*/package.json', { cwd: root });
@@ -24,7 +24,7 @@ test('the package, its lock file, the examples, the command and the node name on
   for (const path of examples) assert.equal(JSON.parse(readText(path)).devDependencies.millrace, `^${version}`, path);
 });
 
-test('the changelog begins with this version, or with what came after its release', () => {
+test('the changelog starts with this version or with unreleased changes', () => {
   const [newest, ...older] = [...readText('CHANGELOG.md').matchAll(/^## (\S+)/gm)].map(([, heading]) => heading);
   if (newest === 'Unreleased') {
     assert.ok(older.includes(version), `${version} is not released yet: "## Unreleased" must become "## ${version}"`);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { readRecords } from '../../../client/read-records.ts';
 import { testBatch, testMarker } from '../../support/worlds/log-fixture.ts';
 
-test("a fetch that begins at an abort marker has the producer's next transaction", () => {
+test("a fetch that starts at an abort marker returns the producer's next transaction", () => {
   const producer = { producerId: 5n, producerEpoch: 0, isTransactional: true };
   const bytes = Buffer.concat([
     testMarker('abort', 0, { ...producer, baseOffset: 31 }),

@@ -72,7 +72,7 @@ describe('the client', () => {
     assert.deepEqual(await producer.send({ topic: 't', value: 'v' }), { topic: 't', partition: 0, offset: 42 });
   });
 
-  it('sends a batch again with the same sequence when the response was lost', async () => {
+  it('retries a batch with the same sequence when the response is lost', async () => {
     const batches: Buffer[] = [];
     const [first, second] = await startPair(
       () => 0,
@@ -95,7 +95,7 @@ describe('the client', () => {
     assert.deepEqual(batches[0], batches[1]);
   });
 
-  it('does not repeat a request that changes something unless told to', async () => {
+  it('does not retry a mutating request by default', async () => {
     let count = 0;
     const script = (_: number, { key, socket }: Parameters<Script>[0]): object | null => {
       if (key !== apiKey.CreateTopics) return null;
@@ -111,7 +111,7 @@ describe('the client', () => {
     assert.equal(count, 1);
   });
 
-  it('names the API and both ranges where a broker is too old', async () => {
+  it('reports the API and both version ranges when a broker is too old', async () => {
     const script: Script = ({ key }) => {
       if (key === apiKey.ApiVersions) return { apiKeys: [{ apiKey: apiKey.Metadata, minVersion: 0, maxVersion: 12 }] };
       return key === apiKey.Metadata ? { brokers: [] } : null;
@@ -125,7 +125,7 @@ describe('the client', () => {
     });
   });
 
-  it('connects to the first of the named brokers that responds, and tells of the last one where none does', async () => {
+  it('connects to the first bootstrap server that responds, and reports the last one if none does', async () => {
     const [first, second] = await startPair(
       () => 0,
       () => null,

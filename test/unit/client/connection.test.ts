@@ -21,7 +21,7 @@ function failsWith(reason: NoResponse['reason'], text: RegExp) {
   };
 }
 
-/** Responds to nothing by itself. */
+/** Never responds automatically. */
 const silent: Script = () => null;
 
 describe('Connection', () => {
@@ -65,7 +65,7 @@ describe('Connection', () => {
     await assert.rejects(connection.call(apiKey.ListGroups, 4, {}), failsWith('disconnected', /closed/));
   });
 
-  it('ends a connection that responds to a request nobody sent', async () => {
+  it('closes the connection on an unsolicited response', async () => {
     const script: Script = async ({ key, version, correlationId, socket }) => {
       socket.write(await respondToFrame(key, version, correlationId + 7, {}));
       return null;
@@ -76,7 +76,7 @@ describe('Connection', () => {
     await assert.rejects(call, failsWith('malformed', /response to request 7, but 0 was expected/));
   });
 
-  it('ends a connection whose response is larger than the limit, before it has come', async () => {
+  it('closes the connection on an oversized response, before receiving its body', async () => {
     const script: Script = ({ socket }) => {
       socket.write(Buffer.from([0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0]));
       return null;
@@ -87,7 +87,7 @@ describe('Connection', () => {
     await assert.rejects(call, failsWith('malformed', /more than 1000 bytes/));
   });
 
-  it('rejects a response that cannot be decoded and goes on with the next', async () => {
+  it('rejects an undecodable response and continues with the next', async () => {
     let count = 0;
     const script: Script = ({ correlationId, socket }) => {
       if (count++ > 0) return { groups: [] };
@@ -102,7 +102,7 @@ describe('Connection', () => {
     assert.deepEqual((await connection.call(apiKey.ListGroups, 4, {})).groups, []);
   });
 
-  it('gives up a request that gets no response in time, and says which', async () => {
+  it('times out a request, and names it in the error', async () => {
     await using broker = await ScriptedBroker.listen(silent);
     const connection = await open(broker);
     const call = connection.call(apiKey.ListGroups, 4, {}, 20);

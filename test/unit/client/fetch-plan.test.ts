@@ -5,7 +5,7 @@ import { SeededRandom } from '../../support/samples/seeded-random.ts';
 
 const leader = (node: number, hasBacklog = false) => ({ node, isFree: true, hasBacklog, lastFetchMs: 0 });
 
-test('a backlog gets all slots but one for each other leader', () => {
+test('a leader with a backlog gets all slots except one per other leader', () => {
   const plan = planFetches([leader(1), leader(2, true), leader(3)], { freeSlots: 20, isRunning: false, nowMs: 1000 });
   assert.deepEqual(
     plan.map(({ maxRecords }) => maxRecords),

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { repositoryRoot } from '../../../tools/source-files.ts';
 
-test('commands and routes use the listings that come with their gaps', () => {
+test('commands and routes use the listings that report their gaps', () => {
   const files = globSync('{cli,client,embed,gateway,operations}/**/*.ts', { cwd: repositoryRoot });
   const usesBareList = (file: string) =>
     /admin\.(topics|allTopics|groups)\(/.test(readFileSync(join(repositoryRoot, file), 'utf8'));

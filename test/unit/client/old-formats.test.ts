@@ -6,7 +6,7 @@ import { oldBatch, oldRecordAt, oldRecords } from '../../support/samples/old-bat
 
 const from = { topic: 'old', partition: 0 };
 
-test('the client reads message formats 0 and 1, also from the middle of a compressed batch', async () => {
+test('the client reads message formats 0 and 1, even from the middle of a compressed batch', async () => {
   const stored = Buffer.concat([...(await oldRecords(0, 0, 7)), ...(await oldRecords(1, 7, 17))]);
   const { records, nextOffset } = readRecords(from, stored, 2, []);
   const text = (bytes: Uint8Array | null) => Buffer.from(bytes!).toString();

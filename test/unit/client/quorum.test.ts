@@ -35,7 +35,7 @@ test('three voters that fetch cause no warning', async () => {
   assert.deepEqual(quorumWarnings(members, 'b:1'), []);
 });
 
-test('a controller with a new disk is told from the dead voter that it was', async () => {
+test('a controller with a new disk is distinguished from its former voter identity', async () => {
   const [warning, ...others] = quorumWarnings(await membersOf(longAgo, [{ replicaDirectoryId: 'second' }]), 'b:1');
   assert.deepEqual(others, []);
   assert.match(warning!.what, /^controller 3 is not a voter.*: 2 of 3 voters are left\. The cluster stops/);
@@ -46,7 +46,7 @@ test('a controller with a new disk is told from the dead voter that it was', asy
   assert.match(warning!.advice, /--command-config config\/server\.properties add-controller$/);
 });
 
-test('a voter that was voted out is no present member', async () => {
+test('a removed voter is not a current member', async () => {
   const members = await membersOf({ replicaDirectoryId: 'second' }, [{ replicaDirectoryId: 'first', ...longAgo }]);
   assert.deepEqual(quorumWarnings(members, 'b:1'), []);
 });

@@ -5,7 +5,7 @@ import { blockEnds, tokensOf } from '../../../console/code-lines.ts';
 
 const options = { seed: Number(process.env.MILLRACE_SEED ?? 1), numRuns: 300 };
 
-test('keys, strings, numbers, keywords and comments are told apart', () => {
+test('keys, strings, numbers, keywords and comments are distinguished', () => {
   const kindsOf = (line: string) =>
     tokensOf(line).flatMap(({ kind, text }) => (kind === 'plain' ? [] : `${kind} ${text}`));
   assert.deepEqual(kindsOf('"a\\":": ["//", -1.5e3, null]'), [

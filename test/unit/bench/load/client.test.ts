@@ -14,7 +14,7 @@ const topic = { name: 'bench', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 3 };
 const shape = { recordBytes: 10, records: 1 };
 const usual = { threads: 1, acks: -1, gather: 1, maxBytes: Number.MAX_SAFE_INTEGER };
 
-test('at a rate every request that was due is sent and counted, however many threads', async (t) => {
+test('at a fixed rate, every scheduled request is sent and counted with any number of threads', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   for (const threads of [1, 3]) {
     const frames = await produceFrames({ topic, connections: 20, shape, acks: -1 });
@@ -22,7 +22,7 @@ test('at a rate every request that was due is sent and counted, however many thr
     try {
       const load = { ...usual, threads, connections: 20, inFlight: 5, warmUpMs: 100, durationMs: 400, rate: 50 };
       const round = await runClient(sink, frames, load);
-      // 20 connections of 50 a second: 400 between the warm-up and the end, both of which may be due moments.
+      // 20 connections at 50 requests/s send 400 after the warm-up, give or take one on the boundaries.
       assert.ok(round.requests >= 399 && round.requests <= 401, `${round.requests} requests`);
       assert.ok(round.allRequests >= 499 && round.allRequests <= 501, `${round.allRequests} requests`);
     } finally {
@@ -31,19 +31,19 @@ test('at a rate every request that was due is sent and counted, however many thr
   }
 });
 
-test('a request that a stall held up counts from when it was due, not from when it could be sent', async (t) => {
+test('the latency of a stalled request is measured from its scheduled time, not its send time', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const stallMs = 400;
   const round = await againstStall(t, stallMs, { durationMs: stallMs, rate: 100 });
-  // One request in flight, and no response before all were due: sent one after the other after the stall, they would
-  // each be quick.
+  // One request is in flight, and all are due before the first response. Measured from their send times, the later
+  // requests would look fast.
   assert.equal(round.requests, 41);
   // Timers of Node may be a millisecond early.
   assert.ok(round.latencyUs.max >= (stallMs - 1) * 1000, `${round.latencyUs.max} us at most`);
   assert.ok(round.latencyUs.p50 >= (stallMs / 2 - 20) * 1000, `${round.latencyUs.p50} us for half of them`);
 });
 
-test('at full speed a request counts from when it had its place in flight, though the socket was full', async (t) => {
+test('at full speed, latency is measured from when a request gets its in-flight slot, even if the socket is full', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const [stallMs, inFlight] = [600, 40];
   const large = { recordBytes: 1000, batchBytes: 1_000_000 };
@@ -67,11 +67,11 @@ test('a run without any response continues until the first one arrives', async (
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const round = await againstStall(t, 400, { warmUpMs: 20, durationMs: 20 });
   assert.equal(round.requests, 1);
-  // From the end of the warm-up to that response, not to the end that was asked for.
+  // The round lasts from the end of the warm-up to that response, beyond the requested duration.
   assert.ok(round.seconds > 0.2, `${round.seconds} s`);
 });
 
-test('without responses each connection has its turn, and what is sent after the warm-up is counted', async (t) => {
+test('without responses, every connection gets to send, and requests after the warm-up are counted', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const frames = await produceFrames({ topic, connections: 3, shape, acks: 0 });
   const sink = await startSink(frames);
@@ -79,7 +79,7 @@ test('without responses each connection has its turn, and what is sent after the
     const load = { ...usual, acks: 0, connections: 3, inFlight: 1, warmUpMs: 1000, durationMs: 1000 };
     const round = await runClient(sink, frames, load);
     assert.ok(round.requests > 0 && round.allRequests > round.requests, JSON.stringify(round));
-    // From the end of the warm-up on.
+    // The duration excludes the warm-up.
     assert.ok(round.seconds > 0 && round.seconds <= round.allSeconds - 1, JSON.stringify(round));
     assert.equal(round.bytesSent, round.requests * frames.frames[0].bytes.length);
   } finally {
@@ -87,14 +87,14 @@ test('without responses each connection has its turn, and what is sent after the
   }
 });
 
-test('without responses a rate is kept, too', async (t) => {
+test('the rate also applies without responses', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const frames = await produceFrames({ topic, connections: 3, shape, acks: 0 });
   const sink = await startSink(frames);
   try {
     const load = { ...usual, acks: 0, connections: 3, inFlight: 1, warmUpMs: 0, durationMs: 200, rate: 100 };
     const round = await runClient(sink, frames, load);
-    // 100 a second of each connection, the first at once, the others after it.
+    // Each connection sends 100 requests/s. The first starts immediately, and the others follow.
     assert.ok(round.requests >= 60 && round.requests <= 62, `${round.requests} requests`);
   } finally {
     await sink.stop();
@@ -102,8 +102,7 @@ test('without responses a rate is kept, too', async (t) => {
 });
 
 /**
- * One connection with one request in flight, to a server that responds to nothing until so long after the first
- * request.
+ * Runs one connection with one request in flight against a server that stalls for `stallMs` after the first request.
  */
 async function againstStall(
   t: TestContext,
@@ -117,7 +116,7 @@ async function againstStall(
 
 async function serve(t: TestContext, accepted: (socket: Socket) => void): Promise<Target> {
   const server = createServer((socket) => {
-    // The client goes when it has counted what it wants, whatever is on its way to it.
+    // The client disconnects when it is done, even with responses in flight.
     socket.on('error', (error: NodeJS.ErrnoException) => assert.ok(['ECONNRESET', 'EPIPE'].includes(error.code ?? '')));
     accepted(socket);
   });

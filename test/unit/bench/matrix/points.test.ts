@@ -10,14 +10,14 @@ import {
   shortPoints,
 } from '../../../../bench/matrix/points.ts';
 
-test('a point is found again by its name', () => {
+test('a point round-trips through its name', () => {
   const points = [...allPoints(), ...shortPoints()];
   for (const point of points) assert.deepEqual(parsePoint(pointName(point)), point);
   assert.equal(pointName(parsePoint('fetch,connections=20,batch=16k')), 'fetch batch=16k connections=20');
   assert.equal(pointName(parsePoint('')), 'produce batch=64k');
 });
 
-test('no point stands twice, and the short suite is a part of the whole', () => {
+test('points are unique, and the short suite is a subset of the full suite', () => {
   const names = allPoints().map(pointName);
   assert.equal(new Set(names).size, names.length);
   for (const point of shortPoints()) assert.ok(names.includes(pointName(point)), pointName(point));
@@ -33,13 +33,13 @@ test('the whole matrix has every value of every axis', () => {
       );
 });
 
-test('the short suite moves along every axis that costs a broker something', () => {
+test('the short suite varies every axis that affects broker cost', () => {
   for (const axis of ['batch', 'codec', 'acks', 'flush', 'partitions', 'connections'] as const) {
     assert.ok(new Set(shortPoints().map((point) => point[axis])).size > 1, axis);
   }
 });
 
-test('a load is what its point says', () => {
+test('a load has the parameters of its point', () => {
   const load = loadOf(parsePoint('batch=10 codec=zstd acks=1 flush=1 partitions=37 connections=9 keyed=yes'));
   assert.deepEqual(load, {
     isFetch: false,
@@ -55,7 +55,7 @@ test('a load is what its point says', () => {
   assert.deepEqual(loadOf(parsePoint('fetch')).topicConfigs, { 'retention.bytes': '-1' });
 });
 
-test('numbers of partitions and connections have limits', () => {
+test('partition and connection counts are limited', () => {
   for (const text of ['connections=0', 'connections=10000', 'partitions=-1', 'partitions=1e3', 'connections=']) {
     assert.throws(() => parsePoint(text), /is one of/);
   }

@@ -6,7 +6,7 @@ import type { Command } from '../../../../cli/kit/command.ts';
 import { runOurs } from '../../../support/apache/same-command.ts';
 
 const cli = join(import.meta.dirname, '../../../../cli/kafka');
-/** They take no flags of Apache Kafka's tools. */
+/** These scripts do not accept the flags of Apache Kafka's tools. */
 const without = ['kafka-server-daemon.ts', 'kafka-server-stop.ts'];
 
 for (const name of globSync('kafka-*.ts', { cwd: cli }).filter((each) => !without.includes(each))) {

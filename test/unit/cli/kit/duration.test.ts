@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { durationMs } from '../../../../cli/kit/duration.ts';
 
-test('durations of ISO 8601 are read as Java reads them', () => {
+test('ISO 8601 durations are parsed as in Java', () => {
   const durations: Readonly<Record<string, number>> = {
     PT5M: 300_000,
     P1D: 86_400_000,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Latencies } from '../../../../cli/kit/latencies.ts';
 
-test('percentiles are those of the sorted times, also beyond the first thousand milliseconds', () => {
+test('percentiles match the sorted latencies, even above 1,000 ms', () => {
   const times = Array.from({ length: 1000 }, (_, index) => (index * 7919) % 5000);
   const latencies = new Latencies();
   for (const ms of times) latencies.add(ms);

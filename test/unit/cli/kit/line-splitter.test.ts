@@ -20,13 +20,13 @@ test('lines end at \\n, \\r\\n and \\r, wherever the input is split into chunks'
   assert.deepEqual(split(Array.from(bytes, (byte) => Buffer.from([byte]))), lines);
 });
 
-test('a line end at the end of the input begins no further line', () => {
+test('a trailing newline does not start another line', () => {
   assert.deepEqual(split([Buffer.from('a\n')]), ['a']);
   assert.deepEqual(split([Buffer.from('a\r')]), ['a']);
   assert.deepEqual(split([]), []);
 });
 
-test('a long line over many chunks is put together once', () => {
+test('a line that spans many chunks is concatenated once', () => {
   const chunk = Buffer.alloc(65_536, 'x');
   const splitter = new LineSplitter();
   for (let count = 0; count < 320; count++) assert.deepEqual(splitter.push(chunk), []);

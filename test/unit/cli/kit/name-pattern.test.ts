@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { CommandError } from '../../../../cli/kit/command-error.ts';
 import { namePattern, topicPattern } from '../../../../cli/kit/name-pattern.ts';
 
-test('names are matched as a whole by regular expressions of Java', () => {
+test('Java regular expressions must match the whole name', () => {
   const fits = (text: string, name: string): boolean => namePattern(text).test(name);
   assert.ok(fits('orders, bills', 'bills'));
   assert.ok(!fits('orders', 'orders-2'));

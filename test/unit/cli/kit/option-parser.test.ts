@@ -25,7 +25,7 @@ test('options take their values in each of the usual forms', () => {
   assert.equal(parse('--topic=a=b').value('topic'), 'a=b');
 });
 
-test('a value that may be left out is not taken from the next option', () => {
+test('an optional value does not consume the next option', () => {
   const parsed = parse('--level --describe word');
   assert.ok(parsed.has('level') && parsed.has('describe'));
   assert.equal(parsed.value('level'), undefined);
@@ -33,13 +33,13 @@ test('a value that may be left out is not taken from the next option', () => {
   assert.deepEqual(parsed.words, ['word']);
 });
 
-test('letters after one dash are an option each, and two dashes end the options', () => {
+test('short options can be combined, and -- ends the options', () => {
   const parsed = parse('-ab -- --topic x');
   assert.ok(parsed.has('a') && parsed.has('b') && !parsed.has('topic'));
   assert.deepEqual(parsed.words, ['--topic', 'x']);
 });
 
-test('command lines that make no sense are refused with the cause', () => {
+test('invalid command lines are rejected with the cause', () => {
   const refused: readonly (readonly [string, RegExp])[] = [
     ['--bogus', /^bogus is not a recognized option$/],
     ['--t x', /^t is not a recognized option$/],

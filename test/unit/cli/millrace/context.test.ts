@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { waitMsFor } from '../../../../cli/millrace/context.ts';
 
-test('scripts wait for a broker as long as a call may take, and people for ten seconds', () => {
+test('scripts wait for a broker until the API timeout, and interactive users for ten seconds', () => {
   assert.equal(waitMsFor(undefined, {}), undefined);
   assert.equal(waitMsFor(undefined, { isTTY: false }), undefined);
   assert.equal(waitMsFor(undefined, { isTTY: true }), 10_000);

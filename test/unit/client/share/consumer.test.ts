@@ -1,4 +1,4 @@
-/** A share consumer beside brokers that do what a test says: leaders that move, sessions that end, gaps, damage. */
+/** A share consumer against scripted brokers, with leader changes, lost sessions, gaps and corruption. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -20,7 +20,7 @@ class Stage {
   nodes: ScriptedBroker[] = [];
   /** By partition. */
   leaders: number[] = [];
-  /** What the next fetches get of the first partition of their node; after them there are no records. */
+  /** The responses to the next fetches, for each node's first partition. Later fetches return no records. */
   readonly fetches: object[] = [];
   readonly heartbeats: object[] = [];
   acknowledgeErrorCode = 0;
@@ -63,7 +63,7 @@ class Stage {
   }
 }
 
-/** The client learns of `leaders` when it connects; of later ones only after a rejection and a pause. */
+/** The client learns `leaders` when it connects, and later changes only after an error and a backoff. */
 async function start(t: TestContext, settings: Partial<ShareConsumerSettings> = {}, leaders = [0]) {
   const stage = new Stage();
   stage.leaders = leaders;
@@ -78,7 +78,7 @@ async function start(t: TestContext, settings: Partial<ShareConsumerSettings> = 
   return { stage, consumer };
 }
 
-/** Records at these offsets, of which the ranges are locked. */
+/** Records at these offsets, with the given ranges acquired. */
 function locked(offsets: readonly number[], ...ranges: readonly (readonly [number, number])[]) {
   const acquiredRecords = ranges.map(([first, last]) => {
     return { firstOffset: BigInt(first), lastOffset: BigInt(last), deliveryCount: 1 };
@@ -91,7 +91,7 @@ function locked(offsets: readonly number[], ...ranges: readonly (readonly [numbe
   };
 }
 
-test('only locked records are handed out, and locked offsets without a record are acknowledged as gaps', async (t) => {
+test('only acquired records are returned, and acquired offsets without a record are acknowledged as gaps', async (t) => {
   const { stage, consumer } = await start(t);
   stage.fetches.push(locked([0, 1, 3, 4, 5, 6], [1, 4], [6, 2 ** 40]), locked([2 ** 41], [2 ** 41, 2 ** 41]));
   const records = await consumer.read(withRetries);
@@ -107,7 +107,7 @@ test('only locked records are handed out, and locked offsets without a record ar
   assert.deepEqual(stage.words(0), ['open', `fetch 1-1=1 2-2=0 3-4=1,2 6-6=3 7-${2 ** 40}=0`]);
 });
 
-test('a renewal does not ride on a fetch, and the last acknowledgements close the session', async (t) => {
+test('a renewal is not piggybacked on a fetch, and the final acknowledgements close the session', async (t) => {
   const { stage, consumer } = await start(t);
   stage.fetches.push(locked([0], [0, 0]), locked([1], [1, 1]));
   const [record] = await consumer.read(withRetries);
@@ -120,7 +120,7 @@ test('a renewal does not ride on a fetch, and the last acknowledgements close th
   assert.equal((last.message as ShareGroupHeartbeatRequest).memberEpoch, -1);
 });
 
-test('a consumer follows its partition to another leader, and tells of acknowledgements that came too late', async (t) => {
+test('a consumer follows a leader change, and reports late acknowledgements', async (t) => {
   const lost: string[] = [];
   const { stage, consumer } = await start(t, { onLost: ({ message }) => lost.push(message) });
   stage.fetches.push(locked([0], [0, 0]), locked([0], [0, 0]));
@@ -137,7 +137,7 @@ test('a consumer follows its partition to another leader, and tells of acknowled
   assert.deepEqual(stage.words(1), ['open', 'acknowledge 0-0=1']);
 });
 
-test('after the end of a session a new one opens, and carries no acknowledgement of the old one', async (t) => {
+test('a new session replaces a lost one, without carrying over its acknowledgements', async (t) => {
   const { stage, consumer } = await start(t);
   const ended = { whole: { errorCode: errorCode.SHARE_SESSION_NOT_FOUND } };
   stage.fetches.push(locked([0], [0, 0]), ended, locked([0], [0, 0]));
@@ -148,18 +148,18 @@ test('after the end of a session a new one opens, and carries no acknowledgement
   assert.deepEqual(stage.words(0), ['open', 'open']);
 });
 
-test('records whose lock has ended before they were read are not handed out', async (t) => {
+test('records whose lock expires before they are read are not returned', async (t) => {
   const { stage, consumer } = await start(t);
   stage.fetches.push(locked([0, 1], [0, 1]), locked([7], [7, 7]));
   assert.equal((await consumer.read({ ...withRetries, maxRecords: 1 }))[0]!.offset, 0);
   stage.nodes[0]!.requests.findLast(({ key }) => key === apiKey.ShareFetch)!.socket.destroy();
-  // The consumer has seen the end of one connection when it has made many requests on another.
+  // After several requests on another connection, the consumer must have noticed the disconnect.
   const count = stage.nodes[0]!.requests.length;
   await until(() => stage.nodes[0]!.requests.length > count + 3);
   assert.equal((await consumer.read(withRetries))[0]!.offset, 7);
 });
 
-test('a damaged batch is released and told of, and reading goes on', async (t) => {
+test('a corrupt batch is released and reported, and consumption continues', async (t) => {
   const { stage, consumer } = await start(t);
   const damaged = locked([0], [0, 0]);
   damaged.records[damaged.records.length - 2]! ^= 1;
@@ -169,7 +169,7 @@ test('a damaged batch is released and told of, and reading goes on', async (t) =
   assert.match(stage.words(0)[1]!, / 0-0=2$/);
 });
 
-test('with record_limit the leaders are asked one after the other', async (t) => {
+test('with record_limit, leaders are fetched from one at a time', async (t) => {
   const { stage, consumer } = await start(t, { acquireMode: 'record_limit', maxRecords: 1 }, [0, 1]);
   stage.fetches.push(...[0, 1, 2, 3].map((offset) => locked([offset], [offset, offset])));
   const partitions = new Set<number>();
@@ -180,7 +180,7 @@ test('with record_limit the leaders are asked one after the other', async (t) =>
   assert.equal(partitions.size, 2);
 });
 
-test('a fenced member joins again, and a rejection of the group reaches the read', async (t) => {
+test('a fenced member rejoins, and a group error is thrown from read()', async (t) => {
   const { stage, consumer } = await start(t);
   stage.heartbeats.push({ errorCode: errorCode.NOT_COORDINATOR }, { errorCode: errorCode.GROUP_MAX_SIZE_REACHED });
   await assert.rejects(consumer.read(withRetries), /share group workers: GROUP_MAX_SIZE_REACHED/);

@@ -25,7 +25,7 @@ test('values are shown as Java shows them', () => {
   assert.deepEqual(read('ByteArray', 'ff00'), Buffer.from([0xff, 0]));
 });
 
-test('values of another size and unknown classes are refused', () => {
+test('values of the wrong size and unknown classes are rejected', () => {
   for (const name of ['Short', 'Integer', 'Long', 'Float', 'Double', 'Boolean', 'UUID', 'Void']) {
     assert.throws(() => read(name, '010203'), DeserializeError, name);
   }

@@ -4,7 +4,7 @@ import { lineFormat, recordOf } from '../../../../../cli/kafka/console-producer/
 
 const keyed = lineFormat(new Map([['parse.key', 'true']]));
 
-test('bytes that are no UTF-8 reach the record as they are', () => {
+test('invalid UTF-8 reaches the record unchanged', () => {
   const line = Buffer.from([0xff, 0x09, 0xfe, 0x00, 0x80]).toString('latin1');
   const { key, value } = recordOf('t', line, 1, keyed);
   assert.deepEqual(key, Buffer.from([0xff]));

@@ -6,7 +6,7 @@ import { GroupCommandFailure } from '../../../../../cli/kafka/consumer-groups/fa
 import { offsetsToCsv, readOffsetsFile } from '../../../../../cli/kafka/consumer-groups/offsets-csv.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
-test('exported offsets are read back, also of groups with commas and quotes in their names', (t) => {
+test('exported offsets round-trip, even with commas and quotes in group names', (t) => {
   const file = join(tempDirFor(t), 'offsets.csv');
   const offsets = [{ topic: 'orders', partition: 1, offset: 7 }];
   for (const groups of [['one'], ['a,b', 'say "so"']]) {
@@ -16,7 +16,7 @@ test('exported offsets are read back, also of groups with commas and quotes in t
   }
 });
 
-test('lines that are no offsets are refused', (t) => {
+test('malformed lines are rejected', (t) => {
   const file = join(tempDirFor(t), 'offsets.csv');
   for (const line of ['orders,1', 'orders,x,1', 'orders,1,-1', ',1,1', 'a,b,c,d,e']) {
     writeFileSync(file, `${line}\n`);

@@ -27,7 +27,7 @@ test('records are shown with their metadata, keys and values', async (t) => {
   );
 });
 
-test('classes of Java that decode are refused, but for the default one', async (t) => {
+test('Java decoder classes other than the default are rejected', async (t) => {
   const path = log(t, 1);
   const foreign = await runOurs(run, ['--value-decoder-class', 'com.example.Decoder', '--files', path]);
   assert.equal(foreign.code, 1);
@@ -36,7 +36,7 @@ test('classes of Java that decode are refused, but for the default one', async (
   assert.match(own.stdout, /key: key-9/);
 });
 
-test('a reader that has seen enough ends the command quietly', async (t) => {
+test('the command exits quietly when its output pipe closes', async (t) => {
   const program = join(import.meta.dirname, '../../../../../bin/command.js');
   const command = [program, 'kafka-dump-log', '--print-data-log', '--files', log(t, 2000)];
   const child = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'pipe'] });

@@ -54,14 +54,14 @@ test('the paths of older shells lead to the same state, and the root does not li
   assert.match(await shell(log, 'cat', '/acl/id/*'), /"principal" : "User:alice"/);
 });
 
-test('partitions are shown in JSON as Jackson sets it', async () => {
+test("partitions are printed as JSON in Jackson's layout", async () => {
   const text = await shell(log, 'cat', '/topics/foo/0/data');
   assert.match(text, /^\{\n {2}"partitionId" : 0,\n/);
   assert.match(text, /\n {2}"isr" : \[ 1, 2 \],\n {2}"removingReplicas" : \[ \],\n/);
   assert.match(text, /\n {2}"partitionEpoch" : 7\n\}\n$/);
 });
 
-test('a directory is read from its newest snapshot on, and a later segment with what came before', async (t) => {
+test('a directory is read from its latest snapshot, and a later segment is read with the preceding state', async (t) => {
   const home = tempDirFor(t);
   const metadata = join(home, '__cluster_metadata-0');
   mkdirSync(metadata);
@@ -75,7 +75,7 @@ test('a directory is read from its newest snapshot on, and a later segment with 
   });
   const batch = (baseOffset: number, name: string, id: string) =>
     writer.batch({ baseOffset, epoch: 3, timestampMs: 1 }, [topic(name, id)], 1000)!;
-  // The snapshot has the first of them already, or so it says.
+  // The snapshot's end offset already covers the first batch.
   writeFileSync(
     later,
     Buffer.concat([batch(31, 'old', 'AAAAAAAAAAAAAAAAAAAAaQ'), batch(32, 'new', 'AAAAAAAAAAAAAAAAAAAAag')]),
@@ -83,7 +83,7 @@ test('a directory is read from its newest snapshot on, and a later segment with 
   for (const place of [home, metadata, later]) assert.equal(await shell(place, 'ls', '/topics'), 'foo\nnew\n');
 });
 
-test('transactions count when they have ended', async (t) => {
+test('transactions take effect when they end', async (t) => {
   const path = join(tempDirFor(t), segment(0));
   copyFileSync(log, path);
   const writer = new MetadataBatchWriter(checksum, await loadMetadataRecordCodec());
@@ -108,7 +108,7 @@ test('transactions count when they have ended', async (t) => {
   assert.equal(await shell(path, 'cat', '/image/configs/TOPIC:foo/segment.ms'), '1\n');
 });
 
-test('damage is told, and the rest is shown', async (t) => {
+test('corruption is reported, and the remaining records are shown', async (t) => {
   const path = join(tempDirFor(t), segment(0));
   const bytes = readFileSync(log);
   // The first record's frame, in the first batch of records.

@@ -12,7 +12,7 @@ const partition = (topic: string, number: number, replicas: readonly number[]) =
 };
 const text = (...partitions: readonly object[]) => JSON.stringify({ partitions });
 
-test('a plan is read in order and written in the form that it is read in', () => {
+test('a plan keeps its order and round-trips', () => {
   const plan = parsePlanToExecute(text(partition('b', 0, [1]), partition('a', 10, [2, 1]), partition('a', 2, [1])));
   assert.deepEqual(
     plan.map((each) => `${each.topic}${each.partition}`),

@@ -13,7 +13,7 @@ const partition = () =>
   new PartitionReplicas({ topic: 'orders', topicId: 'id', partition: 1, replicas: [1, 2], offset: 0 });
 const replica = (id: number, highWatermark: number, records: Uint8Array) => ({ replica: id, highWatermark, records });
 
-test('replicas are compared up to what both have and know to be committed', () => {
+test('replicas are compared up to their common committed offset', () => {
   const table = [
     [replica(1, 6, whole), replica(2, 6, whole), 6, 0],
     [replica(1, 6, whole), replica(2, 5, whole), 5, 1],
@@ -32,7 +32,7 @@ test('a replica that did not respond delays the comparison', () => {
   assert.deepEqual([replicas.offset, replicas.lag], [0, 6]);
 });
 
-test('other bytes are told, and other offsets end it', () => {
+test('a content mismatch is reported, and an offset mismatch stops the comparison', () => {
   const other = log(batch(0, 3), batch(3, 2, 11), batch(5, 1));
   const replicas = partition();
   const [difference, ...more] = replicas.compare([replica(1, 6, whole), replica(2, 6, other)]);

@@ -7,7 +7,7 @@ const launcher = '/opt/millrace/bin/millrace.js';
 const files: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   '/etc/one.properties': { 'node.id': '1', 'process.roles': 'broker,controller' },
   '/srv/two.properties': { 'broker.id': '2', 'process.roles': 'broker' },
-  // What stands after a value in a file belongs to it, and not to the number.
+  // A properties file keeps trailing whitespace, which must be trimmed before parsing.
   '/etc/four.properties': { 'node.id': '4 ', 'process.roles': 'controller ' },
   '/etc/three.properties': { 'node.id': '3', 'process.roles': 'controller' },
 };
@@ -36,11 +36,11 @@ const links = new Map([['/srv/node_modules/.bin/millrace', launcher]]);
 const nodes = nodesAmong(processes, launcher, read, (path) => links.get(path) ?? path);
 const pids = (nodeId?: string, role?: string) => selectNodes(nodes, { nodeId, role }).map(({ pid }) => pid);
 
-test('nodes of this installation are found among all processes, and no others', () => {
+test('only the nodes of this installation are found in the process list', () => {
   assert.deepEqual(pids(), [10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 24]);
 });
 
-test('a role or an id chooses among them; what the command line sets goes before the file', () => {
+test('nodes are filtered by role or ID, and the command line overrides the file', () => {
   assert.deepEqual(pids('1'), [10, 16, 19], 'without a file it is node 1');
   assert.deepEqual(pids('2'), [11]);
   assert.deepEqual(pids('13', 'controller'), [13], 'the id alone decides');
@@ -57,7 +57,7 @@ test('a signal is given by name or number', () => {
   for (const text of ['', 'NONE', '99']) assert.throws(() => readSignal(text), /there is no signal/);
 });
 
-test('all are signalled, though one is not ours and another has ended', () => {
+test('all nodes are signalled, even if one belongs to another user and one has exited', () => {
   const reached: number[] = [];
   const failures = signalNodes(nodes, 15, (pid) => {
     const code = { 10: 'EPERM', 12: 'ESRCH' }[pid];

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { UsageError } from '../../../../../cli/kit/command-error.ts';
 import { parseStorageArguments } from '../../../../../cli/kit/storage/arguments.ts';
 
-test('flags are taken in their long and short forms', () => {
+test('flags are accepted in their long and short forms', () => {
   const short = parseStorageArguments(['format', '-c', 'f', '-t', 'id', '-g', '-f', 'a=1', '-f', 'b=2', '-N']);
   const long = parseStorageArguments([
     'format',
@@ -21,7 +21,7 @@ test('flags are taken in their long and short forms', () => {
   assert.equal(short.standalone, false);
 });
 
-test('command lines that make no sense are refused with their usage', () => {
+test('invalid command lines are rejected with the usage text', () => {
   const refused: readonly (readonly [string[], RegExp])[] = [
     [[], /too few arguments/],
     [['bogus'], /invalid choice: 'bogus'/],

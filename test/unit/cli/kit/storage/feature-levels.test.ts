@@ -25,7 +25,7 @@ function refuses(run: () => unknown, message: string | RegExp): void {
   });
 }
 
-test('a new cluster begins with the features of its release, changed as asked', () => {
+test('a new cluster starts with the feature levels of its release, plus any overrides', () => {
   const shown = (given: FeatureFlags) => {
     const { recorded, kraftVersion } = firstLevels(given);
     return `${recorded.map(({ name, level }) => `${name}=${level}`).join(' ')} kraft=${kraftVersion}`;
@@ -43,7 +43,7 @@ test('a new cluster begins with the features of its release, changed as asked', 
   assert.equal(shown(flags(['metadata.version=20'])), 'metadata.version=20 kraft=1');
 });
 
-test('levels that cannot be are refused', () => {
+test('invalid feature levels are rejected', () => {
   refuses(() => firstLevels(flags(['foo=1'])), /^Unsupported feature: foo\. Supported features are: eligible\./);
   refuses(() => firstLevels(flags(['group.version=9'])), 'No feature:group.version with feature level 9');
   refuses(() => firstLevels(flags(['metadata.version=34'])), 'metadata.version 4.5-IV0 is not yet stable.');

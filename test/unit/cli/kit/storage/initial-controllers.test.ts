@@ -20,7 +20,7 @@ test('voters are read with their directories', () => {
   ]);
 });
 
-test('what is no voter is refused in the words of Apache Kafka', () => {
+test("a malformed voter is rejected with Apache Kafka's message", () => {
   const refused: Readonly<Record<string, string>> = {
     '': 'No voters given.',
     '1': 'No @ found in dynamic voter string.',

@@ -44,7 +44,7 @@ function readPartitions(value: unknown) {
   return decodePart(bytes(), name, partitionsShape, 'it');
 }
 
-test('a manifest is read as it was written, whatever its texts are', () => {
+test('a manifest round-trips with arbitrary strings', () => {
   const text = fc.oneof(
     fc.string({ unit: fc.constantFrom('a', '\n', '\r', '"', '\\', '\u2028', '\ud800', 'é', '😀') }),
     fc.constant('__proto__'),
@@ -69,7 +69,7 @@ test('every changed bit and every truncation of a manifest is refused', () => {
   }
 });
 
-test('any JSON in any field, with a good checksum, is read unchanged or refused with its place', () => {
+test('arbitrary JSON in any field, with a valid checksum, is read unchanged or rejected with its location', () => {
   const names = (value: object) => fc.constantFrom(...Object.keys(value));
   const property = fc.property(fc.jsonValue(), names(manifest), names(topic), (value, field, topicField) => {
     for (const changed of [
@@ -86,7 +86,7 @@ test('any JSON in any field, with a good checksum, is read unchanged or refused 
   fc.assert(property, runs);
 });
 
-test('names that would leave the place, and a later version, are refused', () => {
+test('names that escape the backup location, and newer versions, are rejected', () => {
   for (const wrong of [{ name: '..' }, { name: 'a/b' }, { id: '../../../../../../../x' }, { parts: ['../x'] }]) {
     assert.throws(() => read(encodeDocument({ ...manifest, topics: [{ ...topic, ...wrong }] })), DamagedBackup);
   }

@@ -1,4 +1,4 @@
-/** A backup notices that it has less than it should, and prune does not let a rebuilt cluster displace the lost one. */
+/** A backup detects missing records, and prune keeps a lost cluster's backups after the cluster is rebuilt. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { summariesOf } from '../../../../../cli/millrace/backup/generations.ts';
@@ -25,7 +25,7 @@ function warnings(startOffset: number, settings: object, hasEarlier = true, name
   return lossesOf(topic, nowMs).join('\n');
 }
 
-test('a log start that moves past records that retention has not expired is a warning', () => {
+test('a backup warns when the log start offset has moved past unexpired records', () => {
   assert.match(warnings(70, {}), /^topic a: the log start has moved past offsets 0 to 69 of partition 0.*remote check/);
   assert.match(warnings(70, {}, false), /moved past offsets 0 to 69/);
   assert.match(warnings(100, { retentionMs: 2000 }), /moved past offsets 0 to 99/);
@@ -34,7 +34,7 @@ test('a log start that moves past records that retention has not expired is a wa
   assert.equal(warnings(70, { isTiered: false }, false), '');
 });
 
-test('records that came and went between two backups are a warning, except in the topics that Kafka Streams purges', () => {
+test('a backup warns of records written and deleted since the last one, except in topics that Kafka Streams purges', () => {
   assert.match(
     warnings(150, { retentionMs: 1 }),
     /^topic a: offsets 100 to 149 of partition 0 were deleted before [\w ]+$/,

@@ -1,4 +1,4 @@
-/** What prune keeps, what the next backup takes over, and the history of offsets. */
+/** Prune rules, segment reuse between backups, and the offset history. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeOffsetCommitKey } from '#engine/protocol/generated/offset-commit-key.js';
@@ -68,7 +68,7 @@ test('a compacted partition is copied again when it has doubled, or has changed 
   assert.deepEqual([needs([100, 1], late), needs([100], late)], [true, false]);
 });
 
-test('expired, lost and many small segments are not taken over', () => {
+test('expired segments, lost segments and runs of small segments are not reused', () => {
   const starts = (sizes: number[], change: object, lost = -1) =>
     reusable(partitionOf(sizes), { ...now, ...change }, (each) => each.startOffset !== lost).map(
       (each) => each.startOffset,
@@ -101,7 +101,7 @@ function logOf(steps: readonly (number | { inTransaction: number } | 'commit' | 
   });
 }
 
-test('an offset of a transaction counts from its marker on, also if a backup lies in between', () => {
+test('a transactional offset takes effect at its marker, even with a backup in between', () => {
   const log = logOf([1, { inTransaction: 2 }, 'abort', { inTransaction: 3 }, { inTransaction: 4 }, 'commit']);
   const first = new OffsetReplay();
   assert.equal(first.replay(0, Buffer.concat(log.slice(0, 5))), false);

@@ -7,7 +7,7 @@ test('median and quartiles', () => {
   assert.deepEqual(spread([7]), { median: 7, low: 7, high: 7, rounds: 1 });
 });
 
-test('a percentile is the value that this share of all does not exceed', () => {
+test('a percentile is the value that the given fraction of samples does not exceed', () => {
   assert.deepEqual(
     [0, 50, 51, 100].map((percent) => percentile([10, -1, 9, 200], percent)),
     [-1, 9, 10, 200],

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { readTicks, ticksOfOthers } from '../../../../../cli/millrace/bench/cluster/host-noise.ts';
 import '../../../../support/nodes/no-cloud-credentials.ts';
 
-test('the ticks of /proc/stat: guests are in the time of users already', () => {
+test('guest ticks in /proc/stat are already included in user time', () => {
   assert.deepEqual(readTicks('cpu  100 1 50 800 40 2 7 10 99 0\ncpu0 1 2 3\n'), { all: 1010, stolen: 10 });
 });
 
-test('other programs are those that do not descend from the bench', () => {
+test('processes that do not descend from the bench count as other programs', () => {
   const all = new Map([
     [1, { parent: 0, ticks: 1 }],
     [2, { parent: 1, ticks: 10 }],

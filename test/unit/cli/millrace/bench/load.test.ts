@@ -81,7 +81,7 @@ test('the ledger counts lost and duplicated records as a list of all batches doe
   );
 });
 
-test('records become due while none is sent, and those that are never sent count with their wait', () => {
+test('records become due during a stall, and unsent records count with their waiting time', () => {
   const schedule = new Schedule(1000, 2000, 10);
   assert.deepEqual([schedule.dueCount(999), schedule.dueCount(1000), schedule.dueCount(1055)], [0, 1, 6]);
   assert.equal(schedule.take(4, 1055), 1000);
@@ -134,7 +134,7 @@ test('a producer uses every partition once in each pass, and alternates between 
   );
 });
 
-test('rounds that wait as the disk budget says never hold more than its limit', () => {
+test('rounds paced by the disk budget never exceed its limit', () => {
   const rounds = fc.array(fc.tuple(integers(0, 100), integers(0, 30_000)), { maxLength: 40, size: 'max' });
   fc.assert(
     fc.property(rounds, fc.constantFrom(0, 60_000), (all, delayMs) => {

@@ -5,7 +5,7 @@ import fc from '../../../../support/samples/fast-check.ts';
 
 const near = (a: number, b: number) => assert.ok(Math.abs(a - b) < 1e-9, `${a} is not ${b}`);
 
-test('known chances: samples that do not overlap, that are the same, that touch', () => {
+test('p-values of disjoint, identical and touching samples', () => {
   near(rankTest([1, 2, 3], [4, 5, 6]), 2 / 20);
   near(rankTest([1, 2, 3, 4, 5, 6, 7], [8, 9, 10, 11, 12, 13, 14]), 2 / 3432);
   near(rankTest([1, 2, 3], [1, 2, 3]), 1);
@@ -14,12 +14,12 @@ test('known chances: samples that do not overlap, that are the same, that touch'
   near(rankTest([1], []), 1);
 });
 
-test('the smallest chance is that of samples that do not overlap', () => {
+test('disjoint samples have the smallest p-value', () => {
   near(smallestChance(7, 7), 2 / 3432);
   near(smallestChance(1, 1), 1);
 });
 
-test('the chance is the share of all ways to deal the values that lie as far apart', () => {
+test('the p-value is the fraction of permutations that are at least as extreme', () => {
   const values = fc.array(fc.integer({ min: 0, max: 6 }), { minLength: 1, maxLength: 5 });
   fc.assert(
     fc.property(values, values, (a, b) => {
@@ -29,7 +29,7 @@ test('the chance is the share of all ways to deal the values that lie as far apa
   );
 });
 
-/** Deals the values in every way. */
+/** Enumerates every split of the values into two samples. */
 function byEnumeration(a: readonly number[], b: readonly number[]): number {
   const all = [...a, ...b];
   const won = (chosen: readonly number[]) => {

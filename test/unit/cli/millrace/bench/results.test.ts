@@ -88,7 +88,7 @@ test('runs with several partition counts share one table and one chart', () => {
   assert.equal(svg.match(/<circle/g)!.length, 6);
 });
 
-test('names stay text on the page and in the terminal, and the page refers to nothing else', () => {
+test('names are escaped on the page and in the terminal, and the page is self-contained', () => {
   const name = '</title><script>alert(1)</script>\x1b[2J';
   const { report } = file('a', { ...measurement(100, 100), name, cluster: name, workload: name, warnings: [name] });
   const page = pageOf(report);

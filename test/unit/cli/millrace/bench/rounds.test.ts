@@ -28,7 +28,7 @@ test('a side warms up for its minimum, and then for a limited time until three r
   );
 });
 
-test('the sides go first in turn, and only rounds from 0 on are measured', async () => {
+test('the sides alternate in going first, and warm-up rounds are not measured', async () => {
   const order: string[] = [];
   const sides = ['a', 'b'].map((name) => series(0, (round) => order.push(`${name}${round}`), 1));
   await warmUpAll(sides);

@@ -10,7 +10,7 @@ import {
 import { clusterOptions } from '../../../../../cli/millrace/cluster/options.ts';
 import { parseBrokerConfig } from '../../../../../engine/metadata/config/broker-config.ts';
 
-test('combined nodes are brokers and controllers; with controllers of their own, brokers are only brokers', () => {
+test('nodes have both roles unless the cluster has dedicated controllers', () => {
   const combined = layOut({ brokers: 3, controllers: 0, basePort: 9092 });
   assert.deepEqual(
     combined.map(({ nodeId, isBroker, isController }) => [nodeId, isBroker, isController]),
@@ -31,7 +31,7 @@ test('combined nodes are brokers and controllers; with controllers of their own,
   assert.equal(initialControllers(apart, ids), '3@127.0.0.1:9097:JEXY6aqzQY-32P5TStzaFg');
 });
 
-test('the properties of every node are a configuration, and no two nodes take the same port', () => {
+test('every node gets a valid configuration and unique ports', () => {
   for (const shape of [
     { brokers: 1, controllers: 0, basePort: 9092 },
     { brokers: 3, controllers: 0, basePort: 20_000 },

@@ -9,7 +9,7 @@ import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 const checkpoint = '__cluster_metadata-0/00000000000000000000-0000000000.checkpoint';
 const refused = (words: RegExp) => (error: unknown) => error instanceof CommandError && words.test(error.message);
 
-test('a cluster is formatted once, and gone on with', async (t) => {
+test('a cluster is formatted once and then reused', async (t) => {
   const directory = join(tempDirFor(t), 'cluster');
   const options = { directory, clean: false, overrides: [['num.partitions', '7']] as [string, string][], asked: {} };
   const asked = { brokers: 2, controllers: 1, basePort: 20_000 };
@@ -25,7 +25,7 @@ test('a cluster is formatted once, and gone on with', async (t) => {
     assert.match(readFileSync(file, 'utf8'), /^num\.partitions=7$/m);
   }
   const before = readFileSync(join(made.nodes[0].directory, 'meta.properties'), 'utf8');
-  // As after a crash between two nodes.
+  // Simulates a crash partway through formatting the nodes.
   rmSync(made.nodes[2].directory, { recursive: true });
   const again = await prepareCluster(options);
   assert.equal(again.isOld, true);

@@ -11,7 +11,7 @@ import type { ToolResult } from '../../../../support/apache/apache-tools.ts';
 import { runOurs } from '../../../../support/apache/same-command.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
-test('the settings that are printed use certificates of one authority, for the hosts that are named', async (t) => {
+test('the printed settings use certificates from one CA for the given hosts', async (t) => {
   const directory = join(tempDirFor(t), 'trial');
   const certificate = (...words: string[]): Promise<ToolResult> =>
     runOurs(run, ['certificate', ...words, '--directory', directory], '');

@@ -14,7 +14,7 @@ const newProgram = (): Command => {
   return makeProgram(new Context({ stdin: Readable.from([]), stdout: silent(), stderr: silent() }));
 };
 
-/** The calls of `millrace` in a line of a shell. */
+/** The `millrace` invocations in a shell line. */
 function callsIn(line: string): string[][] {
   const words = line.replace(/\s+#.*$/, '').match(/'[^']*'|"[^"]*"|[|<>;&()]+|[^\s|<>;&()]+/g) ?? [];
   const calls: string[][] = [];
@@ -30,14 +30,14 @@ function callsIn(line: string): string[][] {
   return calls;
 }
 
-/** Null, or what `millrace` would say against these words. */
+/** The error that `millrace` would report for these arguments, or null. */
 function faultIn(words: readonly string[]): string | null {
   let command = newProgram();
   const rest = [...words];
   const global = command.options.flatMap(({ long, short }) => [long, short]);
   while (command.commands.length > 0 && rest.length > 0 && !rest[0]!.startsWith('-')) {
     const next = command.commands.find((each) => each.name() === rest[0]);
-    // A properties file stands in the place of a command.
+    // A properties file may be given instead of a command.
     if (next === undefined) return /[./]/.test(rest[0]!) ? null : `no command ${rest[0]}`;
     command = next;
     rest.shift();

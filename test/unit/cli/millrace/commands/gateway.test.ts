@@ -11,7 +11,7 @@ import { freePort } from '../../../../support/nodes/free-port.ts';
 import { TrialCertificates } from '../../../../support/nodes/trial-certificates.ts';
 import { eventually } from '../../../../support/nodes/until.ts';
 
-test('the gateway ends at a signal that comes while no broker has responded yet', { timeout: 30_000 }, async () => {
+test('the gateway exits on a signal before any broker has responded', { timeout: 30_000 }, async () => {
   const sockets: Socket[] = [];
   const silent = createServer((socket) => sockets.push(socket)).listen(0, '127.0.0.1');
   await once(silent, 'listening');
@@ -27,7 +27,7 @@ test('the gateway ends at a signal that comes while no broker has responded yet'
   assert.equal(await ended, 0);
 });
 
-test('the gateway uses its certificate for other machines only if it is told to, and checks host names', async (t) => {
+test('the gateway uses its certificate for remote clients only if configured to, and verifies host names', async (t) => {
   const broker = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   await once(broker, 'listening');
   t.after(() => broker.close());

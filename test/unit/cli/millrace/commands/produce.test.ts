@@ -6,7 +6,7 @@ import { Context } from '../../../../../cli/millrace/context.ts';
 import { makeProgram } from '../../../../../cli/millrace/main.ts';
 import '../../../../support/nodes/no-cloud-credentials.ts';
 
-/** The value in a line of the input of `millrace produce`, with these words after it. */
+/** The value that `millrace produce` parses from an input line, given these arguments. */
 function valueIn(line: string, ...words: string[]): string {
   const streams = { stdin: Readable.from([]), stdout: new Writable(), stderr: new Writable() };
   const program = makeProgram(new Context(streams));
@@ -19,7 +19,7 @@ function valueIn(line: string, ...words: string[]): string {
   return value;
 }
 
-test('lines are values, also JSON and with --format json, unless --json makes them records', () => {
+test('input lines are plain values, even with --format json, unless --json parses them as records', () => {
   for (const line of ['hello', '{"id":1}', '{"value":"a"}']) {
     assert.equal(valueIn(line), line);
     assert.equal(valueIn(line, '--format', 'json', '--key', 'k'), line);

@@ -11,7 +11,7 @@ function rebalanceOf(minute: number, more: Partial<PastRebalance>): PastRebalanc
   return { atMs: minute * 60_000, protocol: 'classic', epochOrGeneration: minute, reason: '', ...members, ...more };
 }
 
-test('the likely cause is named, and the client that causes most of the rebalances', () => {
+test('the output names the likely cause and the client that triggers most rebalances', () => {
   const rebalances = [1, 3, 5].flatMap((minute) => [
     rebalanceOf(minute, { timedOut: { count: 1, names: [id('slow', minute)] } }),
     rebalanceOf(minute + 1, { joined: { count: 1, names: [id('slow', minute + 1)] } }),
@@ -27,7 +27,7 @@ test('the likely cause is named, and the client that causes most of the rebalanc
   assert.deepEqual(explain('g', []), ['g: no rebalance since its coordinator was started']);
 });
 
-test('the table has short ids, and JSON the whole ones', () => {
+test('the table shortens IDs, and JSON has them in full', () => {
   const joined = { count: 5, names: [id('a', 1), id('b', 2), id('c', 3)] };
   const rebalances = [rebalanceOf(1, { joined, reason: `${id('a', 1)} joins` })];
   assert.deepEqual(rebalanceRows(rebalances, 'table'), [

@@ -17,7 +17,7 @@ const pick = (properties: ReadonlyMap<string, string>, ...keys: string[]): (stri
 
 const roles = { KAFKA_PROCESS_ROLES: 'broker', KAFKA_NODE_ID: '2' };
 
-test('a variable is the key with other separators', () => {
+test('a variable name maps to a key by replacing separators', () => {
   const properties = read({
     ...roles,
     KAFKA_LOG_DIRS: '/data',
@@ -55,7 +55,7 @@ test('a broker listens on all interfaces where it advertises one', () => {
   assert.deepEqual(pick(read(controller), 'listeners', 'advertised.listeners'), [undefined, undefined]);
 });
 
-test('without roles the node is a cluster of its own, whatever was set for a ZooKeeper', () => {
+test('without roles the node is a single-node cluster, and ZooKeeper settings are ignored', () => {
   const nothing = parseBrokerConfig(read({}));
   assert.deepEqual(
     nothing.advertisedBrokerListeners.map(({ host, port }) => `${host}:${port}`),
@@ -77,7 +77,7 @@ test('without roles the node is a cluster of its own, whatever was set for a Zoo
   assert.equal(old.interBrokerListenerName, 'BROKER');
 });
 
-test('the id of the cluster comes from the first variable that has one', () => {
+test('the cluster ID comes from the first variable that is set', () => {
   assert.equal(clusterIdOf({ CLUSTER_ID: 'a', KAFKA_KRAFT_CLUSTER_ID: 'b' }), 'a');
   assert.equal(clusterIdOf({ CLUSTER_ID: '', KAFKA_KRAFT_CLUSTER_ID: 'b' }), 'b');
   assert.equal(clusterIdOf({}), undefined);
@@ -92,7 +92,7 @@ test('the console, the registry and the REST proxy can be reached from outside, 
   assert.deepEqual(places({}, 'millrace.http.allow.anonymous=false'), ['127.0.0.1:8081']);
 });
 
-test('the gateway of a container is no way around certificates', () => {
+test("a container's gateway cannot bypass client certificates", () => {
   const placeWith = (listeners: string): string | undefined =>
     parseBrokerConfig(
       read({
@@ -106,7 +106,7 @@ test('the gateway of a container is no way around certificates', () => {
   assert.equal(placeWith('LOCAL://:9092,OUTER://:9093'), '0.0.0.0');
 });
 
-test('the example for compose makes a broker for this machine and for other containers', () => {
+test('the Compose example configures a broker for both the host and other containers', () => {
   const page = readFileSync(join(import.meta.dirname, '../../../../../docs/getting-started/containers.md'), 'utf8');
   const [, example] = /```yaml compose\n([\s\S]*?)```/.exec(page)!;
   const environment = Object.fromEntries(

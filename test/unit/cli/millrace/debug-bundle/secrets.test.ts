@@ -8,7 +8,7 @@ import { logTail } from '../../../../../cli/millrace/debug-bundle/local-parts.ts
 import { Secrets } from '../../../../../cli/millrace/debug-bundle/secrets.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
-test('every password of the configuration is hidden, also for one listener, and so is what is not known', () => {
+test('all passwords are redacted, including per-listener ones, as are unknown configs', () => {
   const passwords = [...nodeKeys.values()].filter(({ type }) => type === 'PASSWORD').map(({ name }) => name);
   const names = [
     ...passwords,
@@ -32,7 +32,7 @@ test('every password of the configuration is hidden, also for one listener, and 
   assert.equal(secrets.clean('hush two, hush-12 and 1000000'), '[hidden], [hidden] and 1000000');
 });
 
-test('what looks like a secret is hidden, and JSON stays JSON', () => {
+test('values that look like secrets are redacted, and JSON stays valid', () => {
   const texts = [
     'https://me:hush@example.com/keys',
     'https://example.com/token?client_secret=hush',
@@ -48,14 +48,14 @@ test('what looks like a secret is hidden, and JSON stays JSON', () => {
   }
 });
 
-test('the end of a long log begins with a whole line, and a directory is no log', (t) => {
+test('the tail of a long log starts at a line boundary, and a directory is not read as a log', (t) => {
   const home = tempDirFor(t);
   writeFileSync(join(home, 'log'), `${'x'.repeat(9 * 1024 * 1024)}\r\nlast\r\n`);
   assert.equal(logTail(join(home, 'log')), 'last\r\n');
   assert.throws(() => logTail(home), /is not a file/);
 });
 
-test("a broker's metrics are looked for at its own host, and never at this machine's loopback in its place", () => {
+test("metrics are fetched from the broker's host, never from the local loopback instead", () => {
   assert.equal(metricsAddress('http://0.0.0.0:9644', 'b1.example.com'), 'http://b1.example.com:9644');
   assert.equal(metricsAddress('http://[::]:9644', 'fd00::1'), 'http://[fd00::1]:9644');
   assert.equal(metricsAddress('http://127.0.0.1:9644', 'localhost'), 'http://127.0.0.1:9644');

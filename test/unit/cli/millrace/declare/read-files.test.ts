@@ -57,7 +57,7 @@ test('values stay as they are written, and anchors and defaults fill in what a t
   assert.deepEqual([...declared.kinds].sort(), ['acls', 'quotas', 'topics']);
 });
 
-test('a file as Windows saves it reads like a clean one', () => {
+test('a file saved on Windows is parsed like any other', () => {
   const windows = `\ufeff${own.replaceAll('\n', '  \r\n')}\r\n\r\n`;
   for (const bytes of [Buffer.from(windows), Buffer.from(windows, 'utf16le')]) assert.deepEqual(read(bytes), read(own));
 });
@@ -100,7 +100,7 @@ customUserAcls:
     logs: {name: log., type: TOPIC, pattern: PREFIXED, operation: READ}
 `;
 
-test('services and roles of kafka-gitops make ACLs, and say nothing about passwords', () => {
+test('kafka-gitops services and roles yield ACLs and leave passwords unspecified', () => {
   writeFileSync(join(home, 'users.yml'), 'users: {ann: {principal: User:CN=ann, roles: [writer]}}');
   const declared = read(gitops);
   assert.deepEqual(rulesOf(declared), [
@@ -133,7 +133,7 @@ projects:
         schemas: {value.schema.file: order.avsc, value.compatibility: full}
 `;
 
-test('a topology of JulieOps gives its topics their long names', () => {
+test('a JulieOps topology yields fully qualified topic names', () => {
   writeFileSync(join(home, 'order.avsc'), '"string"');
   const declared = read(julie);
   const name = 'mill.test.shop.orders.avro';
@@ -198,7 +198,7 @@ test("Strimzi's topics and users are read, and its other resources are named", (
   assert.match(declared.notes.join(), /a\.yaml:10: Kafka is not a topic or user/);
 });
 
-test('a damaged file is read or refused, and never ends the command otherwise', () => {
+test('a corrupt file is parsed or rejected, and never crashes the command', () => {
   const pieces = fc.constantFrom('', '[]', '{}', '[[a]]', '{a: {b: c}}', '*usual', '~', ': ', '\n', '- ', '"', '\0');
   const damage = fc.tuple(fc.constantFrom(own, gitops, julie, strimzi), fc.nat(), pieces);
   fc.assert(
@@ -214,7 +214,7 @@ test('a damaged file is read or refused, and never ends the command otherwise', 
   );
 });
 
-test('a JSON file in a folder that declares something casts doubt on a prune, and a schema does not', () => {
+test('a JSON file with declarations in a folder makes a prune suspect, but a schema file does not', () => {
   const folder = makeTempDir();
   writeFileSync(join(folder, 'a.yaml'), 'topics: {a: }');
   writeFileSync(join(folder, 'b.json'), '{"topics": {"b": {}}}');

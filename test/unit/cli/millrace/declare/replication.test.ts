@@ -14,7 +14,7 @@ test('new replicas go to the other rack, and to its brokers in turn', () => {
   assert.deepEqual(grown, ['1,3', '1,4', '1,3']);
 });
 
-test('the leader and replicas in sync stay, in their order', () => {
+test('the leader and in-sync replicas are kept in order', () => {
   const placing = { racks, loads: new Map() };
   assert.deepEqual(resized(partition([1, 2, 3], 2), 2, placing), [2, 3]);
   assert.deepEqual(resized(partition([1, 2, 3], 2, [1, 2]), 2, placing), [1, 2]);

@@ -6,7 +6,7 @@ import { createServer as createTlsServer } from 'node:tls';
 import { examine, type Finding } from '../../../../../cli/millrace/doctor/examine.ts';
 import { freePort } from '../../../../support/nodes/free-port.ts';
 
-/** For a server of this test alone. */
+/** This key is used only by this test's server. */
 const key = `-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgFF0cudCM5UjWJCW1
 VIv1ZiGCM/Zbi1zwSpR404kUdoehRANCAATEgL9cjstnQXqPh4M1MlpGi/4A8Imj
@@ -36,7 +36,7 @@ async function findingsAt(port: number, host = '127.0.0.1'): Promise<Finding[]> 
   return Array.fromAsync(examine({ host, port }, () => null));
 }
 
-test('a port on which nothing listens is told from one that speaks another protocol', async (t) => {
+test('a closed port is distinguished from one that speaks another protocol', async (t) => {
   const tls = await listening(createTlsServer({ key, cert: certificate }), t);
   const http = await listening(
     createHttpServer((_, response) => response.end('no broker')),
@@ -64,7 +64,7 @@ test('a port on which nothing listens is told from one that speaks another proto
   }
 });
 
-test('a name without an address is told as such', async () => {
+test('an unresolvable host name is reported as such', async () => {
   const [finding] = await findingsAt(9092, 'no-such-host.invalid');
   assert.match(finding!.what, /cannot resolve the name no-such-host\.invalid/);
 });

@@ -15,7 +15,7 @@ test('commas separate patterns, except inside a pattern', () => {
   );
 });
 
-test('any text is a list of patterns, or an invalid argument', () => {
+test('any string is parsed as a pattern list or rejected as an invalid argument', () => {
   const text = fc.string({ unit: fc.constantFrom(...'a1,[]{}()\\*.^ '), maxLength: 30 });
   fc.assert(
     fc.property(text, (given) => {

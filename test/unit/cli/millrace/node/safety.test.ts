@@ -11,7 +11,7 @@ function member(id: number, more: Partial<QuorumMember> = {}): QuorumMember {
 
 const quorum = [member(1), member(2), member(3)];
 
-test('a broker may stop if every partition keeps its minimum in sync', () => {
+test('a broker may stop if every partition keeps its minimum ISR', () => {
   const risks = (replicas: number[], inSync: number[], minimum: number) =>
     risksOfStop(1, [partition(0, replicas, { inSync })], () => minimum, quorum);
   const passing = [{ text: 'too few other replicas are in sync in 1 partition (t-0)', isLasting: false }];

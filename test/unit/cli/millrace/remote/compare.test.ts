@@ -25,7 +25,7 @@ function world() {
     const rest = { epochs: segment.leaderEpochs, state: segmentState.copyFinished, isTransactionIndexEmpty: false };
     return { ...segment, ...rest } as unknown as RemoteSegment;
   };
-  /** The two lists are the cluster's before and after the bucket is listed. */
+  /** `before` and `after` are the cluster's segments before and after the bucket is listed. */
   const run = async (before: RemoteSegment[], after = before, claimed: string[] = []) => {
     const views = [before, after].map((segments): TierView => {
       const catalog = new Catalog();
@@ -41,7 +41,7 @@ function world() {
   return { clock, bucket, store, write, run };
 }
 
-test('A repair removes old objects of this cluster that it does not list, and nothing else', async () => {
+test("a repair removes only this cluster's old, unlisted objects", async () => {
   const { clock, bucket, write, run } = world();
   const listed = await write(own('listed'));
   const begunMeanwhile = { ...(await write(own('begun'))), state: segmentState.copyStarted };
@@ -72,7 +72,7 @@ test('A repair removes old objects of this cluster that it does not list, and no
   );
 });
 
-test('An object is missing only if its segment is finished before and after the listing', async () => {
+test('an object is missing only if its segment is finished both before and after the listing', async () => {
   const { bucket, store, write, run } = world();
   const [lost, expired, late] = [await write(own('lost')), await write(own('expired')), await write(own('late'))];
   for (const segment of [lost, expired, late]) await bucket.delete(store.keysOf(segment)[1]);
@@ -83,7 +83,7 @@ test('An object is missing only if its segment is finished before and after the 
   );
 });
 
-test('An upload stays while its copy is listed as begun, or while it gets bytes', async () => {
+test('an upload is kept while its copy is listed as started, or while it is receiving bytes', async () => {
   const { bucket, store, write, run } = world();
   const finished = await write(own('finished'));
   const begun = { ...finished, segmentId: own('begun'), state: segmentState.copyStarted } as RemoteSegment;

@@ -1,4 +1,4 @@
-/** Where groups go on after a restore to a point in time. */
+/** The offsets at which groups resume after a point-in-time restore. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { evidenceIn, positionsAt } from '../../../../../cli/millrace/restore/commits.ts';
@@ -23,7 +23,7 @@ const commits = [
   { timeMs: 30, offset: 9 },
 ];
 
-test('a group goes on where it was at the time, and never beyond the restored end', () => {
+test('a group resumes at its offset of that time, and never beyond the restored log end', () => {
   const at = (atMs: number, end: number) => {
     const planned = new Map<string, PlannedGroup>();
     for (const each of positionsAt(partOf(commits), null, atMs, none)) addOffset(planned, each, 'b', end);
@@ -47,7 +47,7 @@ test('a group that was deleted later has its offsets, and one that was deleted b
   assert.deepEqual(positionAt(45, part, earlier), [undefined, true]);
 });
 
-test('where commits are pruned, compacted or thinned, a group gets the last known offset, which is not called exact', () => {
+test('if commits were pruned, compacted or thinned, a group gets the last known offset, marked as inexact', () => {
   const earlier = partOf(commits.slice(0, 1));
   assert.deepEqual(positionAt(25, partOf(commits.slice(2), { historyFromMs: 35 }), earlier), [3, false]);
   assert.deepEqual(positionAt(25, partOf([], { historyFromMs: 35 }), earlier), [3, false]);

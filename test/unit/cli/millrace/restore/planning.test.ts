@@ -79,7 +79,7 @@ async function chosen(
   return [...texts, whole?.id ?? 'no access', ...flagged];
 }
 
-test('a topic comes from the newest backup that has it, and a whole restore leaves deleted topics out', async () => {
+test('a topic comes from the newest backup that has it, and a full restore omits deleted topics', async () => {
   const lists = [[topic('a'), topic('gone')], [topic('a'), topic('b')], [topic('b')]];
   assert.deepEqual(await chosen(lists, ['gone'], null), ['gone >b1', 'no access']);
   assert.deepEqual(await chosen(lists, null, null), ['b >b3', 'b3']);
@@ -87,7 +87,7 @@ test('a topic comes from the newest backup that has it, and a whole restore leav
   await assert.rejects(chosen(lists, ['c'], null), /No backup has the topic c/);
 });
 
-test('a time takes the backups on both sides of it, and the topic that had the name then', async () => {
+test('a point in time selects the backups on both sides of it, and the topic that had the name then', async () => {
   const lists = [
     [topic('a'), topic('again', '1')],
     [topic('a'), topic('again', '17'), topic('new', '18')],
@@ -98,11 +98,11 @@ test('a time takes the backups on both sides of it, and the topic that had the n
   assert.deepEqual(await chosen(lists, ['a'], 25), ['a >b2', 'no access']);
 });
 
-test('a topic that was made again does not win by timestamps from before its creation', async () => {
+test('a recreated topic is not selected by timestamps that predate its creation', async () => {
   assert.deepEqual(await chosen([[topic('a', '1')], [topic('a', '5')]], ['a'], 15), ['a >b1', 'no access']);
 });
 
-test('a name with * stands for the topics of that time, or for deleted ones if there are no others', async () => {
+test('a wildcard matches the topics of that time, or deleted topics if there are no others', async () => {
   const lists = [
     [topic('a1'), topic('a2'), topic('b1')],
     [topic('a2'), topic('a3')],
@@ -111,7 +111,7 @@ test('a name with * stands for the topics of that time, or for deleted ones if t
   await assert.rejects(chosen(lists, ['c*'], null), /No backup has the topic c\*/);
 });
 
-test('the backup of a rebuilt cluster with the old id does not pass for that of the lost one', async () => {
+test("the backup of a rebuilt cluster with the same ID is not mistaken for the lost cluster's", async () => {
   const differences = async (topics: TopicEntry[], offsetsTopicId: string, leaderEpoch = 0) => {
     const same = { clusterId: 'same', selection: null };
     const manifests = [
@@ -142,7 +142,7 @@ test('the backup of a rebuilt cluster with the old id does not pass for that of 
   assert.equal(await differences([topic('a', 'new', { sizeBytes: 800 })], 'new offsets'), '', 'it has been refilled');
 });
 
-test('producer ids go on far above those of the backup, and above those of an earlier restore of it', () => {
+test('producer IDs resume far above those of the backup and of any earlier restore', () => {
   const nowMs = Date.UTC(2026, 11, 24);
   const [first, second] = [firstProducerId(5n, nowMs), firstProducerId(5n, nowMs + 1000)];
   assert.ok(first > 1_000_000_000n && second >= first + 1_000_000n && second < 2n ** 53n);
@@ -173,7 +173,7 @@ const partition = (...segments: SegmentEntry[]): PartitionEntry => ({
 
 const starts = (segments: readonly SegmentEntry[]) => segments.map(({ startOffset }) => startOffset);
 
-test('between two backups, the earlier one gives what was deleted or compacted later', () => {
+test('between two backups, the earlier one supplies records that were later deleted or compacted', () => {
   const before = partition(segment(0, 9), segment(10, 19));
   const history = joined(before, partition(segment(15, 29), segment(30, 39)), 5);
   assert.deepEqual([history.startOffset, history.certainOffset, history.endOffset], [0, 20, 40]);
@@ -193,7 +193,7 @@ test('segments of a later backup are not borrowed if their indexes lack the epoc
   assert.deepEqual(borrowed(second, third), [0, 10]);
 });
 
-test('only segments that are whole below the restore point are borrowed', () => {
+test('only segments entirely below the restore point are borrowed', () => {
   const history = historyOf(partition(segment(0, 9), segment(10, 19)), true);
   assert.deepEqual(
     [9, 10, 19, 20].map((end) => borrowable(history, end).length),
@@ -201,7 +201,7 @@ test('only segments that are whole below the restore point are borrowed', () => 
   );
 });
 
-test('a smaller cluster gets fewer replicas, and one without a tier none of its keys', () => {
+test('a smaller cluster gets fewer replicas, and a cluster without tiered storage gets no tiering configs', () => {
   const configs = {
     'min.insync.replicas': '2',
     'remote.storage.enable': 'true',
@@ -229,7 +229,7 @@ test('a mirrored topic is restored as a writable one', () => {
   assert.match(restored.notes[0]!, /restored as a writable topic/);
 });
 
-test('limits of retention are raised only if they would delete restored records', () => {
+test('retention limits are raised only if they would delete restored records', () => {
   const hourMs = 3_600_000;
   const raised = (policy: string, ageMs: number, sizeBytes: number) => {
     const values = {
@@ -246,7 +246,7 @@ test('limits of retention are raised only if they would delete restored records'
   assert.deepEqual(raised('compact', 2 * hourMs, 151), []);
 });
 
-test('the mark of a restore is read as it was written', () => {
+test('a restore mark round-trips', () => {
   const id = '20261225T211300123Z-1a2b3c';
   const mark = { backupId: id, topic: 'a', atMs: 5, newestId: id, isAtOnce: true };
   assert.deepEqual(readMark(markText(mark)), mark);

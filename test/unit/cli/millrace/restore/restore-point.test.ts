@@ -42,7 +42,7 @@ test('a partition ends before its first batch with a later timestamp', () => {
   );
 });
 
-test('a marker in time keeps a record before it whose timestamp is from the future', () => {
+test('a marker before the restore time keeps an earlier record with a future timestamp', () => {
   const log = [batch('plain', 9999), batch('data', 10), batch('commit', 20, 1), batch('plain', 40)];
   assert.deepEqual(brief(pointsAt([log], 30)), ['3']);
   assert.deepEqual(brief(pointsAt([log], 15)), ['0']);
@@ -71,7 +71,7 @@ for (const [protocol, step] of [
   });
 }
 
-test('with one epoch and old timestamps, a marker belongs to the nearer one of another partition', () => {
+test('with one epoch and old timestamps, a marker is matched with the nearest marker of another partition', () => {
   const logs = [0, 2].map((lateMs) =>
     [20, 40].flatMap((timeMs) => [batch('data', 1), batch('commit', timeMs + lateMs)]),
   );
@@ -110,7 +110,7 @@ test('a transaction that is aborted in one partition is not committed in another
   assert.deepEqual(brief(pointsAt(logs, 21)), ['2', '1 abort']);
 });
 
-/** Producers write and end transactions in turns; each step takes a millisecond, also each marker. */
+/** Producers take turns writing and ending transactions. Each step and each marker takes a millisecond. */
 function randomHistory(random: SeededRandom, hasOwnEpochs: boolean) {
   const logs: Written[][] = [[], [], []];
   const commitsMs = new Map<number, number>();
@@ -139,7 +139,7 @@ function randomHistory(random: SeededRandom, hasOwnEpochs: boolean) {
       continue;
     }
     const partition = random.below(logs.length);
-    // Clocks of producers may be wrong. The old protocol needs them to be right.
+    // Producer clocks may be skewed, except with the old protocol, which relies on them.
     const timeMs = nowMs + (hasOwnEpochs && random.oneIn(10) ? random.below(60) - 30 : 0);
     if (random.oneIn(4)) logs[partition]!.push(batch('plain', timeMs, -1, -1n));
     else {
@@ -150,7 +150,7 @@ function randomHistory(random: SeededRandom, hasOwnEpochs: boolean) {
   return { logs, commitsMs, endMs: nowMs };
 }
 
-/** The batches of transactions that a reader of committed records gets. */
+/** The transactional batches that a read_committed consumer receives. */
 function committedIn(log: readonly Written[], { endOffset, closings }: RestorePoint): Written[] {
   const markers = closings.map(({ isCommit, producerId }) => batch(isCommit ? 'commit' : 'abort', 0, 0, producerId));
   let open: Written[] = [];

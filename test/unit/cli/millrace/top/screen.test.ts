@@ -19,7 +19,7 @@ function shard(sinceMs: number, atMs: number, bytesIn: number): ShardLoad {
   return { sinceMs, atMs, busyMs: (atMs - sinceMs) / 2, requests: 0, connections: 2, partitions, clients, groups };
 }
 
-test('rates are by shard, so one that restarted or died spoils none', () => {
+test('rates are computed per shard, so a restarted or dead shard does not distort them', () => {
   const before = { shards: [shard(0, 1000, 500), shard(0, 1000, 9e9), shard(0, 1000, 9e9)] };
   const rates = loadRates(before, { shards: [shard(0, 3000, 700), shard(2500, 3000, 5), null] });
   assert.deepEqual(
@@ -33,7 +33,7 @@ test('rates are by shard, so one that restarted or died spoils none', () => {
   assert.deepEqual([loadRates(before, before).bytesIn, loadRates(before, before).busy], [0, 0]);
 });
 
-test('the tables share the height, brokers are added up, and a silent broker has its reason', () => {
+test('the tables share the screen height, brokers are summed, and an unresponsive broker shows the reason', () => {
   const rates = loadRates({ shards: [] }, { shards: [shard(0, 1000, 1e6)] });
   const readings = [rates, rates, 'no response'].map((each, at) => ({ node: at + 1, address: `h:${at}`, rates: each }));
   const overview = { time: '2026-01-02T03:04:05.000Z', clusterId: 'c', ...overviewOf(readings) };

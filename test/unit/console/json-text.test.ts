@@ -21,14 +21,14 @@ test('every number keeps its digits', () => {
   assert.equal(writeJson(readJson('[1.0]'), 2), '[\n  1.0\n]');
 });
 
-test('texts stay texts, whatever they look like', () => {
+test('strings stay strings, whatever they look like', () => {
   const value = { 'a "b" 1.0': '\\"1.0, "2.0" \\', __proto__x: ['1e400', '"', '\\'], end: 1 };
   const text = `{"exact": 1.0, "value": ${JSON.stringify(value)}}`;
   assert.deepEqual((readJson(text) as Record<string, unknown>).value, value);
   assert.ok(Object.hasOwn(readJson('{"__proto__":1.0}') as object, '__proto__'));
 });
 
-test('what is no JSON is refused', () => {
+test('invalid JSON is rejected', () => {
   for (const text of ['', '{1.0:2}', '01', '1.', '.5', '+1', '[1.0', '"a', "{'a':1}", '1.2.3', 'NaN'])
     assert.throws(() => readJson(text), SyntaxError, text);
 });

@@ -15,7 +15,7 @@ const rule = (fields: Partial<Rule> = {}): Rule => ({
 const prefix = (name: string) => rule({ resource_name: name, pattern_type: 'PREFIXED' });
 const all = rule({ resource_name: '*' });
 
-test('the first permission of a resource that is open to everybody is warned of', () => {
+test('adding the first ACL to an open resource shows a warning', () => {
   const warn = (added: Rule, rules: readonly Rule[], isOpenWithoutRule: boolean | null = true) =>
     warningToAdd(added, { rules, isOpenWithoutRule });
   assert.match(warn(rule(), []), /^Everybody can use topic orders now/);
@@ -29,7 +29,7 @@ test('the first permission of a resource that is open to everybody is warned of'
   assert.notEqual(warn(all, [prefix('a'), rule()]), '');
 });
 
-test('a permission that denies everybody is warned of, whatever the brokers’ setting', () => {
+test('an ACL that denies all users shows a warning, whatever the broker config', () => {
   const denial = rule({ principal: 'User:*', permission: 'DENY' });
   const set = { rules: [rule()], isOpenWithoutRule: false };
   assert.match(warningToAdd(denial, set), /^This denies read on topic orders to all users except super users/);
@@ -37,7 +37,7 @@ test('a permission that denies everybody is warned of, whatever the brokers’ s
   assert.equal(warningToAdd({ ...denial, host: '192.0.2.1' }, set), '');
 });
 
-test('deletion of the last permission of a resource is warned of if that opens it', () => {
+test('deleting the last ACL of a resource shows a warning if that opens it to all users', () => {
   const last = rule();
   assert.match(warningToDelete(last, { rules: [last], isOpenWithoutRule: true }), /^Everybody can use topic orders/);
   assert.equal(warningToDelete(last, { rules: [last], isOpenWithoutRule: false }), '');

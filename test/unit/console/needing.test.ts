@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { needing } from '../../../console/pages/access/needing.ts';
 import { Rejection } from '../../../console/rejection.ts';
 
-test('a rejection for want of a permission names it, and other rejections keep their text', async () => {
+test('an authorization error names the missing permission, and other errors keep their message', async () => {
   const refused = (code: number) => needing('Alter', Promise.reject(new Rejection(code, 'the broker’s text')));
   await assert.rejects(refused(40301), {
     message: /^You are not authorized: this needs Alter on the cluster/,

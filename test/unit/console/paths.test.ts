@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { groupAddress, path, subjectPath } from '../../../console/addresses.ts';
 
-/** What a browser makes of an address before it sends it. */
+/** The URL as a browser normalizes it before sending. */
 const sent = (address: string): string => new URL(address, 'http://localhost').href.slice('http://localhost'.length);
 
-test('a name stays one part of its address, whatever it is called', () => {
+test('any name stays a single URL component', () => {
   for (const name of ['..', '.', 'a/b', '%2E%2E', '漢字', '#', '?a=b&c', ' ']) {
     assert.equal(
       new URL(groupAddress(name, '/offsets', { to: '1' }), 'http://localhost').searchParams.get('name'),

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Deadline, Deadlines } from '#engine/base/deadlines.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
-test('whatever is set, put off and cancelled, what is due comes in the order of time', () => {
+test('deadlines expire in time order after any sequence of sets, postponements and cancellations', () => {
   for (let seed = 1; seed <= 200; seed++) {
     const random = new SeededRandom(seed);
     const deadlines = new Deadlines();

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Fifo } from '#engine/base/fifo.ts';
 
-test('what goes in first comes out first, whatever is taken back in between', () => {
+test('items leave in FIFO order, even with removals in between', () => {
   const fifo = new Fifo<number>();
   const expected: number[] = [];
   let next = 0;
-  // Grows beyond what is kept, shrinks to nothing, and grows again.
+  // The queue grows beyond its retained capacity, drains, and grows again.
   for (const [pushed, shifted] of [
     [3, 2],
     [5000, 3000],

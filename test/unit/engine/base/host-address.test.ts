@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addressBytes, addressText, isLoopback, plainAddress } from '#engine/base/host-address.ts';
 
-test('addresses as bytes, as java.net.InetAddress has them', () => {
+test('addresses convert to the same bytes as in java.net.InetAddress', () => {
   const bytes = (host: string): string | null => {
     const found = addressBytes(host);
     return found === null ? null : Buffer.from(found).toString('hex');
@@ -31,19 +31,19 @@ test('addresses as bytes, as java.net.InetAddress has them', () => {
   for (const host of [...none, '1:2:3:4:5:6:7:8::', '::1.2.3']) assert.equal(bytes(host), null, host);
 });
 
-test('bytes as addresses', () => {
+test('bytes convert to addresses', () => {
   assert.equal(addressText(Uint8Array.of(10, 1, 2, 255)), '10.1.2.255');
   assert.equal(addressText(addressBytes('fe80::1')!), 'fe80:0:0:0:0:0:0:1');
   for (const length of [0, 3, 5, 15, 17]) assert.equal(addressText(new Uint8Array(length)), null);
 });
 
-test('loopback addresses, in any spelling, and no host whose name begins like one', () => {
+test('loopback addresses are recognized in any notation, but host names with a similar prefix are not', () => {
   for (const host of ['localhost', '127.0.0.1', '127.1', '::1', '0:0:0:0:0:0:0:1', '[::1]', '::ffff:127.0.0.1'])
     assert.ok(isLoopback(host), host);
   for (const host of ['', '127.example.com', '10.0.0.1', '::', '0.0.0.0']) assert.ok(!isLoopback(host), host);
 });
 
-test('addresses as Apache Kafka writes them', () => {
+test('addresses are formatted as in Apache Kafka', () => {
   const written = [
     ['10.0.0.1', '10.0.0.1'],
     ['::ffff:10.0.0.1', '10.0.0.1'],

@@ -10,7 +10,7 @@ import {
 
 const gib = 2 ** 30;
 
-test('what is chosen for a node fits together, for any number of shards and any memory', () => {
+test("a node's limits are consistent for any shard count and memory size", () => {
   for (const shards of [1, 2, 3, 4, 5, 8, 16, 17, 32, 64]) {
     for (const memory of [gib / 2, gib, 8 * gib, 64 * gib, 1024 * gib]) {
       assertLimits(ringLimitsFor(shards), arenaLimitsFor(shards, memory));
@@ -18,7 +18,7 @@ test('what is chosen for a node fits together, for any number of shards and any 
   }
 });
 
-test('arenas take in total 256 MB a shard, or an eighth of memory', () => {
+test('arenas use 256 MB per shard, or an eighth of memory in total', () => {
   const total = (shards: number, memory: number) => {
     const { slabs, largestBytes } = arenaLimitsFor(shards, memory);
     return shards * slabs * largestBytes;
@@ -28,7 +28,7 @@ test('arenas take in total 256 MB a shard, or an eighth of memory', () => {
   assert.equal(total(4, 2 * gib), gib / 4);
 });
 
-test('relations that do not hold are refused', () => {
+test('inconsistent limits are rejected', () => {
   const ring = ringLimitsFor(2);
   assert.throws(() => assertRingLimits({ ...ring, credits: ring.slots / 2 }), /ring slots must cover/);
   assert.throws(() => assertRingLimits({ ...ring, slots: 3000 }), /power of two/);

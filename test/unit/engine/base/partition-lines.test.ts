@@ -4,7 +4,7 @@ import { PartitionLines } from '../../../../engine/base/partition-lines.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
-test('one line tells of all partitions with the same news', () => {
+test('partitions with the same message share one log line', () => {
   const [logger, clock] = [new MemoryLogger(), new SteppedClock()];
   const lines = new PartitionLines(logger, clock);
   for (let partition = 0; partition < 4000; partition++) lines.info(`a-${partition}`, { to: [1, 2] }, 'changed');

@@ -7,7 +7,7 @@ function limited(rate: number) {
   return { state, limiter: new RateLimiter({ monotonicMs: () => state.nowMs }, () => state.rate, 1000) };
 }
 
-test('no more is used than the rate allows, and a new rate applies at once', () => {
+test('usage stays within the rate, and a new rate applies immediately', () => {
   const { state, limiter } = limited(1000);
   let usedBytes = 0;
   assert.equal(limiter.waitMs(), 0);

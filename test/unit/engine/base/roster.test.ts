@@ -80,12 +80,12 @@ for (const [what, module, pass] of [
     const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', program], {
       encoding: 'utf8',
     });
-    // All together they are 40 MB. A Set or a Map leaves much of it.
+    // The members total 40 MB, much of which a Set or Map would retain.
     assert.ok(Number.parseInt(stdout, 10) < 4_000_000, stdout + stderr);
   });
 }
 
-test('a fresh map has what was set and not deleted', () => {
+test('a fresh map has the entries that were set and not deleted', () => {
   const map = new FreshMap<number, string>();
   const plain = new Map<number, string>();
   for (let i = 0; i < 3000; i++) {

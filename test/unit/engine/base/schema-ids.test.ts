@@ -36,7 +36,7 @@ test('readers see what the writer counts, and only that', () => {
   assert.ok(found.length > 100 && found.length < 1900);
 });
 
-test('a new writer begins with nothing, and readers know that it still reads', () => {
+test('a new writer starts empty, and readers see that it is still loading', () => {
   const memory = SchemaIds.allocate();
   const reader = new SchemaIds(memory);
   const first = new SchemaIds(memory);
@@ -49,7 +49,7 @@ test('a new writer begins with nothing, and readers know that it still reads', (
   assert.notEqual(reader.changes, changes);
 });
 
-test('a full table takes no new pair, and keeps those that it has', () => {
+test('a full table rejects new pairs and keeps the existing ones', () => {
   const ids = new SchemaIds(SchemaIds.allocate());
   let count = 0;
   while (ids.add('a-value', count)) count++;

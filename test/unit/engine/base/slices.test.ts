@@ -6,7 +6,7 @@ import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 const steps = 1000;
 
-test('long work stops after some milliseconds for what waits, and goes on later', () => {
+test('long work yields after a few milliseconds and resumes later', () => {
   const clock = new SteppedClock();
   const waiting: (() => void)[] = [];
   const slices = new Slices({ clock, defer: (run) => waiting.push(run) });
@@ -50,7 +50,7 @@ test('small work is complete when the call returns', () => {
   assert.deepEqual(seen, [1, 2, 3, 4]);
 });
 
-test('the clock is looked at after each long step', () => {
+test('the clock is checked after each long step', () => {
   const clock = new SteppedClock();
   const waiting: (() => void)[] = [];
   const slices = new Slices({ clock, defer: (run) => waiting.push(run) });
@@ -67,7 +67,7 @@ test('the clock is looked at after each long step', () => {
   assert.equal(waiting.length, 1);
 });
 
-test('a walk in callbacks lets other events come in between', () => {
+test('a callback-based iteration yields to other events', () => {
   const clock = new SteppedClock();
   const waiting: (() => void)[] = [];
   const next = new Slices({ clock, defer: (run) => waiting.push(run) }).walk();

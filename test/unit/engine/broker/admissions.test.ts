@@ -13,13 +13,13 @@ function admitted(partitions = [first], codes = [0]): Admissions {
   return admissions;
 }
 
-test('a partition that was admitted is not asked for again, for a short time', () => {
+test('an admitted partition is cached briefly', () => {
   const admissions = admitted();
   assert.equal(admissions.find(participant, [first], 1000 + limits.admittedMs), 1000);
   assert.equal(admissions.find(participant, [first], 1001 + limits.admittedMs), undefined);
 });
 
-test('another partition, producer, epoch, id or topic is asked for', () => {
+test('a different partition, producer, epoch, ID or topic misses the cache', () => {
   const admissions = admitted([first, second], [0, 48]);
   for (const other of [{ producerId: 8n }, { epoch: 4 }, { transactionalId: 'others' }]) {
     assert.equal(admissions.find({ ...participant, ...other }, [first], 1001), undefined);
@@ -29,7 +29,7 @@ test('another partition, producer, epoch, id or topic is asked for', () => {
   assert.equal(admissions.find(participant, [first], 1001), 1000);
 });
 
-test('a request does not overtake one for which the coordinator is still being asked', () => {
+test('a request does not overtake one that is waiting for the coordinator', () => {
   const admissions = admitted();
   admissions.asked(participant);
   assert.equal(admissions.find(participant, [first], 1001), undefined);
@@ -37,7 +37,7 @@ test('a request does not overtake one for which the coordinator is still being a
   assert.equal(admissions.find(participant, [first, second], 1003), 1002);
 });
 
-test('clients whose epoch stays the same are asked for each time', () => {
+test('clients that do not bump their epoch are verified every time', () => {
   const older = { ...participant, adds: false };
   const admissions = new Admissions();
   admissions.asked(older);
@@ -45,7 +45,7 @@ test('clients whose epoch stays the same are asked for each time', () => {
   assert.equal(admissions.find(older, [first], 1001), undefined);
 });
 
-test('only so many are remembered, the newest', () => {
+test('the cache is bounded and keeps the newest entries', () => {
   const admissions = new Admissions();
   for (let row = 0; row <= limits.admissions; row++) {
     admissions.asked(participant);

@@ -53,7 +53,7 @@ function broker(match = '') {
   return { clock, pushes, subscriptions, connect };
 }
 
-test('a client pushes once in each interval, and hears of a changed subscription with its next push', () => {
+test('a client pushes once per interval, and learns of a subscription change on its next push', () => {
   const { clock, pushes, subscriptions, connect } = broker();
   const client = connect();
   assert.deepEqual([client.push(), client.push()], ['NONE', 'THROTTLING_QUOTA_EXCEEDED']);
@@ -66,7 +66,7 @@ test('a client pushes once in each interval, and hears of a changed subscription
   assert.deepEqual([client.push(), pushes.length], ['NONE', 3]);
 });
 
-test('damaged pushes and those that inflate too far are refused, and all clients together are held to a rate', () => {
+test('corrupt pushes and pushes that decompress too far are rejected, and all clients share a rate limit', () => {
   const { clock, pushes, connect } = broker();
   assert.equal(connect().push(gzipSync(new Uint8Array(10_001)), 1), 'INVALID_RECORD');
   assert.equal(connect().push(Uint8Array.of(1, 2, 3), 4), 'INVALID_RECORD');

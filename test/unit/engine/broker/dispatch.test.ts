@@ -20,7 +20,7 @@ const metadata = apiRow(3)!;
 const offsetCommit = apiRow(8)!;
 const apiVersions = apiRow(18)!;
 
-/** A connection's requests in order, as engine/net would start them: one that can't start holds back the rest. */
+/** Starts a connection's requests in order, like engine/net. A request that cannot start blocks the rest. */
 class FakeConnection implements DispatchedConnection {
   readonly peer = {
     id: 0,
@@ -73,7 +73,7 @@ function frame(key: number, version: number, body: Uint8Array = new Uint8Array(0
   return Buffer.concat([writer.toBytes(), body]);
 }
 
-/** A handler that keeps what it was given, until a test responds. */
+/** A handler that holds its requests until the test responds. */
 function keeper(api: ApiRow, overlaps: boolean) {
   const started: Request[] = [];
   const handler: ApiHandler = {
@@ -114,7 +114,7 @@ function decodedRow(api: ApiRow, handle: Handle<object, object, null>, responses
   });
 }
 
-test('requests that overlap start together; any other waits for all before it, and holds back what follows', () => {
+test('overlapping requests start together, while any other request waits for earlier ones and blocks later ones', () => {
   const produces = keeper(produce, true);
   const others = keeper(metadata, false);
   const { connection } = setUp(produces.handler, others.handler);
@@ -131,7 +131,7 @@ test('requests that overlap start together; any other waits for all before it, a
   assert.equal(produces.started.length, 3);
 });
 
-test('requests of two APIs that overlap, each its own, wait for each other', () => {
+test('requests overlap only with requests of the same API', () => {
   const produces = keeper(produce, true);
   const commits = keeper(offsetCommit, true);
   const { connection } = setUp(produces.handler, commits.handler);
@@ -145,7 +145,7 @@ test('requests of two APIs that overlap, each its own, wait for each other', () 
   assert.deepEqual([produces.started.length, commits.started.length], [2, 2]);
 });
 
-test('the header is read for the handler: version, correlation id, client, body', () => {
+test('the handler receives the version, correlation ID, client ID and body', () => {
   const kept = keeper(metadata, false);
   const { connection } = setUp(kept.handler);
   connection.send(frame(3, 9, Buffer.from([1, 2, 3]), 2));
@@ -154,7 +154,7 @@ test('the header is read for the handler: version, correlation id, client, body'
   assert.equal(request!.exchange.end - request!.bodyStart, 3);
 });
 
-test('unknown apis and versions give the connection up, and say why', () => {
+test('an unknown API or version closes the connection with a reason', () => {
   const cases: [Uint8Array, RegExp][] = [
     [frame(4, 0), /invalid api key 4/],
     [frame(-1, 0), /invalid api key -1/],
@@ -191,7 +191,7 @@ test('truncated headers are malformed, at every byte', () => {
   }
 });
 
-test('a handler that throws loses its connection, once, and is logged; a malformed body is not', () => {
+test('a handler that throws closes its connection once and is logged, but a malformed body is not logged', () => {
   const throwing = (error: Error): ApiHandler => ({
     api: metadata,
     overlaps: false,
@@ -207,7 +207,7 @@ test('a handler that throws loses its connection, once, and is logged; a malform
   assert.equal(malformed.logger.lines.length, 0);
 });
 
-test('a codec that is being loaded holds back what follows on the connection', async () => {
+test('loading a codec blocks later requests on the connection', async () => {
   const order: string[] = [];
   const failed: unknown[] = [];
   const row = decodedRow(
@@ -234,7 +234,7 @@ test('a codec that is being loaded holds back what follows on the connection', a
   assert.deepEqual(order, ['metadata', 'produce']);
   // Size, correlation id, no brokers, controller id, no topics.
   assert.equal(first!.reply!.length, 4 + 4 + 4 + 4 + 4);
-  // The second time nothing is waited for, and bytes after the body are ignored.
+  // The codec is now loaded, and trailing bytes after the body are ignored.
   const [third] = connection.send(frame(3, 1, Buffer.from([0, 0, 0, 0, 9, 9, 9])));
   assert.ok(third!.reply !== undefined);
   assert.deepEqual(failed, []);

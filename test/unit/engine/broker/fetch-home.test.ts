@@ -26,7 +26,7 @@ test('a connection stays if it fetches local records, or about as many local as 
   assert.equal(home.elsewhere(1), 1);
 });
 
-test('a connection that has just come stays for a while', () => {
+test('a connection that has just arrived does not move for a while', () => {
   const home = new FetchHome(0, 2, 1000);
   home.note(1, enough);
   assert.equal(home.elsewhere(999), -1);

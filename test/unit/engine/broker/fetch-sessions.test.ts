@@ -22,7 +22,7 @@ function add(session: FetchSession, topic: string, index: number) {
   return session.update(session.topic(topic) ?? session.addTopic(topic, Buffer.from(topic)), index, position);
 }
 
-/** Undefined: the cache refuses the session. */
+/** Returns undefined if the cache rejects the session. */
 function tryCreate(sessions: FetchSessionCache, privileged: boolean, nowMs: number, topic = 'a', count = 0) {
   const session = new FetchSession(false);
   for (let index = 0; index < count; index++) add(session, topic, index);
@@ -35,7 +35,7 @@ function create(sessions: FetchSessionCache, nowMs: number, privileged = false):
   return session;
 }
 
-test('ids are positive, different, and name their shard', () => {
+test('session IDs are positive and unique, and encode their shard', () => {
   const sessions = cache(500, 2, 3);
   const ids = new Set<number>();
   for (let i = 0; i < 500; i++) ids.add(create(sessions, 0).id);
@@ -43,7 +43,7 @@ test('ids are positive, different, and name their shard', () => {
   for (const id of ids) assert.ok(id > 0 && id <= 0x7fffffff && id % 3 === 2);
 });
 
-test('a full cache evicts the stalest session, and none that is not stale', () => {
+test('a full cache evicts the stalest session, and never a fresh one', () => {
   const sessions = cache(2);
   const first = create(sessions, 0);
   const second = create(sessions, 10);
@@ -55,7 +55,7 @@ test('a full cache evicts the stalest session, and none that is not stale', () =
   assert.equal(sessions.evictions, 1);
 });
 
-test('every use counts, also of a session that gets no records (KAFKA-9137)', () => {
+test('every fetch refreshes a session, even if it returns no records (KAFKA-9137)', () => {
   const sessions = cache(2);
   const used = create(sessions, 0);
   const unused = create(sessions, 1);
@@ -65,7 +65,7 @@ test('every use counts, also of a session that gets no records (KAFKA-9137)', ()
   assert.equal(sessions.get(unused.id), undefined);
 });
 
-test('a follower evicts the session of a consumer that is not stale, but never that of a follower', () => {
+test("a follower can evict a consumer's fresh session, but never another follower's", () => {
   const sessions = cache(2);
   const follower = create(sessions, 0, true);
   const client = create(sessions, 0);
@@ -76,7 +76,7 @@ test('a follower evicts the session of a consumer that is not stale, but never t
   assert.deepEqual([sessions.get(follower.id), sessions.get(another.id)], [follower, another]);
 });
 
-test('removed sessions are gone and leave room', () => {
+test('removing a session frees its slot', () => {
   const sessions = cache(1);
   const first = create(sessions, 0);
   sessions.remove(first.id);
@@ -98,7 +98,7 @@ test('a partition that got records moves to the end', () => {
   assert.deepEqual([session.size, session.bytes, session.ready()], [0, 0, []]);
 });
 
-test('sessions remember no more partitions than there is memory for, however long their topics are', () => {
+test('cached partitions stay within the memory limit, even with long topic names', () => {
   for (const [topic, count] of [
     ['a', 20],
     ['a'.repeat(3000), 1],
@@ -118,7 +118,7 @@ test('sessions remember no more partitions than there is memory for, however lon
   }
 });
 
-test('a session goes on at another shard as it was, where there is room for it', () => {
+test('a session moves to another shard unchanged if that shard has room', () => {
   const old = cache(2, 0, 2);
   const session = create(old, 0);
   for (const number of [3, 1, 2]) add(session, 'topic', number);

@@ -51,7 +51,7 @@ test('a client that keeps asking for metadata and never connects is logged once,
   assert.equal(await ask(broker, ofTopic('here')), 1, 'also over its next connection');
 });
 
-test('a client that waits for its group is one that asks, too', async () => {
+test('a client that keeps waiting for its group is also detected', async () => {
   const broker = setUp();
   broker.addTopic('__consumer_offsets', { isInternal: true });
   for (let count = 0; count < requests; count++) {
@@ -61,7 +61,7 @@ test('a client that waits for its group is one that asks, too', async () => {
   assert.equal(broker.logger.lines.length, 1);
 });
 
-test('clients that ask for other reasons are left alone', async () => {
+test('clients that request metadata for other reasons are not logged', async () => {
   const broker = setUp();
   assert.equal(await ask(broker, { topics: null, allowAutoTopicCreation: false }, 100), 0, 'for all topics');
   assert.equal(await ask(broker, ofTopic('elsewhere')), 0, 'for topics that another broker leads');
@@ -72,7 +72,7 @@ test('clients that ask for other reasons are left alone', async () => {
   assert.equal(await ask(broker, ofTopic('here'), 100, everyMs), 0, 'seldom, as monitoring does');
 });
 
-test('a client that has come once is known, over whatever connection it asks', async () => {
+test('a client that has connected once is recognized on any connection', async () => {
   const broker = setUp();
   const request = (key: number) =>
     new Request(new FakeExchange(new Uint8Array(0)), broker.peer, apiRow(key)!, 9, 1, 'fake', 0);

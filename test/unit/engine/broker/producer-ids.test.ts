@@ -15,7 +15,7 @@ function setUp() {
   return { clock, asked, ids, taken, take, give };
 }
 
-test('requests wait for the first block, which is asked for once', () => {
+test('requests wait for the first block, which is requested once', () => {
   const { asked, taken, take, give } = setUp();
   take();
   take();
@@ -25,7 +25,7 @@ test('requests wait for the first block, which is asked for once', () => {
   assert.deepEqual(taken, [5000n, 5001n]);
 });
 
-test('the next block is asked for at nine tenths, and used when the first is used up', () => {
+test('the next block is prefetched at 90%, and used when the first is exhausted', () => {
   const { asked, taken, take, give } = setUp();
   take();
   give(0n, 20);
@@ -39,7 +39,7 @@ test('the next block is asked for at nine tenths, and used when the first is use
   assert.equal(asked.length, 0);
 });
 
-test('no id is given twice over many blocks', () => {
+test('IDs are unique across many blocks', () => {
   const { asked, taken, take, give } = setUp();
   let next = 0n;
   for (let i = 0; i < 500; i++) {
@@ -54,7 +54,7 @@ test('no id is given twice over many blocks', () => {
   assert.ok(ids.length > 300);
 });
 
-test('a block smaller than the queue serves its first, and the next is asked for', () => {
+test('a block smaller than the queue serves the first waiters, and another block is requested', () => {
   const { asked, taken, take, give } = setUp();
   for (let i = 0; i < 3; i++) take();
   give(10n, 2);
@@ -79,7 +79,7 @@ test('clients must retry if the controller returns an error or does not respond'
   assert.deepEqual(taken.slice(2), [7n]);
 });
 
-test('the queue has an end', () => {
+test('the queue is bounded', () => {
   const { taken, take } = setUp();
   for (let i = 0; i < limits.waitingForProducerIds; i++) take();
   assert.equal(taken.length, 0);
@@ -87,7 +87,7 @@ test('the queue has an end', () => {
   assert.deepEqual(taken, [errorCode.COORDINATOR_LOAD_IN_PROGRESS]);
 });
 
-test('after a discard, no id comes from a block that was asked for before it', () => {
+test('a discard also drops blocks that were requested before it', () => {
   const { ids, taken, take, give } = setUp();
   take();
   give(0n, 1000);

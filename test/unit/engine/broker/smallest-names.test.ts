@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { SmallestNames } from '#engine/broker/smallest-names.ts';
 import fc from '../../../support/samples/fast-check.ts';
 
-test('the smallest of many, in order, however they come', () => {
+test('the smallest names are returned sorted, whatever the input order', () => {
   fc.assert(
     fc.property(
       fc.uniqueArray(fc.string({ maxLength: 4 }), { maxLength: 60 }),

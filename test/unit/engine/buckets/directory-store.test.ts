@@ -15,7 +15,7 @@ testStoreContract('memory', async () => new MemoryBucket());
 
 const x = Buffer.from('x');
 
-test('A root that is gone is unreachable, not empty, and is not made again', async (t) => {
+test('a missing root is unreachable rather than empty, and is not recreated', async (t) => {
   const root = join(tempDirFor(t), 'mount');
   mkdirSync(root);
   const store = new DirectoryStore(root);
@@ -33,7 +33,7 @@ test('A root that is gone is unreachable, not empty, and is not made again', asy
   );
 });
 
-test('A write under way is an unfinished upload and no object, and fails if it is removed', async (t) => {
+test('a write in progress is an unfinished upload rather than an object, and fails if it is removed', async (t) => {
   const root = tempDirFor(t);
   const store = new DirectoryStore(root);
   async function* body() {
@@ -47,7 +47,7 @@ test('A write under way is an unfinished upload and no object, and fails if it i
   assert.deepEqual(readdirSync(root), []);
 });
 
-test('Writes survive deletions that remove their directory, and empty directories go', async (t) => {
+test('writes survive deletions that remove their directory, and empty directories are removed', async (t) => {
   const root = tempDirFor(t);
   const churn = async (key: string) => {
     const store = new DirectoryStore(root);
@@ -60,7 +60,7 @@ test('Writes survive deletions that remove their directory, and empty directorie
   assert.deepEqual(readdirSync(root), []);
 });
 
-test('A long list has pages, and follows no link', async (t) => {
+test('a long listing is paginated and follows no symlinks', async (t) => {
   const root = tempDirFor(t);
   mkdirSync(join(root, 'd'));
   const keys = Array.from({ length: 10_003 }, (_, at) => `d/${10_000 + at}`);
@@ -69,7 +69,7 @@ test('A long list has pages, and follows no link', async (t) => {
   assert.deepEqual(await keysIn(new DirectoryStore(root)), keys);
 });
 
-test('A call that hangs times out, and so does one that is queued after it', async () => {
+test('a hung call times out, as does a call queued behind it', async () => {
   const calls = new FileCalls(1, 10);
   const hang = () => calls.run('Reading', undefined, () => new Promise(() => {}));
   await Promise.all(
@@ -77,7 +77,7 @@ test('A call that hangs times out, and so does one that is queued after it', asy
   );
 });
 
-test('Callers can stop waiting for a file system that hangs, and no further call is made to it', async () => {
+test('callers can stop waiting for a hung file system, which then gets no further calls', async () => {
   const calls = new FileCalls(1);
   const hung = Promise.withResolvers<string>();
   const undone = Promise.withResolvers<string>();

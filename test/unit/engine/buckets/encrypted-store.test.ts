@@ -9,7 +9,7 @@ import { MemoryBucket } from '../../../support/worlds/memory-bucket.ts';
 const chunkBytes = 65_536;
 const plain = randomBytes(4 * chunkBytes);
 const secret = Buffer.alloc(32, 7);
-/** Mostly at the edge of a chunk. */
+/** Most positions are at a chunk boundary. */
 const position = fc
   .tuple(fc.nat(3), fc.constantFrom(-1, 0, 1, 999))
   .map(([chunks, more]) => Math.max(0, chunks * chunkBytes + more));

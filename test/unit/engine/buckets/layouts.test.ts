@@ -24,7 +24,7 @@ const layouts: Record<string, (bucket: MemoryBucket) => SegmentStore> = {
 };
 
 for (const [name, open] of Object.entries(layouts)) {
-  test(`${name}: every range and index comes back, and a deletion leaves nothing`, async () => {
+  test(`${name}: every range and index round-trips, and deletion removes all objects`, async () => {
     const bucket = new MemoryBucket();
     bucket.pieceBytes = 333;
     const store = open(bucket);
@@ -58,7 +58,7 @@ for (const [name, open] of Object.entries(layouts)) {
     }
   });
 
-  test(`${name}: a log of another size than described is not stored`, async () => {
+  test(`${name}: a log whose size differs from its metadata is not stored`, async () => {
     const store = open(new MemoryBucket());
     const { segment, content } = sampleSegment('a', 3000);
     for (const sizeBytes of [2999, 3001]) {
@@ -182,7 +182,7 @@ test('A second read of a segment costs one request', async () => {
   assert.equal(bucket.counts.get, 3);
 });
 
-test('Chunk sizes of every width come back', () => {
+test('Chunk sizes of every width round-trip', () => {
   for (const spread of [0, 255, 256, 65_535, 65_536, 2 ** 24 - 1, 2 ** 24]) {
     const sizes = [70 + spread, 70, 3];
     assert.deepEqual(decodeChunkSizes(encodeChunkSizes(sizes)), sizes);

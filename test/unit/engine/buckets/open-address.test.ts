@@ -19,19 +19,19 @@ function dropped(address: string, env: Record<string, string>) {
   return { keys, notes: left.notes.join('\n') };
 }
 
-test("a server that the environment names wins over the tier's, and gets none of the tier's credentials", () => {
+test("an endpoint from the environment overrides the tier's, and gets none of the tier's credentials", () => {
   const { keys, notes } = dropped('s3://tier/backups', { AWS_ENDPOINT_URL: 'http://127.0.0.1:2' });
   assert.deepEqual(keys, Object.keys(tier));
   assert.match(notes, /^s3:\/\/tier\/backups is on http:\/\/127.0.0.1:2 \(AWS_ENDPOINT_URL\)/);
 });
 
-test("region and credentials of the environment win for another bucket than the tier's", () => {
+test("the environment's region and credentials take precedence for buckets other than the tier's", () => {
   const { keys, notes } = dropped('s3://backups', account);
   assert.deepEqual(keys, ['s3.region', 'aws.access.key.id', 'aws.secret.access.key']);
   assert.match(notes, /with AWS_REGION;.*\n.*with AWS_ACCESS_KEY_ID;/);
 });
 
-test("the broker's properties count for its own bucket, and where the environment says nothing", () => {
+test("the broker's properties apply to its own bucket, and as a fallback for the environment", () => {
   const untouched = { keys: [], notes: '' };
   assert.deepEqual(dropped('s3://tier/backups', { ...account, AWS_ENDPOINT_URL: 'http://127.0.0.1:1/' }), untouched);
   assert.deepEqual(dropped('s3://backups', {}), untouched);

@@ -59,7 +59,7 @@ test('a throttled request is retried for as long as s3.api.call.timeout allows',
   assert.equal(await store.put('a', content), 10);
 });
 
-test('a bucket with Object Lock gets Content-MD5 from its first rejection on', async (t) => {
+test('a bucket with Object Lock gets Content-MD5 after its first rejection', async (t) => {
   let errors = 0;
   const store = await storeWith(t, (method, headers, response) => {
     if (method !== 'PUT' || headers['content-md5'] !== undefined) return false;

@@ -68,7 +68,7 @@ test('A wrong configuration names its key and shows no secret', async () => {
   );
 });
 
-test('Addresses are read, and AWS is the server where none is named', async () => {
+test('Addresses are parsed, and the endpoint defaults to AWS', async () => {
   const addressOf = async (address: string) => (await openAddress(address, new Map(), keysInEnvironment)).address;
   const addresses = await Promise.all(['s3://bucket', 's3://bucket/', 's3://bucket/a/b', `${home}/x/`].map(addressOf));
   assert.deepEqual(addresses, ['s3://bucket/', 's3://bucket/', 's3://bucket/a/b/', `${home}/x/`]);
@@ -83,7 +83,7 @@ test('Addresses are read, and AWS is the server where none is named', async () =
   assert.ok((await optionsOf({}, keysInEnvironment, 'with.dot')).isPathStyle);
 });
 
-test('Files of credentials are read with CRLF and BOM, and again after a while', async () => {
+test('Credentials files may have CRLF and a BOM, and are reloaded periodically', async () => {
   const file = join(home, 'credentials');
   const profiles =
     '[default]\r\naws_access_key_id=no\r\n[ops]\r\naws_access_key_id = a\r\naws_secret_access_key = b=\r\n';

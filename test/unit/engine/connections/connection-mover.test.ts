@@ -1,4 +1,4 @@
-/** Connections that move between shards on command, with whole shards in one thread. */
+/** Commanded connection moves between complete shards that run in one thread. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connectionMoveLimits as moveLimits } from '#engine/base/move-limits.ts';
@@ -23,7 +23,7 @@ const topic = { name: 'orders', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 1 };
 const { accept } = acknowledgeType;
 const hello = requestFrame(apiKey.ApiVersions, 0, 1, new Uint8Array(0));
 
-/** The shared clock has another origin than the shards' own. */
+/** The shared clock has a different origin from the shards' clocks. */
 function setUp(shards = 2) {
   const sharedMs = (): number => group.clock.monotonicMs() + 1e7;
   let group = { clock: { monotonicMs: () => 0 } } as ShardGroup;
@@ -55,7 +55,7 @@ function offsetIn(frame: Uint8Array): number {
   return Number(baseOffset);
 }
 
-test('only the named connections move, whatever the counts say, and unknown ids are ignored', async () => {
+test('only the given connections move, regardless of balance, and unknown IDs are ignored', async () => {
   const { group, connect, counts, move } = setUp();
   const [first, second] = [connect(), connect(), connect(1), connect(1), connect(1)];
   assert.notEqual(servedOf(first!).peer.id, servedOf(second!).peer.id);
@@ -101,7 +101,7 @@ test('pipelined requests, split anywhere, run once and in order while their conn
   }
 });
 
-test('a frame that is too large to carry is served first', async () => {
+test('a frame that is too large to transfer is served before the move', async () => {
   const { group, connect, counts, move } = setUp();
   const client = connect();
   const [large, small] = [produce(3 * moveLimits.carriedBytes), produce(10)];
@@ -117,7 +117,7 @@ test('a frame that is too large to carry is served first', async () => {
   assert.equal(client.respondsTo().length, 2);
 });
 
-test('a parked fetch completes early, and its session continues on each new shard', async () => {
+test('a delayed fetch completes early, and its session continues on each new shard', async () => {
   const { group, connect, counts, move, pass } = setUp();
   const client = connect();
   const message = fetchMessage(topic.name, new Map([[0, 0]]), { maxWaitMs: 60_000 });
@@ -141,7 +141,7 @@ test('a parked fetch completes early, and its session continues on each new shar
   );
 });
 
-test('a connection that does not drain is served again, and moves when it has', async () => {
+test('a connection that does not drain is resumed, and moves once it has drained', async () => {
   const { connect, counts, move, pass } = setUp();
   const client = connect();
   client.holdsWrites = true;
@@ -161,7 +161,7 @@ test('a connection that does not drain is served again, and moves when it has', 
   assert.deepEqual(counts(), [0, 1]);
 });
 
-test('a pending move ends with its time, with a command to stay, and with its connection', async () => {
+test('a pending move is cancelled by its timeout, a command to stay, or a disconnect', async () => {
   const { connect, counts, move, pass } = setUp();
   const [late, recalled, closed] = [connect(), connect(), connect()];
   for (const client of [late, recalled, closed]) {
@@ -205,7 +205,7 @@ test('a connection moves only after it has authenticated, and not during a re-au
   assert.deepEqual([fresh.respondsTo().length, renewing.respondsTo().length, counts()], [1, 1, [0, 2]]);
 });
 
-test('a move ends neither throttling, nor the idle time, nor the lifetime of a SASL session', async () => {
+test('a move preserves throttling, the idle time and the SASL session lifetime', async () => {
   const { group, connect, counts, move, pass } = setUp();
   const [throttled, idle, expiring] = [connect(), connect(), connect()];
   const endsAtMs = group.clock.monotonicMs() + 302_000;
@@ -230,7 +230,7 @@ test('a move ends neither throttling, nor the idle time, nor the lifetime of a S
   assert.deepEqual([throttled.isDestroyed, idle.isDestroyed], [false, true]);
 });
 
-test('after a move on command, a connection follows what it fetches only later', async () => {
+test('after a commanded move, a connection waits before following its fetched partitions', async () => {
   const { connect, counts, move, pass } = setUp();
   const client = connect();
   move(0, 1);

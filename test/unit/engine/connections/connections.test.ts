@@ -1,4 +1,4 @@
-/** What a client may take of its shard: a turn each, and memory while it goes on. */
+/** Limits on a client's share of its shard's time and memory. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Shard } from '../../../../engine/shard/shard.ts';
@@ -15,7 +15,7 @@ function hello(bytes = 0): Buffer {
   return requestFrame(apiVersionsKey, 0, 1, new Uint8Array(bytes));
 }
 
-test('a thousand requests that come in one go take many turns, in which others are served too', async () => {
+test('a burst of a thousand requests is spread over many turns, in which other clients are served too', async () => {
   const group = new ShardGroup(1, [topic]);
   const [many, other] = [group.connect(0), group.connect(0)];
   other.send(hello());
@@ -57,7 +57,7 @@ test('a peer that reads its responses slowly is not idle, and one that stops is'
   assert.equal(client.isDestroyed, true);
 });
 
-test('a connection that is quiet holds no memory, also when its last request had waited', async () => {
+test('an idle connection holds no memory, even if its last request was delayed', async () => {
   const group = new ShardGroup(1, [topic]);
   const client = new FakeClient();
   client.isNative = true;
@@ -96,7 +96,7 @@ test('a client that stalls in the middle of a large request blocks others from t
   while (other.respondsTo().length === 0) await new Promise((resolve) => setImmediate(resolve));
 });
 
-test('a connection for which there is no room is not read, and is served once another shard has room', async () => {
+test('a connection over the limit is not read until another shard has room', async () => {
   const group = new ShardGroup(2, [topic]);
   const [one, two] = group.shards as [Shard, Shard];
   for (const { config } of group.shards) config.setDynamic({ cluster: [['max.connections', '1']], broker: [] });
@@ -113,7 +113,7 @@ test('a connection for which there is no room is not read, and is served once an
   served.send(hello());
   await group.settle();
   assert.equal(served.respondsTo().length, 1);
-  // However long it waited, it was not idle.
+  // Time spent waiting does not count as idle time.
   group.clock.advance(3_600_000);
   served.close();
   group.clock.advance(1000);
@@ -122,7 +122,7 @@ test('a connection for which there is no room is not read, and is served once an
   assert.deepEqual([one.stats().waitingConnections, two.stats().waitingConnections], [0, 0]);
 });
 
-test('where max.connections is lowered, those go that were quiet the longest', async () => {
+test('lowering max.connections closes the longest-idle connections', async () => {
   const group = new ShardGroup(1, [topic]);
   const [shard] = group.shards as [Shard];
   const clients = Array.from({ length: 4 }, () => group.connect(0, native()));

@@ -1,4 +1,4 @@
-/** Unread responses stay in memory, as do those of very many connections that each ask for a large one. */
+/** Memory limits for unread responses, and for many connections that each request a large response. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { limits } from '#engine/base/limits.ts';
@@ -14,7 +14,7 @@ const versions = { describeConfigs: 4, metadata: 12 };
 const clients = 20;
 const mib = 1 << 20;
 
-/** What it does not read is kept where it lies, and not copied. */
+/** A client that never reads. Its responses are retained without being copied. */
 class DeafClient extends FakeClient {
   override holdsWrites = true;
 
@@ -23,7 +23,7 @@ class DeafClient extends FakeClient {
   }
 }
 
-/** 3 KB that ask for a megabyte. */
+/** A 3 KB request with a 1 MB response. */
 function describeMuch(): Uint8Array {
   const resource = { resourceType: 2, resourceName: topic.name, configurationKeys: null };
   const resources = Array.from({ length: 200 }, () => resource);
@@ -52,7 +52,7 @@ test('unread responses take bounded memory, records keep flowing, and the client
   for (let index = 0; index < clients; index++) {
     const client = group.connect(0, new DeafClient());
     client.send(request);
-    // It is made in parts, a turn each.
+    // The response is built in parts, one per turn.
     do await group.settle();
     while (group.clock.fireDue());
     deaf.push(client);

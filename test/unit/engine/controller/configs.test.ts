@@ -33,14 +33,14 @@ function fixtureWithTopic(): DecisionFixture {
   return fixture;
 }
 
-/** What was written, shortly: [name, value] of configs, [topic] of cleared ELRs. */
+/** A summary of the records: [name, value] for configs, and [topic] for cleared ELRs. */
 function written({ records }: Decision<unknown>): unknown[] {
   return records.map(({ message }) =>
     'value' in message && 'name' in message ? [message.name, message.value] : Object.values(message),
   );
 }
 
-/** As observed of Apache Kafka 4.3.1, node 1. */
+/** Observed on Apache Kafka 4.3.1 with node ID 1. */
 const errors: readonly (readonly [type: number, name: string, change: Change, code: number, message: string | null])[] =
   [
     [topic, 'a', ['retention.ms', append, '1'], 40, "Can't APPEND to key retention.ms because its type is not LIST."],
@@ -141,7 +141,7 @@ describe('IncrementalAlterConfigs', () => {
     });
   }
 
-  it('writes what changes, and nothing where nothing does', () => {
+  it('writes records only for values that change', () => {
     const fixture = fixtureWithTopic();
     const steps: readonly (readonly [Change, unknown[]])[] = [
       [['retention.ms', set, '123'], [['retention.ms', '123']]],
@@ -181,7 +181,7 @@ describe('IncrementalAlterConfigs', () => {
     assert.deepEqual(written(cluster), [['min.insync.replicas', '2'], ['']]);
   });
 
-  it('leaves it to brokers what they can change to: it may be none, or run with other values', () => {
+  it('leaves the validation of dynamic broker configs to the brokers', () => {
     const fetchers = incremental(broker, '', [['num.replica.fetchers', set, '8']]);
     const decision = fixtureWithTopic().run(incrementalAlterConfigs, 1, fetchers);
     assert.deepEqual(written(decision), [['num.replica.fetchers', '8']]);
@@ -229,7 +229,7 @@ describe('IncrementalAlterConfigs', () => {
     );
   });
 
-  it('lets a client that asks the controller itself only uncordon directories', () => {
+  it('lets a directly connected client uncordon directories, but not cordon them', () => {
     const fixture = fixtureWithTopic();
     const change = (value: string, isForwarded: boolean): number | undefined => {
       const request = incremental(broker, '2', [['cordoned.log.dirs', set, value]]) as IncrementalAlterConfigsRequest;
@@ -266,7 +266,7 @@ describe('IncrementalAlterConfigs', () => {
 });
 
 describe('AlterConfigs', () => {
-  it('takes away what it does not name', () => {
+  it('deletes configs that the request omits', () => {
     const fixture = fixtureWithTopic();
     const first = [
       ['flush.ms', '7'],
@@ -277,7 +277,7 @@ describe('AlterConfigs', () => {
     assert.deepEqual(written(second), [['retention.ms', null]]);
   });
 
-  it('refuses as Kafka does', () => {
+  it('returns the same errors as Kafka', () => {
     const fixture = fixtureWithTopic();
     const refuse = (request: object) => {
       const { response, records } = fixture.run(alterConfigs, 2, request);

@@ -34,7 +34,7 @@ class Fixture {
   readonly logger = new MemoryLogger();
   readonly image = new MetadataImage();
   readonly controller: Controller;
-  /** Publishes what is committed at once. */
+  /** Whether commits are published immediately. */
   autoPublish = true;
 
   constructor(maxIdleIntervalMs = 0) {
@@ -114,7 +114,7 @@ class Fixture {
     return this;
   }
 
-  /** Records from `start` on: type and, of partition and registration changes, what they change. */
+  /** The types of the records from `start` on, with the changed fields of partition and registration changes. */
   since(start: number): unknown[] {
     return this.log.records.slice(start).map(({ apiKey, version, message }) => {
       const kept = Object.entries(message).filter(([name, value]) => changes.has(name) && !untouched(name, value));
@@ -166,7 +166,7 @@ describe('controller', () => {
     assert.equal(fixture.log.records.length, 9);
   });
 
-  it('aborts the bootstrap that a predecessor began and did not end, and writes its own', () => {
+  it("aborts a predecessor's unfinished bootstrap, and writes its own", () => {
     const { log, controller, image } = new Fixture();
     const begun = [
       { apiKey: recordKey.beginTransaction, version: 0, message: { name: 'Bootstrap records' } },
@@ -182,7 +182,7 @@ describe('controller', () => {
     assert.deepEqual([features.get('metadata.version'), features.has('stray.version')], [30, false]);
   });
 
-  it('registers and unfences a broker by the same records as Apache Kafka', async () => {
+  it('registers and unfences a broker with the same records as Apache Kafka', async () => {
     const fixture = await new Fixture().started();
     const registered = fixture.log.records.slice(9).map(({ apiKey, version }) => [apiKey, version]);
     assert.deepEqual(registered, [
@@ -227,7 +227,7 @@ describe('controller', () => {
     assert.deepEqual(codes(await fixture.createTopic('lost')), [0]);
   });
 
-  it('times out the wait, at once where no time is given', async () => {
+  it('times out a pending request, immediately if its timeout is zero', async () => {
     const fixture = await new Fixture().started();
     assert.deepEqual(codes(await fixture.createTopic('none', 0)), [7]);
     fixture.log.autoCommit = false;
@@ -258,7 +258,7 @@ describe('controller', () => {
     }
   });
 
-  it('refuses by the reason why the log did not append', async () => {
+  it('returns an error that matches the reason for a failed append', async () => {
     const fixture = await new Fixture().started();
     await fixture.createTopic('first');
     const responses: unknown[] = [];
@@ -269,7 +269,7 @@ describe('controller', () => {
     assert.deepEqual(responses, [[41], [44], [7]]);
   });
 
-  it('writes all of a large decision, however much is not committed yet', async () => {
+  it('writes a large decision in full, regardless of the uncommitted backlog', async () => {
     const fixture = await new Fixture().started();
     for (const name of ['a', 'b', 'c']) await fixture.createTopic(name, 1000, 3000);
     await fixture.heartbeat(true);
@@ -288,7 +288,7 @@ describe('controller', () => {
     assert.deepEqual(codes(await fixture.createTopic('d')), [errorCode.REQUEST_TIMED_OUT]);
   });
 
-  it('shuts a broker down, and takes it back, without a change of the partitions that it alone has', async () => {
+  it('shuts down and readmits a broker without changing its single-replica partitions', async () => {
     const fixture = await new Fixture().started();
     await fixture.createTopic('t');
     const start = fixture.log.endOffset();
@@ -313,7 +313,7 @@ describe('controller', () => {
     assert.equal(fixture.image.committed.brokers.get(1)?.fenced, false);
   });
 
-  it('marks as recovering what a broker leads again after it was killed', async () => {
+  it('marks partitions as recovering when a killed broker leads them again', async () => {
     const fixture = await new Fixture().started();
     await fixture.createTopic('t');
     const start = fixture.log.endOffset();
@@ -324,7 +324,7 @@ describe('controller', () => {
       [recordKey.partitionChange, 2, gone],
       [recordKey.registerBroker, 4, { fenced: true, inControlledShutdown: false }],
     ]);
-    // Apache Kafka's epoch too is the offset of the first record of the registration's batch.
+    // As in Apache Kafka, the broker epoch is the base offset of the registration's batch.
     assert.equal(fixture.image.committed.brokers.get(1)?.epoch, start);
     const back = fixture.log.endOffset();
     await fixture.heartbeat();
@@ -335,7 +335,7 @@ describe('controller', () => {
     ]);
   });
 
-  it('fences a broker that falls silent', async () => {
+  it('fences a broker that stops sending heartbeats', async () => {
     const fixture = await new Fixture().started();
     for (let i = 0; i < 5; i++) {
       fixture.clock.advance(5000);
@@ -370,7 +370,7 @@ describe('controller', () => {
     const resource = { resourceType: 2, resourceName: longest, configs };
     (await row.loadRequest()).encode(writer, { resources: [resource], validateOnly: false }, 1);
     const body = writer.toBytes().slice();
-    // No UTF-8: read as U+FFFD, which is three bytes.
+    // Invalid UTF-8 is decoded as U+FFFD, which takes three bytes.
     body[100] = 0xff;
     const responses: (Uint8Array | null)[] = [];
     fixture.controller.handle(44, 1, body, from, (bytes) => responses.push(bytes));
@@ -378,14 +378,14 @@ describe('controller', () => {
     assert.equal(fixture.controller.pendingRequests, 0);
   });
 
-  it('refuses what no record can hold, and decides the next request', async () => {
+  it('rejects a value that does not fit in a record, and handles the next request', async () => {
     const fixture = await new Fixture().started();
     const placeholder = 'A'.repeat(12_000);
     const configs = [{ name: 'consumer.session.timeout.ms', configOperation: 0, value: '46000' }];
     const writer = new Writer();
     const resource = { resourceType: 32, resourceName: placeholder, configs };
     (await apiRow(44)!.loadRequest()).encode(writer, { resources: [resource], validateOnly: false }, 1);
-    // No UTF-8: read as U+FFFD, which is three bytes each.
+    // Each invalid UTF-8 byte is decoded as U+FFFD, which takes three bytes.
     const body = Buffer.from(writer.toBytes());
     body.fill(0xff, body.indexOf(placeholder), body.indexOf(placeholder) + placeholder.length);
     await loadCall(44);
@@ -396,7 +396,7 @@ describe('controller', () => {
     assert.deepEqual(codes(await fixture.createTopic('next')), [0]);
   });
 
-  it('closes on a request whose decision fails, and decides the next one', async () => {
+  it('closes the connection when a decision throws, and handles the next request', async () => {
     const fixture = await new Fixture().started();
     const { image } = fixture;
     const written = Object.getOwnPropertyDescriptor(Object.getPrototypeOf(image), 'written')!;
@@ -414,7 +414,7 @@ describe('controller', () => {
     assert.deepEqual(codes(await fixture.createTopic('two')), [0]);
   });
 
-  it('closes on a request whose records cannot be written for a fault of ours, and decides the next one', async () => {
+  it('closes the connection when an internal error prevents a write, and handles the next request', async () => {
     const fixture = await new Fixture().started();
     const append = mock.method(fixture.log, 'append', () => assert.fail('for the test'));
     const writer = new Writer();
@@ -429,7 +429,7 @@ describe('controller', () => {
     assert.deepEqual(codes(await fixture.createTopic('one')), [0]);
   });
 
-  it('closes on a request that cannot be read, and on an api that is not its own', async () => {
+  it('closes the connection on a malformed request or a non-controller API', async () => {
     const fixture = await new Fixture().started();
     const responses: (Uint8Array | null)[] = [];
     const end = new Promise<void>((done) => {

@@ -33,7 +33,7 @@ const manual = (...assignments: (readonly [number, readonly number[]])[]): Parti
   assignments,
 });
 
-/** As observed of Apache Kafka 4.3.1 with one broker, id 1. */
+/** Observed on Apache Kafka 4.3.1 with a single broker, ID 1. */
 const errors: readonly (readonly [Wanted, number, string])[] = [
   [{ name: '' }, 17, 'Topic name is invalid: the empty string is not allowed'],
   [{ name: '.' }, 17, "Topic name is invalid: '.' is not allowed"],
@@ -176,7 +176,7 @@ describe('CreateTopics', () => {
     ]);
   });
 
-  it('tells back counts and configs with their sources', () => {
+  it('returns the counts, and the configs with their sources', () => {
     const fixture = new DecisionFixture();
     const wanted = { name: 'b', partitions: -1, factor: -1, configs: [['retention.ms', '1000']] as Config[] };
     const { response } = fixture.run(createTopics, 7, request([wanted]));
@@ -195,7 +195,7 @@ describe('CreateTopics', () => {
     assert.equal(fixture.run(createTopics, 4, request([{ name: 'c' }])).response.topics?.[0].configs, null);
   });
 
-  it('refuses names given twice, at the end, and makes the others', () => {
+  it('rejects duplicate names, listing them last, and creates the other topics', () => {
     const fixture = new DecisionFixture();
     const { response } = fixture.run(createTopics, 7, request([{ name: 'f' }, { name: 'f' }, { name: 'g' }]));
     assert.deepEqual(
@@ -208,7 +208,7 @@ describe('CreateTopics', () => {
     assert.equal(fixture.image.committed.topicByName('f'), undefined);
   });
 
-  it('takes two colliding names of one request', () => {
+  it('accepts two colliding names in one request', () => {
     const fixture = new DecisionFixture();
     const { response } = fixture.run(createTopics, 7, request([{ name: 'x.y' }, { name: 'x_y' }]));
     assert.deepEqual(
@@ -217,7 +217,7 @@ describe('CreateTopics', () => {
     );
   });
 
-  it('writes nothing where it only validates', () => {
+  it('writes nothing with validateOnly', () => {
     const fixture = new DecisionFixture();
     const { records, response } = fixture.run(createTopics, 7, request([{ name: 'v' }], true));
     assert.deepEqual(records, []);
@@ -225,7 +225,7 @@ describe('CreateTopics', () => {
     assert.equal(response.topics?.[0].numPartitions, 1);
   });
 
-  it('takes 9,999 partitions, as many as fit with their topic', () => {
+  it('accepts 9,999 partitions, the most that fit with the topic record', () => {
     const fixture = new DecisionFixture();
     const { records } = fixture.run(createTopics, 7, request([{ name: 'big', partitions: 9999 }]));
     assert.equal(records.length, 10_000);

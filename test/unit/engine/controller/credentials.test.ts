@@ -45,7 +45,7 @@ test('SCRAM iterations are bounded, and each user is changed or refused on its o
   assert.equal(fixture.image.committed.retained.size, 0);
 });
 
-test('a delegation token is renewed and ended by its owner and its renewers, within its longest life', () => {
+test('a delegation token is renewed and expired by its owner and renewers, within its maximum lifetime', () => {
   const fixture = new DecisionFixture();
   const tokens = { index: new TokenIndex(digests, 'secret'), maxLifetimeMs: 1000, expiryMs: 300, checkIntervalMs: 1 };
   const run = <R>(
@@ -90,7 +90,7 @@ test('a delegation token is renewed and ended by its owner and its renewers, wit
   assert.equal(renew('alice', 200).errorCode, errorCode.DELEGATION_TOKEN_NOT_FOUND);
 });
 
-test('the quota of a name that no host can have is refused, but one that was set before can be removed', () => {
+test('a quota for an invalid host name is rejected, but an existing one can be removed', () => {
   const fixture = new DecisionFixture();
   const entity = [{ entityType: 'ip', entityName: '10.0.0.0/8' }];
   const quota = { key: 'connection_creation_rate', value: 10, remove: false };

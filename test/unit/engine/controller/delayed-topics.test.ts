@@ -27,7 +27,7 @@ function mixedCluster() {
   return { fixture, create, configure, idOf };
 }
 
-test('the controller places no replica of a delayed topic on a broker of Apache Kafka', () => {
+test('the controller places no replica of a delayed topic on an Apache Kafka broker', () => {
   const { fixture, create, idOf } = mixedCluster();
   const topic = { ...assignedTopic('t', [], delayed), numPartitions: 6 };
   assert.match(create({ ...topic, replicationFactor: 3 }), /is not eligible if it runs Apache Kafka/);
@@ -38,7 +38,7 @@ test('the controller places no replica of a delayed topic on a broker of Apache 
   }
 });
 
-test('a broker of Apache Kafka may follow a delayed topic, and is elected last', () => {
+test('an Apache Kafka broker may follow a delayed topic, and is elected last', () => {
   const { fixture, create, configure, idOf } = mixedCluster();
   assert.match(create(assignedTopic('t', [[apache, 1]], delayed)), /Broker 2 cannot be the first replica/);
   assert.equal(create(assignedTopic('t', [[1, apache, 3]], delayed)), '');

@@ -22,7 +22,7 @@ function fixtureWith(names: readonly string[]): DecisionFixture {
 const byName = (name: string) => ({ name, topicId: zeroUuid });
 
 describe('DeleteTopics', () => {
-  it('deletes by name and by id, and the configs with the topic', () => {
+  it('deletes topics by name and by ID, with their configs', () => {
     const fixture = fixtureWith(['a', 'b']);
     const id = fixture.image.committed.topicByName('b')?.id ?? '';
     const topics = [byName('a'), { name: null, topicId: id }];
@@ -38,7 +38,7 @@ describe('DeleteTopics', () => {
     assert.equal(fixture.image.committed.configs(2, 'a').size, 0);
   });
 
-  it('takes names in old versions', () => {
+  it('accepts names in old versions', () => {
     const fixture = fixtureWith(['a']);
     const { response } = fixture.run(deleteTopics, 4, { topics: [], topicNames: ['nope', 'a'] });
     assert.deepEqual(
@@ -50,7 +50,7 @@ describe('DeleteTopics', () => {
     );
   });
 
-  it('refuses as Kafka does', () => {
+  it('returns the same errors as Kafka', () => {
     const fixture = fixtureWith(['a', 'b']);
     const known = fixture.image.committed.topicByName('a')?.id ?? '';
     const unknown = '4c1KPCVpSTa61qW8FvTZiw';
@@ -103,7 +103,7 @@ describe('CreatePartitions', () => {
     validateOnly: false,
   });
 
-  it('adds partitions after those there are', () => {
+  it('adds partitions after the existing ones', () => {
     const fixture = fixtureWith(['a']);
     fixture.run(createPartitions, 3, request([['a', 6]]));
     fixture.run(createPartitions, 3, request([['a', 7, [[1]]]]));
@@ -111,14 +111,14 @@ describe('CreatePartitions', () => {
     assert.equal(fixture.image.committed.partitions(topic?.id ?? '')?.count, 7);
   });
 
-  it('adds none to the list of tiered segments', () => {
+  it('adds no partitions to the remote log metadata topic', () => {
     const fixture = fixtureWith(['__remote_log_metadata']);
     fixture.run(createPartitions, 3, request([['__remote_log_metadata', 6]]));
     const topic = fixture.image.committed.topicByName('__remote_log_metadata');
     assert.equal(fixture.image.committed.partitions(topic?.id ?? '')?.count, 4);
   });
 
-  it('refuses as Kafka does', () => {
+  it('returns the same errors as Kafka', () => {
     const size = 'Attempted to add 2 additional partition(s), but only 1 assignment(s) were specified.';
     const fewer = (count: number) => `The topic a currently has 4 partition(s); ${count} would not be an increase.`;
     const unknownBroker = 'The manual partition assignment includes broker 2, but no such broker is registered.';

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { FakeBrokers, uuid } from '../../../support/worlds/fake-brokers.ts';
 
 describe('eligible leaders (KIP-966) that have lost their logs', () => {
-  it('elects no replica for what it was eligible for before it was taken away: its log is new', () => {
+  it('does not elect a removed and re-added replica, because its log is new', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13, 14);
     cluster.createTopic('t', [[11, 12]], { 'min.insync.replicas': '2' });
@@ -19,14 +19,14 @@ describe('eligible leaders (KIP-966) that have lost their logs', () => {
     assert.equal(cluster.line('t'), '-1 isr  elr 11 last 11');
   });
 
-  it('elects no replica for what lay in a directory that is gone, while its new log is being filled', () => {
+  it('does not elect a replica that lost its directory while its new log is catching up', () => {
     const cluster = new FakeBrokers();
     cluster.start(11);
     assert.equal(cluster.register(12, 0, false, 2), 0);
     cluster.heartbeat(12);
     cluster.createTopic('t', [[11, 12]], { 'min.insync.replicas': '2' });
     cluster.assign(12, 1, 't');
-    // Its disk fails, and it is started again without that.
+    // The broker's disk fails, and it restarts without that disk.
     cluster.heartbeat(12, { offline: [uuid('directory', 12, 1)] });
     cluster.heartbeat(12, { shutDown: true });
     assert.equal(cluster.register(12, 1, true, 1), 0);

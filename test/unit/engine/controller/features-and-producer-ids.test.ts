@@ -26,7 +26,7 @@ const downgrade =
   "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade.";
 const lossy = 'Refusing to perform the requested downgrade because it might delete metadata information.';
 
-/** As observed of Apache Kafka 4.3.1, node 1. */
+/** Observed on Apache Kafka 4.3.1 with node ID 1. */
 const errors: readonly (readonly [Update, string])[] = [
   [
     ['nofeature', 1, 1],
@@ -66,7 +66,7 @@ describe('UpdateFeatures', () => {
     });
   }
 
-  it('sets levels, and none of them where one fails', () => {
+  it('sets all levels, or none if any update fails', () => {
     const fixture = new DecisionFixture();
     const both = fixture.run(
       updateFeatures,
@@ -85,7 +85,7 @@ describe('UpdateFeatures', () => {
     assert.equal(fixture.image.committed.features.has('transaction.version'), false);
   });
 
-  it('moves the voters of a quorum into the log, where all of them support that', () => {
+  it('upgrades a static quorum to a dynamic one if all voters support it', () => {
     const raise = (kraftVersion: number, error: string | null, levels: readonly Update[], validateOnly = false) => {
       const fixture = new DecisionFixture();
       const context = { ...fixture.context(2), kraftVersion, kraftUpgradeError: () => error };
@@ -113,7 +113,7 @@ describe('UpdateFeatures', () => {
     assert.deepEqual(raise(0, null, [['kraft.version', 0, 2]]).records, []);
   });
 
-  it('raises nothing while a configured controller has not said what it supports', () => {
+  it('upgrades nothing until every configured controller has registered its features', () => {
     const fixture = new DecisionFixture();
     const configured: typeof updateFeatures = (context, update) =>
       updateFeatures({ ...context, settings: { ...context.settings, configuredVoters: [1, 5] } }, update);
@@ -122,7 +122,7 @@ describe('UpdateFeatures', () => {
     assert.equal(response.errorMessage, `${failed}Invalid update version 1 for feature share.version. ${why}`);
   });
 
-  it('takes every update of version 0 for an upgrade', () => {
+  it('treats every update in version 0 as an upgrade', () => {
     const refused = new DecisionFixture().run(updateFeatures, 0, request([['streams.version', 0, 2]]));
     assert.equal(
       refused.response.errorMessage,
@@ -147,7 +147,7 @@ describe('AllocateProducerIds', () => {
 });
 
 describe('UnregisterController', () => {
-  it('forgets a controller, once all nodes can read its record', () => {
+  it('unregisters a controller once all nodes support the record', () => {
     const fixture = new DecisionFixture();
     const level = (featureLevel: number) =>
       fixture.apply([

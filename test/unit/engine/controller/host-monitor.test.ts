@@ -88,14 +88,14 @@ test('a host is unreachable after the timeout, and reachable again as soon as it
   assert.deepEqual(told, [[2], []]);
 });
 
-test('a line on which no probe was ever acknowledged says nothing', () => {
+test('a connection without any acknowledged probe is no evidence of failure', () => {
   const { clock, told, cutAfter } = watching();
   cutAfter(0);
   clock.advance(60_000);
   assert.deepEqual(told, []);
 });
 
-test('a node that stood still sends its own probes before it misses a host', () => {
+test('a node that was paused sends probes before it reports a host as unreachable', () => {
   const { clock, told, cutAfter } = watching();
   cutAfter(2000);
   clock.stall(10_000);
@@ -105,7 +105,7 @@ test('a node that stood still sends its own probes before it misses a host', () 
   assert.deepEqual(told, [[2]]);
 });
 
-test('a new line replaces one that a firewall has forgotten', () => {
+test('a new probe connection replaces one that a firewall has dropped', () => {
   const { clock, lines, line, told, cutAfter } = watching();
   cutAfter(2000);
   clock.advance(1400);
@@ -114,7 +114,7 @@ test('a new line replaces one that a firewall has forgotten', () => {
   assert.deepEqual([line.isClosed, lines.length, told], [true, 2, []]);
 });
 
-test('a closed line is no silence, and is opened again ever more rarely', () => {
+test('a closed probe connection does not count as silence, and is reopened with backoff', () => {
   const { clock, lines, told } = watching();
   for (let second = 0; second < 100; second++) {
     const last = lines.at(-1)!;
@@ -125,7 +125,7 @@ test('a closed line is no silence, and is opened again ever more rarely', () => 
   assert.deepEqual([lines.length, told], [16, []]);
 });
 
-test('a line to a listener with TLS is replaced before its handshake is overdue', () => {
+test('a probe connection to a TLS listener is replaced before the handshake timeout', () => {
   const { clock, lines, line } = watching(1);
   clock.advance(handshakeLimits.ms - 1000);
   assert.equal(line.isClosed, false);

@@ -80,7 +80,7 @@ test('the other log directories of the broker keep their leaderships', () => {
   assert.deepEqual([cluster.partition('__consumer_offsets').leader, cluster.line('t')], [12, untouched]);
 });
 
-test('a topic that is created while a directory is full leaves it too', () => {
+test('a topic created while a directory is full also moves away from that directory', () => {
   const cluster = new Cluster();
   cluster.report(11, 'full');
   cluster.createTopic(

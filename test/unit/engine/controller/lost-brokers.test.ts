@@ -4,7 +4,7 @@ import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { maxMonitoredHosts, type SilentHost } from '../../../../engine/protocol/silent-hosts.ts';
 import { FakeBrokers } from '../../../support/worlds/fake-brokers.ts';
 
-/** The controller has missed the host of broker 2 for long enough. */
+/** The host of broker 2 has been unreachable from the controller for longer than the timeout. */
 function missing() {
   const silent: SilentHost[] = [];
   const world = new FakeBrokers({}, { hosts: { silenceMs: 1600, silent: () => silent } });
@@ -24,7 +24,7 @@ function missing() {
   return { world, field: { silentHosts: [...silent] }, report };
 }
 
-test('the report of a witness fences the broker once, and its next heartbeat brings it back', () => {
+test('a witness report fences the broker once, and its next heartbeat unfences it', () => {
   const { world, field, report } = missing();
   assert.deepEqual(report({}), [0, false]);
   assert.deepEqual(report(field), [0, true]);
@@ -33,7 +33,7 @@ test('the report of a witness fences the broker once, and its next heartbeat bri
   assert.deepEqual(report(field), [0, false]);
 });
 
-test('a report with another epoch is not believed', () => {
+test('a report with the wrong epoch is ignored', () => {
   const { field, report } = missing();
   assert.deepEqual(report(field, 1n), [errorCode.STALE_BROKER_EPOCH, false]);
 });

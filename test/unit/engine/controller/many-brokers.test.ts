@@ -12,7 +12,7 @@ import { FakeBrokers, uuid } from '../../../support/worlds/fake-brokers.ts';
 
 const twoInsync = { 'min.insync.replicas': '2' };
 
-/** Lets time pass while only some brokers give signs of life. */
+/** Advances time while only the given brokers send heartbeats. */
 function pass(cluster: FakeBrokers, ms: number, ...alive: readonly number[]): void {
   for (let left = ms; left > 0; left -= 1000) {
     cluster.clock.advance(Math.min(left, 1000));
@@ -20,8 +20,8 @@ function pass(cluster: FakeBrokers, ms: number, ...alive: readonly number[]): vo
   }
 }
 
-describe('a controller of many brokers', () => {
-  it('fences brokers one by one in the order in which they fell silent', () => {
+describe('a controller with many brokers', () => {
+  it('fences brokers in the order of their last heartbeats', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13);
     cluster.createTopic('t', [[11, 12, 13]], twoInsync);
@@ -37,7 +37,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '12 isr 12 elr 13 last ');
   });
 
-  it('fences all of those whose sessions end together, the longest silent first', () => {
+  it('fences all brokers whose sessions expire together, oldest heartbeat first', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]], twoInsync);
@@ -47,7 +47,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '-1 isr  elr 11,12 last 11');
   });
 
-  it('fences no broker for time in which the controller itself did not run', () => {
+  it('does not count its own pauses against broker sessions', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
@@ -55,7 +55,7 @@ describe('a controller of many brokers', () => {
     const offset = cluster.log.endOffset();
     for (let i = 0; i < 3; i++) {
       cluster.clock.stall(20_000);
-      // Timers come first; then what was sent meanwhile is read.
+      // After a pause, timers fire before the queued requests are read.
       cluster.clock.advance(5);
       cluster.heartbeat(11);
       cluster.clock.advance(1000);
@@ -65,7 +65,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '11 isr 11 elr  last ');
   });
 
-  it('hears of brokers also while it takes no more requests of clients', () => {
+  it('handles heartbeats even while it rejects client requests', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
@@ -78,7 +78,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '11 isr 11 elr  last ');
   });
 
-  it('gives every broker a whole session when it takes over', () => {
+  it('gives every broker a full session when it becomes active', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
@@ -94,11 +94,11 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '11 isr 11 elr  last ');
   });
 
-  it('fences a broker at once whose connection is gone and whose port is closed, and takes its successor', () => {
+  it('immediately fences a disconnected broker whose port is closed, and accepts its next incarnation', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
-    // By now it has been reached.
+    // This gives the controller time to reach the broker's port.
     pass(cluster, 100, 11, 12);
     cluster.drop(11, true);
     cluster.clock.advance(200);
@@ -110,7 +110,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.image.written.broker(11)?.fenced, false);
   });
 
-  it('leaves a broker its session whose connection is gone, while it listens or is heard of again', () => {
+  it('keeps the session of a disconnected broker that still listens or resumes heartbeats', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
@@ -135,7 +135,7 @@ describe('a controller of many brokers', () => {
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
     cluster.log.resign();
-    // A node that does not lead reaches them, too: it may have to.
+    // A standby controller probes brokers too, because it may become active.
     cluster.clock.advance(100);
     cluster.refusing.add(11);
     cluster.drop(11, true);
@@ -178,7 +178,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.image.written.broker(11)?.fenced, true);
   });
 
-  it('leaves no trace of what it decided and could not commit', () => {
+  it('discards all uncommitted decisions', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]], twoInsync);
@@ -193,13 +193,13 @@ describe('a controller of many brokers', () => {
     cluster.log.lead();
     assert.equal(cluster.log.endOffset(), offset);
     assert.equal(cluster.line('t'), '11 isr 11,12 elr  last ');
-    // Nor of a shutdown that had begun: the offset that was waited for is asked for again.
+    // A controlled shutdown in progress is discarded too, so it waits for a new offset.
     assert.equal(cluster.heartbeat(11, { shutDown: true }).shouldShutDown, false);
     cluster.heartbeat(12);
     assert.equal(cluster.heartbeat(11, { shutDown: true }).shouldShutDown, true);
   });
 
-  it('takes the successor of a broker that was let go at once, of one that died when its session is over', () => {
+  it('accepts a new incarnation immediately after a controlled shutdown, but after a crash only once the session expires', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.heartbeat(11, { shutDown: true });
@@ -209,7 +209,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.register(12, 1), 0);
   });
 
-  it('keeps a broker that was stopped in order eligible, and none that died', () => {
+  it('keeps a broker eligible after a clean shutdown, but not after a crash', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13);
     cluster.createTopic('t', [[11, 12, 13]], { 'min.insync.replicas': '3' });
@@ -220,7 +220,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '11 isr 11 elr 12 last ');
   });
 
-  it('ends a reassignment while a replica that stays is away, unless there are to be fewer', () => {
+  it('completes a reassignment while a retained replica is down, unless it lowers the replication factor', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13, 14);
     const replicas = [11, 12, 13];
@@ -237,7 +237,7 @@ describe('a controller of many brokers', () => {
     assert.deepEqual(reached(1), [replicas, [11, 13]]);
   });
 
-  it('moves leaderships back to preferred replicas once an interval, where these are in sync', () => {
+  it('periodically elects preferred replicas that are in sync', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [
@@ -257,7 +257,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.log.endOffset(), offset);
   });
 
-  it('looks at each partition once to move very many leaderships back', () => {
+  it('scans each partition once during a large preferred leader election', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     const indexes = Array.from({ length: 5000 }, (_, index) => index);
@@ -275,7 +275,7 @@ describe('a controller of many brokers', () => {
     assert.equal(looks.mock.callCount(), indexes.length);
   });
 
-  it('never moves leaderships back where that is switched off', () => {
+  it('does not rebalance leaders if that is disabled', () => {
     const cluster = new FakeBrokers({ balanceIntervalMs: Number.POSITIVE_INFINITY });
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
@@ -286,7 +286,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.partition('t').leader, 12);
   });
 
-  it('elects uncleanly once an interval where it has become allowed', () => {
+  it('periodically runs unclean elections once they are enabled', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
@@ -300,7 +300,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '12 isr 12 elr  last  recovering');
   });
 
-  it('forgets eligible leaders when min.insync.replicas changes', () => {
+  it('clears the ELR when min.insync.replicas changes', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]], twoInsync);
@@ -339,7 +339,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '12 isr 12 elr 11 last ');
   });
 
-  it('fences a broker none of whose directories works, whether it asks for that or not, and says it once', () => {
+  it('fences a broker whose directories have all failed, even without its request, and logs it once', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]], twoInsync);
@@ -349,14 +349,14 @@ describe('a controller of many brokers', () => {
     const end = cluster.log.endOffset();
     for (let i = 0; i < 3; i++) assert.equal(cluster.heartbeat(11, { offline }).isFenced, true);
     assert.equal(cluster.log.endOffset(), end);
-    // It is eligible still, and would lead what it cannot read.
+    // The broker is still eligible, and would lead a partition that it cannot read.
     cluster.heartbeat(12, { fence: true });
     assert.equal(cluster.line('t'), '-1 isr  elr 11,12 last 12');
     assert.equal(cluster.createTopic('u', [[11]]), errorCode.INVALID_REPLICA_ASSIGNMENT);
     assert.equal(cluster.heartbeat(11, { offline, shutDown: true }).shouldShutDown, true);
   });
 
-  it('elects a replica as soon as its broker says that it lies in a directory that works', () => {
+  it('elects a replica as soon as it is assigned to an online directory', () => {
     const cluster = new FakeBrokers();
     cluster.register(11, 0, false, 2);
     cluster.heartbeat(11);
@@ -373,7 +373,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.partition('t').leader, 11);
   });
 
-  it('counts the replicas that a reassignment under way leads to where their number must not change', () => {
+  it('uses the target replicas of an ongoing reassignment when the replication factor must not change', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13, 14);
     cluster.createTopic('t', [[11, 12]]);
@@ -383,7 +383,7 @@ describe('a controller of many brokers', () => {
     assert.deepEqual(cluster.partition('t').addingReplicas, [14]);
   });
 
-  it('completes what is left of a reassignment that another one superseded', () => {
+  it('completes the remainder of a superseded reassignment', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13);
     cluster.createTopic('t', [[11, 12]]);
@@ -402,7 +402,7 @@ describe('a controller of many brokers', () => {
     );
   });
 
-  it('raises the leader epoch when a replica is taken away, so that its leader counts it no longer', () => {
+  it('bumps the leader epoch when a replica is removed, so that the leader stops tracking it', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13);
     cluster.createTopic('t', [[11, 12]]);
@@ -416,7 +416,7 @@ describe('a controller of many brokers', () => {
     );
   });
 
-  it('keeps the last member in the ISR where there is no ELR to remember it in', () => {
+  it('keeps the last ISR member if ELR is disabled', () => {
     const cluster = new FakeBrokers();
     const featureUpdates = [{ feature: 'eligible.leader.replicas.version', maxVersionLevel: 0, upgradeType: 2 }];
     cluster.send(57, 2, { timeoutMs: 1000, featureUpdates, validateOnly: false });
@@ -431,7 +431,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '11 isr 11 elr  last ');
   });
 
-  it('decides on a partition that a request names twice as the first time left it', () => {
+  it('applies a duplicate partition entry to the result of the first', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13);
     cluster.createTopic('t', [[11, 12, 13]], { 'min.insync.replicas': '3' });
@@ -454,7 +454,7 @@ describe('a controller of many brokers', () => {
     assert.equal(cluster.line('t'), '11 isr 11 elr 12,13 last ');
   });
 
-  it('hands out producer ids that no two brokers share', () => {
+  it('allocates disjoint producer IDs to brokers', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     const ask = (id: number) =>
@@ -468,7 +468,7 @@ describe('a controller of many brokers', () => {
     assert.equal(ask(11).errorCode, errorCode.STALE_BROKER_EPOCH);
   });
 
-  it('takes brokers of many log directories, and hears that these are offline, in time by their number', async () => {
+  it('registers many log directories and marks them offline in linear time', async () => {
     const features = supportedFeatures.map((range) => ({ ...range, maxSupportedVersion: 100 }));
     await assertProportional(1000, (count) => {
       const fixture = new DecisionFixture();

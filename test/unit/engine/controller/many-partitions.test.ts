@@ -17,7 +17,7 @@ function largeCluster(replicas: readonly number[]): FakeBrokers {
   return cluster;
 }
 
-/** The same, but only broker 11 is in sync, and 13 is there to hear of changes. */
+/** A large cluster in which only broker 11 is in sync, and broker 13 only follows the metadata. */
 function clusterLedBy11(): FakeBrokers {
   const cluster = largeCluster([11, 12]);
   cluster.start(13);
@@ -41,7 +41,7 @@ function count(cluster: FakeBrokers): Record<string, number> {
 
 const all = topics.length * partitionsEach;
 
-describe('a controller of very many partitions', () => {
+describe('a controller with very many partitions', () => {
   it('fences a broker in parts, each of which is committed before the next is decided', () => {
     const cluster = largeCluster([11, 12]);
     cluster.clock.advance(5000);
@@ -62,7 +62,7 @@ describe('a controller of very many partitions', () => {
     assert.deepEqual(count(cluster), { '12 isr 12 elr ': all });
   });
 
-  it('lets a broker go, and takes it back after that and after its death, in parts', () => {
+  it('handles a controlled shutdown, a restart and a return from a crash in parts', () => {
     const cluster = clusterLedBy11();
     const leave = () => cluster.heartbeat(11, { shutDown: true }).shouldShutDown;
     assert.equal(leave(), false);
@@ -70,7 +70,7 @@ describe('a controller of very many partitions', () => {
     cluster.heartbeat(13);
     assert.equal(leave(), false);
     assert.deepEqual(count(cluster), { '-1 isr  elr 11': all });
-    // Others are to have read of that first.
+    // The other brokers must replay the changes first.
     assert.equal(leave(), false);
     cluster.heartbeat(13);
     assert.equal(leave(), true);
@@ -90,7 +90,7 @@ describe('a controller of very many partitions', () => {
     assert.deepEqual(count(cluster), { '-1 isr  elr ': all });
   });
 
-  it('changes nothing at the stop and the return of a broker in what it alone has', () => {
+  it('leaves single-replica partitions unchanged when their broker stops and returns', () => {
     const cluster = largeCluster([11]);
     const end = cluster.log.endOffset();
     while (!cluster.heartbeat(11, { shutDown: true }).shouldShutDown) cluster.heartbeat(12);
@@ -103,7 +103,7 @@ describe('a controller of very many partitions', () => {
     assert.equal(count(cluster)['-1 isr  elr 11'], controllerLimits.changesPerPart);
   });
 
-  it('does not lose a partition whose directory is reported during the stop, whatever the next start is like', () => {
+  it('does not lose a partition whose directory is reported during shutdown, however the broker restarts', () => {
     for (const isClean of [true, false]) {
       const cluster = new FakeBrokers();
       cluster.register(11, 0, false, 2);
@@ -119,7 +119,7 @@ describe('a controller of very many partitions', () => {
     }
   });
 
-  it('forgets a broker that lives in parts, and what it was taken out of it does not come back to meanwhile', () => {
+  it('unregisters a live broker in parts, without letting it rejoin partitions in between', () => {
     const cluster = largeCluster([11, 12]);
     const unregister = () => cluster.send<{ errorCode: number }>(64, 0, { brokerId: 12 }).errorCode;
     assert.equal(unregister(), errorCode.REQUEST_TIMED_OUT);
@@ -130,7 +130,7 @@ describe('a controller of very many partitions', () => {
     assert.equal(cluster.image.written.broker(12), undefined);
   });
 
-  it('fences two brokers that die together one after the other, and the last one of all', () => {
+  it('fences two simultaneously failed brokers in sequence, and also the last remaining broker', () => {
     const cluster = largeCluster([11, 12]);
     cluster.clock.advance(10_000);
     assert.deepEqual(
@@ -187,7 +187,7 @@ describe('a controller of very many partitions', () => {
     }
   });
 
-  it('fences the brokers that it let go if it outlives them', () => {
+  it('fences brokers that it allowed to shut down if it keeps running', () => {
     const cluster = largeCluster([11, 12]);
     for (const topic of ['g', 'h', 'i', 'j', 'k', 'l']) {
       assert.equal(cluster.createTopic(topic, new Array(partitionsEach).fill([11, 12])), 0);
@@ -202,7 +202,7 @@ describe('a controller of very many partitions', () => {
     assert.equal(cluster.line('l'), '-1 isr  elr 11,12 last 11');
   });
 
-  it('elects, when it takes over, what another left without a leader', () => {
+  it('elects leaders on activation for partitions that its predecessor left leaderless', () => {
     const cluster = clusterLedBy11();
     for (let i = 0; i < 4; i++) cluster.heartbeat(i % 2 === 0 ? 11 : 13, { shutDown: i % 2 === 0 });
     cluster.heartbeat(11, { shutDown: true });
@@ -215,7 +215,7 @@ describe('a controller of very many partitions', () => {
     assert.deepEqual(count(cluster), { '11 isr 11 elr ': all });
   });
 
-  it('decides on no more elections than one request may ask for', () => {
+  it('limits the number of elections per request', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     const names = topics.slice(0, 3);
@@ -235,7 +235,7 @@ describe('a controller of very many partitions', () => {
     assert.ok(looks.mock.callCount() < names.length * indexes.length, `${looks.mock.callCount()} looks`);
   });
 
-  it('waits with what concerns a broker while too much is not committed', () => {
+  it('defers broker changes while the uncommitted backlog is too large', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
@@ -251,7 +251,7 @@ describe('a controller of very many partitions', () => {
       cluster.heartbeat(12);
     }
     assert.equal(log.endOffset(), start);
-    // What cannot be written is not decided again and again.
+    // A decision that cannot be written is not recomputed in a loop.
     assert.ok(looks.mock.callCount() < 10, `${looks.mock.callCount()} looks`);
     log.commit();
     cluster.clock.advance(1);

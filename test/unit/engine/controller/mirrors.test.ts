@@ -74,7 +74,7 @@ class Controller extends DecisionFixture {
   }
 }
 
-test('of two changes that read the same version of a mirror one fails, and a stopped mirror stays stopped', () => {
+test('one of two concurrent changes to a mirror fails, and a stopped mirror stays stopped', () => {
   const controller = new Controller();
   assert.match(controller.store({ version: 2 }), /must be 1/);
   assert.equal(controller.store({}), 'ok');
@@ -127,7 +127,7 @@ test('stored credentials are not sent to another address', () => {
   assert.equal(controller.store({ version: 2, bootstrapServers: 'other:9092' }, 'east', secret), 'ok');
 });
 
-test('only a running mirror creates a mirrored topic, which stays its own until it is stopped', () => {
+test('only a running mirror creates a mirrored topic, and owns it until it is stopped', () => {
   const controller = new Controller();
   const configs = { [mirrorNameKey]: 'east', [sourceTopicIdKey]: 'a' };
   assert.match(controller.createOrders(configs, 200_005), /no running mirror east/);

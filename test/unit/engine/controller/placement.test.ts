@@ -10,7 +10,7 @@ interface Broker {
   readonly fenced: boolean;
 }
 
-/** Brokers 1 … n; of the first the fixture's registration is replaced. */
+/** Registers brokers 1 to n, replacing the fixture's registration of broker 1. */
 function imageWith(brokers: readonly Broker[]): DecisionFixture {
   const fixture = new DecisionFixture();
   fixture.apply(
@@ -28,7 +28,7 @@ function place(brokers: readonly Broker[], partitions: number, factor: number): 
   return placed.assignments;
 }
 
-/** How often each is there, in their order. */
+/** The number of occurrences of each ID, sorted by ID. */
 function counted(ids: readonly number[]): Map<number, number> {
   const counts = new Map<number, number>();
   for (const id of [...ids].sort((a, b) => a - b)) counts.set(id, (counts.get(id) ?? 0) + 1);
@@ -38,7 +38,7 @@ function counted(ids: readonly number[]): Map<number, number> {
 const brokers = fc.array(fc.record({ rack: fc.nat(3), fenced: fc.boolean() }), { minLength: 1, maxLength: 9 });
 
 describe('placement', () => {
-  it('takes distinct brokers, leads with an unfenced one, and spreads over racks', () => {
+  it('chooses distinct brokers and an unfenced leader, and spreads replicas over racks', () => {
     fc.assert(
       fc.property(brokers, fc.integer({ min: 1, max: 9 }), fc.nat(), (list, wanted, seed) => {
         const factor = Math.min(wanted, list.length);
@@ -61,7 +61,7 @@ describe('placement', () => {
     );
   });
 
-  it('gives every broker of equal racks its share of leaders and of replicas', () => {
+  it('balances leaders and replicas across brokers when racks are of equal size', () => {
     for (const [racks, ofEach] of [
       [1, 3],
       [2, 2],
@@ -80,7 +80,7 @@ describe('placement', () => {
     }
   });
 
-  it('has the brokers of a rack lead equally often, whatever the racks are', () => {
+  it('balances leaders within each rack, for any rack layout', () => {
     fc.assert(
       fc.property(brokers, fc.integer({ min: 1, max: 9 }), fc.integer({ min: 1, max: 50 }), (list, wanted, count) => {
         fc.pre(list.some(({ fenced }) => !fenced));
@@ -94,7 +94,7 @@ describe('placement', () => {
     );
   });
 
-  it('puts the replicas next to a broker on all brokers of other racks, so that these share what it led', () => {
+  it("spreads a broker's followers over all brokers of other racks, so that they share its load on failover", () => {
     const list = [0, 1, 2, 0, 1, 2, 0, 1, 2].map((rack) => ({ rack, fenced: false }));
     const placed = place(list, 900, 3);
     for (const [i, { rack }] of list.entries()) {

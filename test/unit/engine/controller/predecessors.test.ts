@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { FakeBrokers } from '../../../support/worlds/fake-brokers.ts';
 
-test('takes the successor of a broker that died with all controllers, without waiting for the session to end', () => {
+test('accepts a new incarnation of a broker that died with all controllers, without waiting for session expiry', () => {
   const cluster = new FakeBrokers();
   cluster.start(11, 12);
   // No controller that is active now has ever reached these brokers.

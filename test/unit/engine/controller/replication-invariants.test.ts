@@ -10,7 +10,7 @@ import { FakeBrokers, uuid } from '../../../support/worlds/fake-brokers.ts';
 const ids = [11, 12, 13, 14];
 const topics = ['t', 'u', 'v'];
 
-/** One event of a cluster's life: what, and numbers that say the rest. */
+/** A cluster event: its kind and three parameters. */
 type Event = readonly [kind: number, a: number, b: number, c: number];
 
 const event: fc.Arbitrary<Event> = fc.tuple(fc.nat(13), fc.nat(999), fc.nat(999), fc.nat(999));
@@ -19,7 +19,7 @@ function subset(from: readonly number[], bits: number): number[] {
   return from.filter((_, i) => ((bits >> i) & 1) === 1);
 }
 
-/** A process that is on its way out does not change its mind. */
+/** A broker in controlled shutdown keeps requesting it. */
 function beat(cluster: FakeBrokers, id: number, wants: Parameters<FakeBrokers['heartbeat']>[1]): void {
   const isLeaving = cluster.image.written.broker(id)?.inControlledShutdown === true;
   cluster.heartbeat(id, isLeaving ? { ...wants, shutDown: true } : wants);
@@ -120,8 +120,8 @@ function checkPartition(name: string, partition: PartitionState, before: Partiti
 }
 
 /**
- * A leader that is there can lead: no broker leads while it is fenced or, but for what is left of it, on its way out.
- * What a broker alone has stays with it.
+ * A fenced broker never leads, and one in controlled shutdown leads only partitions that have yet to be moved.
+ * Single-replica partitions keep their leader.
  */
 function checkLeaders(cluster: FakeBrokers, partition: PartitionState, inParts: boolean): void {
   if (partition.leader === -1 || partition.replicas.length === 1) return;
@@ -161,7 +161,7 @@ function restored(cluster: FakeBrokers): MetadataImage {
   return image;
 }
 
-describe('replication as the controller decides it', () => {
+describe("the controller's replication decisions", () => {
   const keepsInvariants = (overrides: { readonly changesPerPart?: number }): void => {
     fc.assert(
       fc.property(fc.array(event, { minLength: 20, maxLength: 120 }), (events) => {
@@ -183,11 +183,11 @@ describe('replication as the controller decides it', () => {
     );
   };
 
-  it('keeps its invariants through any life of a cluster, and every node reads the same of it', () => {
+  it('invariants hold for any event history, and every node replays the same state', () => {
     keepsInvariants({});
   });
 
-  it('keeps them where decisions are made in parts', () => {
+  it('invariants hold when decisions are made in parts', () => {
     for (const changesPerPart of [1, 2]) keepsInvariants({ changesPerPart });
   });
 

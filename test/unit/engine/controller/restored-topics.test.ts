@@ -26,7 +26,7 @@ function create(fixture: DecisionFixture, ...topics: object[]) {
   return fixture.run(createTopics, 7, overTheWire(createTopicsCodec, { topics }, 7)).response.topics![0]!;
 }
 
-test('a restored topic keeps its id only if that is free and no broker is away, and producer ids never fall', () => {
+test('a restored topic keeps its ID only if it is unused and no broker is down, and producer IDs never decrease', () => {
   const fixture = new DecisionFixture();
   assert.equal(create(fixture, restored('a')).topicId, topicId);
   const second = create(fixture, restored('b', { nextProducerId: 10n }));
@@ -38,7 +38,7 @@ test('a restored topic keeps its id only if that is free and no broker is away, 
   assert.deepEqual([third.errorCode, third.topicId === topicId], [0, false]);
 });
 
-test('a field of a restore that makes no sense is refused, and nothing is written', () => {
+test('an invalid restore field is rejected, and nothing is written', () => {
   const fixture = new DecisionFixture();
   const count = fixture.records.length;
   const truncated = {

@@ -6,7 +6,7 @@ import type { BrokerState } from '../../../../engine/metadata/image/states.ts';
 const silenceMs = 1600;
 const host = (id: number) => ({ id, epoch: 10 * id });
 
-/** The controller is node 1, and misses the host of broker 2. */
+/** The controller is node 1, and cannot reach the host of broker 2. */
 class Case {
   readonly witnesses = new Witnesses(1, silenceMs);
   brokers: BrokerState[];

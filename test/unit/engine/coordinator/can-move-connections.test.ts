@@ -10,7 +10,7 @@ function canMove(protocol: string, more: Readonly<Record<string, string>> = {}):
   return canMoveConnections(parseBrokerConfig(new Map([...builtInProperties(), ...own])));
 }
 
-test('connections can move where there is native code, with and without TLS', () => {
+test('connections can move if native code is available, with and without TLS', () => {
   assert.equal(canMove('PLAINTEXT'), canDuplicateDescriptors);
   assert.equal(canMove('SSL'), canDuplicateDescriptors);
   assert.equal(
@@ -19,7 +19,7 @@ test('connections can move where there is native code, with and without TLS', ()
   );
 });
 
-test('they cannot if a listener checks certificates of clients against the public authorities', () => {
+test('connections cannot move if a listener verifies client certificates against public CAs', () => {
   assert.equal(canMove('SSL', { 'ssl.client.auth': 'required' }), false);
   assert.equal(canMove('SSL', { 'listener.name.plaintext.ssl.client.auth': 'requested' }), false);
 });

@@ -9,7 +9,7 @@ class Follower {
   readonly logger = new MemoryLogger();
   readonly difference = new ClockDifference(this.clock, this.logger);
 
-  /** Commits for `seconds`, two a second, from a controller whose clock is `behindMs` behind this node's. */
+  /** Applies two commits per second from a controller whose clock is `behindMs` behind this node's. */
   follow(seconds: number, behindMs: number, delayMs: (commit: number) => number = () => 5): string[] {
     for (let commit = 0; commit < 2 * seconds; commit++) {
       this.clock.advance(500);
@@ -27,7 +27,7 @@ test("a clock that differs from the controller's by more than a second is logged
   assert.deepEqual(follower.follow(30, -3000), ["this node's clock is 3.0 s behind the active controller's"]);
 });
 
-test('commits that come late, and an old log that is read, say nothing of a clock', () => {
+test('delayed commits and the replay of an old log do not count as clock skew', () => {
   const follower = new Follower();
   assert.deepEqual(
     follower.follow(30, 0, (commit) => (commit % 5 === 0 ? 5 : 4000)),

@@ -6,7 +6,7 @@ import { ConnectionRelay } from '../../../../engine/coordinator/connection-relay
 import { ConnectionCounts } from '../../../../engine/net/connection-counts.ts';
 
 const address = '10.0.0.1';
-/** What a shard offered that has ended. Other offers are descriptors here. */
+/** An offer from a shard that has exited. All other offers here are file descriptors. */
 const gone = -1;
 
 function setUp(shards: number) {
@@ -53,7 +53,7 @@ function setUp(shards: number) {
   return { counts, connectionCounts, dead, sentTo, relay, give, command, tls, tlsCalls };
 }
 
-test('connections that came to one shard at once are spread over all', () => {
+test('a burst of connections to one shard is spread over all shards', () => {
   const { counts, connectionCounts, sentTo, give } = setUp(3);
   for (let n = 0; n < 9; n++) counts[1]!.enter(address);
   for (let n = 0; n < 8; n++) give(1);
@@ -65,7 +65,7 @@ test('connections that came to one shard at once are spread over all', () => {
   assert.equal(counts[0]!.total, 9);
 });
 
-test('a dead shard is given nothing, and what a dead one had is closed', () => {
+test('a dead shard gets no connections, and its own are closed', () => {
   const { counts, sentTo, dead, relay, give } = setUp(2);
   counts[0]!.enter(address);
   counts[0]!.enter(address);
@@ -81,7 +81,7 @@ test('a dead shard is given nothing, and what a dead one had is closed', () => {
   assert.throws(() => fstatSync(lost), { code: 'EBADF' });
 });
 
-test('what a shard did not take before it died is closed once, and its number is not touched again', () => {
+test('a connection that a dying shard never accepted is closed once, and its descriptor is not used again', () => {
   const { counts, relay, give } = setUp(2);
   for (let n = 0; n < 4; n++) counts[0]!.enter(address);
   const taken = give(0);
@@ -115,7 +115,7 @@ test('a connection goes to the requested shard, but returns if that has more con
   assert.deepEqual(sentTo, [1, 0, 0, 0]);
 });
 
-test('a connection that ended with the shard that offered it goes nowhere', () => {
+test('a connection that closed with the offering shard is not relayed', () => {
   const { counts, sentTo, relay } = setUp(2);
   counts[0]!.enter(address);
   relay.take(0, { kind: 'handOver', offer: gone, address, listener: 'A' });
@@ -123,7 +123,7 @@ test('a connection that ended with the shard that offered it goes nowhere', () =
   assert.equal(counts[0]!.total, 1);
 });
 
-test('a move on command ignores the numbers of connections, and returns to its sender only from a dead shard', () => {
+test('a commanded move ignores connection counts, and is reverted only if the target shard is dead', () => {
   const { counts, connectionCounts, dead, sentTo, command } = setUp(3);
   for (const shard of [0, 0, 1, 1, 1]) counts[shard]!.enter(address);
   dead.add(2);
@@ -136,7 +136,7 @@ test('a move on command ignores the numbers of connections, and returns to its s
   );
 });
 
-test('the TLS state of a moving connection is held on its way, and discarded if its new shard dies', () => {
+test('the TLS state of a moving connection is held in transit, and discarded if the target shard dies', () => {
   const { counts, sentTo, relay, command, tls, tlsCalls } = setUp(2);
   for (let n = 0; n < 3; n++) counts[0]!.enter(address);
   command(0, 1);

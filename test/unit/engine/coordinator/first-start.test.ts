@@ -35,7 +35,7 @@ function directoryWith(t: TestContext, files: readonly string[]): string {
   return directory;
 }
 
-test('with a configuration file, new directories are refused as Apache Kafka refuses them, and are not made', (t) => {
+test('with a config file, unformatted directories are rejected as in Apache Kafka, and are not created', (t) => {
   const home = tempDirFor(t);
   const message = errorOf(() => mayFormat(configOf(`${home}/a,${home}/b`), file));
   assert.match(message, /^No readable meta\.properties files found\. /);
@@ -45,14 +45,14 @@ test('with a configuration file, new directories are refused as Apache Kafka ref
   assert.deepEqual(readdirSync(home), []);
 });
 
-test('a relative directory is shown as the absolute path that it means', (t) => {
+test('a relative directory is reported as an absolute path', (t) => {
   const directory = join(tempDirFor(t), 'data');
   const message = errorOf(() => mayFormat(configOf(relative(process.cwd(), directory)), file));
   assert.ok(message.includes(`Looked in ${directory}.`), message);
   assert.match(message, /is relative, so it depends on the working directory\./);
 });
 
-test('empty and absent directories are formatted without a file, or where the configuration says so', (t) => {
+test('empty and missing directories are formatted if there is no config file, or if it enables that', (t) => {
   const home = tempDirFor(t);
   mkdirSync(join(home, 'empty/lost+found'), { recursive: true });
   const directories = `${home}/empty,${home}/absent`;
@@ -77,7 +77,7 @@ test('a directory that holds files is never formatted by the node itself', (t) =
   }
 });
 
-test('what formatting leaves when it is killed does not keep the next start from formatting', (t) => {
+test('an interrupted format does not prevent formatting at the next start', (t) => {
   const directory = directoryWith(t, [
     '.lock',
     'bootstrap.checkpoint',
@@ -87,7 +87,7 @@ test('what formatting leaves when it is killed does not keep the next start from
   assert.equal(mayFormat(configOf(directory, byItself), file), true);
 });
 
-test('a directory that Apache Kafka named by its reading of the file is not taken for absent', (t) => {
+test("a directory named by Apache Kafka's decoding of the config file is not treated as missing", (t) => {
   const home = tempDirFor(t);
   mkdirSync(join(home, 'mÃ¼ller'));
   writeFileSync(join(home, 'mÃ¼ller/meta.properties'), '');
@@ -95,13 +95,13 @@ test('a directory that Apache Kafka named by its reading of the file is not take
   assert.ok(message.endsWith(`mv '${home}/mÃ¼ller' '${home}/müller'`), message);
 });
 
-test('a node of several is not formatted by itself, whatever the configuration says', (t) => {
+test('a node of a multi-node cluster never formats itself, whatever its configuration', (t) => {
   const voters = { ...byItself, 'controller.quorum.voters': '1@127.0.0.1:9093,2@127.0.0.2:9093' };
   const message = errorOf(() => mayFormat(configOf(tempDirFor(t), voters), file));
   assert.ok(message.endsWith(`bin/kafka-storage.sh format -t CLUSTER_ID -c ${file}`), message);
 });
 
-test('a node of several is never led to a new cluster', (t) => {
+test('a node of a multi-node cluster is never advised to create a new cluster', (t) => {
   const several = {
     ...byCommand,
     'controller.quorum.voters': '',
@@ -113,7 +113,7 @@ test('a node of several is never led to a new cluster', (t) => {
   assert.ok(message.endsWith(`bin/kafka-storage.sh format --no-initial-controllers -t CLUSTER_ID -c ${file}`), message);
 });
 
-test('directories of which one is formatted are left to the checks that read them', (t) => {
+test('if any directory is formatted, validation is left to the later checks', (t) => {
   const [formatted, empty] = [directoryWith(t, ['meta.properties']), tempDirFor(t)];
   assert.equal(mayFormat(configOf(`${formatted},${empty}`), file), false);
 });

@@ -4,7 +4,7 @@ import { HttpThread } from '#engine/coordinator/http-thread.ts';
 import { eventually } from '../../../support/nodes/until.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 
-/** A thread that does what the test says in place of serving metrics; `workerData` is how often it was started. */
+/** A thread that runs the test's script instead of serving metrics. `workerData` is its start count. */
 function serviceOf(script: string, isDefault = false, limits: { closeMs?: number } = {}) {
   const logger = new MemoryLogger();
   let starts = 0;
@@ -43,7 +43,7 @@ test('a thread that dies is restarted, and gets its state again', async () => {
   assert.equal(starts(), 2);
 });
 
-test('one that cannot listen is given up: an error where it was asked for, a warning where it was not', async () => {
+test('a thread that cannot listen is abandoned, with an error if it was configured explicitly and a warning otherwise', async () => {
   for (const isDefault of [false, true]) {
     const script = `${head}parentPort.postMessage({ kind: 'refused', message: 'the port is in use' });`;
     const { service, logger, starts } = serviceOf(script, isDefault);
@@ -56,7 +56,7 @@ test('one that cannot listen is given up: an error where it was asked for, a war
   }
 });
 
-test('one that cannot listen is started again, without listeners, when it is needed for something else', async () => {
+test('a thread that cannot listen is restarted without listeners if it has other work', async () => {
   const logger = new MemoryLogger();
   const needed = Promise.withResolvers<void>();
   const given: number[] = [];
@@ -91,7 +91,7 @@ test('one that cannot listen is started again, without listeners, when it is nee
   assert.deepEqual(given, [1, 0]);
 });
 
-test('one that dies while it is told to end has ended', async () => {
+test('a thread that dies during shutdown counts as stopped', async () => {
   const { service, starts } = serviceOf(`${head}
     parentPort.on('message', () => { throw new Error('at the end'); });
     parentPort.postMessage({ kind: 'listening', ports: [7] });`);
@@ -101,7 +101,7 @@ test('one that dies while it is told to end has ended', async () => {
   assert.equal(starts(), 1);
 });
 
-test('one that does not end when it is told to is terminated after a while', async () => {
+test('a thread that ignores shutdown is terminated after a timeout', async () => {
   const { service } = serviceOf(
     `${head}
     parentPort.on('message', () => { for (;;) {} });

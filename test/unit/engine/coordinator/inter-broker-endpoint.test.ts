@@ -13,7 +13,7 @@ function configOf(changes: Readonly<Record<string, string>>): ReturnType<typeof 
   return parseBrokerConfig(new Map([...builtInProperties(), ...Object.entries(all)]));
 }
 
-test('a controller that is no broker does not guess by which listener brokers reach each other', () => {
+test('a controller-only node does not guess the inter-broker listener', () => {
   const listeners = 'CONTROLLER://127.0.0.1:9093';
   const properties = { 'process.roles': 'controller', listeners, 'advertised.listeners': listeners };
   const untold = configOf(properties);
@@ -23,7 +23,7 @@ test('a controller that is no broker does not guess by which listener brokers re
   assert.equal(interBrokerEndpoint(told, [external, internal]), internal);
 });
 
-test('a node that is a broker reaches others as they reach it', () => {
+test('a broker connects to others through its own inter-broker listener', () => {
   const listeners = 'INTERNAL://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093';
   const config = configOf({
     listeners,

@@ -35,7 +35,7 @@ function openCheckpoints(disk: HoldingDisk['disk'], topic: string) {
   return { writer, topicRow, metadata, checkpoints, finder, logger };
 }
 
-/** Has everything done that is held, in order, until nothing comes any more. */
+/** Runs the held disk operations in order until none is left. */
 async function release({ kinds, held }: HoldingDisk): Promise<void> {
   kinds.clear();
   for (let run = held.shift(); run !== undefined; run = held.shift()) {
@@ -44,14 +44,14 @@ async function release({ kinds, held }: HoldingDisk): Promise<void> {
   }
 }
 
-/** The logs that a file names; undefined: it cannot be read. */
+/** The logs listed in a checkpoint file, or undefined if it is unreadable. */
 async function authenticates(disk: HoldingDisk['disk'], file: string): Promise<string[] | undefined> {
   const logs: string[] = [];
   const bytes = await new DiskCalls(disk).readFile(file, 1000);
   return parseOffsetCheckpoint(bytes, (topic, partition) => logs.push(`${topic}-${partition}`)) ? logs : undefined;
 }
 
-test('what is to be written while a start still looks for the logs waits until it has read the files', async () => {
+test('checkpoint writes during log discovery wait until the files have been read', async () => {
   const files = {
     [checkpointFileNames.logStartOffset]: formatOffsetCheckpoint([{ topic: 't', partition: 0, offset: 7 }]),
   };
@@ -67,7 +67,7 @@ test('what is to be written while a start still looks for the logs waits until i
   assert.deepEqual(await authenticates(holding.disk, checkpointFileNames.logStartOffset), ['t-0']);
 });
 
-test('a checkpoint file without a byte, as Apache Kafka leaves the one of its cleaner, is no warning', async () => {
+test("an empty checkpoint file, like that of Apache Kafka's cleaner, causes no warning", async () => {
   const find = async (text: string) => {
     const files = { [checkpointFileNames.cleanedOffset]: Buffer.from(text) };
     const { finder, logger } = openCheckpoints(holdingDisk([], { directories: ['t-0'], files }).disk, 't');
@@ -98,7 +98,7 @@ test('no flipped bit in a checkpoint file changes an offset or moves it to anoth
   }
 });
 
-test('a file of very many lines leaves the thread to others in between', async () => {
+test('a very large checkpoint file does not block the thread', async () => {
   const { disk } = holdingDisk([], {});
   const writer = new SharedMetadataWriter();
   const count = 300_000;
@@ -121,7 +121,7 @@ test('a file of very many lines leaves the thread to others in between', async (
   assert.ok(turns > 20, `${turns} turns`);
 });
 
-test('what is deleted between one file and the next leaves no line under the name of another topic', async () => {
+test("a topic deleted between two checkpoint writes leaves no entry under another topic's name", async () => {
   const holding = holdingDisk(['replaceFile'], { directories: ['gone-0', 'gone-1'] });
   const { checkpoints, finder, writer, topicRow } = openCheckpoints(holding.disk, 'gone');
   await finder.find();
@@ -136,7 +136,7 @@ test('what is deleted between one file and the next leaves no line under the nam
   assert.deepEqual(await authenticates(holding.disk, checkpointFileNames.highWatermark), []);
 });
 
-test('an interval beyond what timers take, or none at all, is not a file a millisecond', (t) => {
+test('a huge or zero interval does not cause a write every millisecond', (t) => {
   const delays: (number | undefined)[] = [];
   t.mock.method(globalThis, 'setInterval', (_write: () => void, delayMs?: number) => delays.push(delayMs));
   const properties = builtInProperties()

@@ -15,7 +15,7 @@ const topicId = 'AAAAAAAAAAAAAAAAAAAAAQ';
 const canonical = futureDirectoryName('t', 0, topicId);
 const apachesName = `t-0.${'ab'.repeat(16)}-future`;
 
-/** What is found in directories with these names in them; `assigned`: the directory that the controller knows. */
+/** Runs log discovery on directories with these entries. `assigned` is the directory known to the controller. */
 async function find(
   names: readonly (readonly string[])[],
   assigned: number,
@@ -105,7 +105,7 @@ test('a future log replaces a missing current log only if it was reported to the
   assert.deepEqual([saved.current, saved.future], [1, -1]);
 });
 
-test('of two logs the one that the controller knows counts, and any if it knows of none', async () => {
+test('of two duplicate logs, the one known to the controller is used, or either if it knows neither', async () => {
   for (const [assigned, current] of [
     [0, 0],
     [1, 1],

@@ -14,7 +14,7 @@ function withListeners(listeners: string): ReturnType<typeof parseBrokerConfig> 
   return parseBrokerConfig(properties);
 }
 
-test('a machine has a name for others, whatever its name services say', async () => {
+test('a machine always has a name to advertise, whatever the resolver returns', async () => {
   const given = withListeners('PLAINTEXT://:9092,CONTROLLER://:9093');
   const { advertisedBrokerListeners, advertisedControllerListeners } = await withAdvertisedHosts(given);
   for (const { host } of [...advertisedBrokerListeners, ...advertisedControllerListeners]) assert.notEqual(host, '');
@@ -22,13 +22,13 @@ test('a machine has a name for others, whatever its name services say', async ()
   assert.equal(await withAdvertisedHosts(complete), complete);
 });
 
-test('a node knows itself by its addresses and names, not by a port', () => {
+test('a node recognizes itself by address or name, not by port', () => {
   const config = withListeners('PLAINTEXT://:9092,CONTROLLER://host2:9093');
   for (const host of ['localhost', '127.0.0.1', 'host2', hostname()]) assert.ok(isThisMachine(host, config), host);
   for (const host of ['host1', '127.0.0.2', 'controllers.example']) assert.ok(!isThisMachine(host, config), host);
 });
 
-test('hosts that may have more connections than others are known by their addresses, or refused', async () => {
+test('hosts with connection limit overrides are resolved to addresses or rejected', async () => {
   const given = (overrides: string) =>
     parseBrokerConfig(new Map([...builtInProperties(), ['max.connections.per.ip.overrides', overrides]]));
   const { maxConnectionsPerIpOverrides } = await withExceptionalHosts(given('10.0.0.1:7,localhost:5'));

@@ -13,7 +13,7 @@ function cordoned(fixed: string | null, ofBroker: Record<string, string>): strin
   return cordonedDirectories(parseBrokerConfig(properties), directories)({ configs }).map(({ path }) => path);
 }
 
-test('cordoned directories are those of the configuration as it is now', () => {
+test('cordoned directories follow the current configuration', () => {
   assert.deepEqual(cordoned(null, {}), []);
   assert.deepEqual(cordoned('/b', {}), ['/b']);
   assert.deepEqual(cordoned('/b', { 'cordoned.log.dirs': '/a' }), ['/a']);

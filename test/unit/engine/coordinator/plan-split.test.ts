@@ -40,7 +40,7 @@ test('followers, and connections that use no partition, count too', () => {
   assert.deepEqual(ofFirstShard([flow(1, noSlot), flow(2, noSlot)]), { connections: [1], slots: [] });
 });
 
-test('a split names only what the shard has, each once, and never most of its work', () => {
+test("a split lists only the shard's own items, once each, and never most of its load", () => {
   for (let seed = 1; seed <= 300; seed++) {
     const random = new SeededRandom(seed);
     const draw = (): Flow[] => {

@@ -35,7 +35,7 @@ test('names the controllers that a node waits for, once for each change of their
   hasLeader = true;
   clock.advance(5000);
   assert.deepEqual(said(), ['the metadata quorum has a leader']);
-  // An election is no reason for a warning.
+  // An election causes no warning.
   hasLeader = false;
   clock.advance(2000);
   hasLeader = true;

@@ -23,7 +23,7 @@ async function epochIn(path: string, changed?: () => void): Promise<number> {
   return directory!.previousBrokerEpoch;
 }
 
-test('a killed process leaves its epoch behind, but not after a boot, nor in a copy', {
+test('the epoch left by a killed process is valid, except after a reboot or in a copied directory', {
   skip: !existsSync('/proc/sys/kernel/random/boot_id'),
 }, async (t) => {
   const path = tempDirFor(t);
@@ -46,7 +46,7 @@ test('a killed process leaves its epoch behind, but not after a boot, nor in a c
   }
 });
 
-test('a directory that failed has no marker any more', async (t) => {
+test('a failed directory loses its marker', async (t) => {
   const path = tempDirFor(t);
   const marker = join(path, runningMarkerName);
   writeFileSync(marker, 'x');

@@ -13,7 +13,7 @@ const read = (line: string): ReturnType<typeof readSettings> => readSettings(lin
 const addresses = (endpoints: readonly { readonly host: string; readonly port: number }[]): string[] =>
   endpoints.map(({ host, port }) => `${host}:${port}`);
 
-test('the words of a command line may stand in any order, with or without "start"', (t) => {
+test('arguments may come in any order, with or without "start"', (t) => {
   const file = join(tempDirFor(t), 'server.properties');
   writeFileSync(
     file,
@@ -93,7 +93,7 @@ test('without a file, --port changes the listener for clients and lets the other
   ]);
 });
 
-test('what cannot be meant is refused in one sentence', () => {
+test('invalid arguments are rejected in one sentence', () => {
   const two = 'PLAINTEXT://:1,OTHER://:2,CONTROLLER://:3';
   const errors: readonly (readonly [string, RegExp])[] = [
     ['--port', /^--port takes a port$/],

@@ -117,7 +117,7 @@ test('a saturated shard gets relief from one with a moderate load when no shard 
   assert.ok(node.highestDemand < scalingLimits.splitLoad);
 });
 
-test('shards are given back when the load has gone, but not in a short pause', () => {
+test('shards are released when the load ends, but not during a short pause', () => {
   const node = new Model(16);
   node.offer(2);
   node.run(10_000);
@@ -136,7 +136,7 @@ test('shards are given back when the load has gone, but not in a short pause', (
   );
 });
 
-test('a slot that could not leave a shard which was given back leaves later', () => {
+test('a slot that could not leave a released shard moves later', () => {
   const node = new Model(2);
   node.offer(1);
   node.run(5000);
@@ -166,7 +166,7 @@ test('under any steady load nothing moves after a while', () => {
   }
 });
 
-test('a stop waits for the thread that is starting, and begins nothing more', () => {
+test('shutdown waits for a starting thread, and starts no further work', () => {
   const node = new Model(4);
   node.offer(2);
   node.scaler.check();

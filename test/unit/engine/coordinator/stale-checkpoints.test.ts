@@ -14,7 +14,7 @@ const gone = (...names: string[]) => ({
 });
 const never = (): void => assert.fail('nothing is held');
 
-test('a topic that is made under the name of a deleted one waits until the checkpoint files are without it', async () => {
+test('a recreated topic waits until the deleted one is removed from the checkpoint files', async () => {
   const written: string[][] = [];
   const stale = new StaleCheckpoints(async (topics) => void written.push([...topics]));
   assert.ok(stale.mayPublish(made('a'), never));
@@ -27,7 +27,7 @@ test('a topic that is made under the name of a deleted one waits until the check
   assert.ok(stale.mayPublish(made('a'), never), 'and is not held a second time');
 });
 
-test('deleted and made again in one image waits as well', async () => {
+test('a topic deleted and recreated within one image also waits', async () => {
   const stale = new StaleCheckpoints(async () => {});
   const both = { ...gone('a'), createdTopics: made('a').createdTopics };
   await new Promise<void>((resolve) => assert.equal(stale.mayPublish(both, resolve), false));

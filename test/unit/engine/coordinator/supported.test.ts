@@ -7,11 +7,11 @@ function withProperties(changes: Readonly<Record<string, string>>): ReturnType<t
   return parseBrokerConfig(new Map([...builtInProperties(), ...Object.entries(changes)]));
 }
 
-test('the built-in configuration asks for nothing that is lacking', () => {
+test('the built-in configuration uses no unsupported feature', () => {
   assert.deepEqual(unsupported(withProperties({})), []);
 });
 
-test('what would be dangerous to pass over in silence is named', () => {
+test('unsupported settings that are unsafe to ignore are reported', () => {
   const secured = withProperties({
     listeners: 'OUTER://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093',
     'advertised.listeners': 'OUTER://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093',
@@ -25,7 +25,7 @@ test('what would be dangerous to pass over in silence is named', () => {
   assert.match(unsupported(withProperties({ 'authorizer.class.name': 'Other' })).join('; '), /authorizer\.class\.name/);
 });
 
-test('a guard that is a Java class is refused, unless it is one of Apache Kafka that Millrace has itself', () => {
+test('a Java security plugin is rejected, unless it is an Apache Kafka class that Millrace implements', () => {
   const builder = 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder';
   const set = {
     'principal.builder.class': builder,
@@ -87,7 +87,7 @@ test('a broker that cannot authenticate to the controllers is refused', () => {
   assert.match(unsupported(broker).join('; '), /^sasl.mechanism.controller.protocol, for the listener CONTROLLER/);
 });
 
-test('listeners that others can reach are known, unless they ask for an identity', () => {
+test('externally reachable listeners without authentication are detected', () => {
   const config = withProperties({
     listeners: 'PLAINTEXT://0.0.0.0:9092,OPEN://:9094,CLOSED://:9095,CONTROLLER://127.0.0.1:9093',
     'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,OPEN:SSL,CLOSED:SSL,CONTROLLER:PLAINTEXT',

@@ -42,7 +42,7 @@ test('a controller whose disk was replaced names the two commands that give it i
   assert.deepEqual(said(60_000), []);
 });
 
-test('a controller that is new to the quorum names one command; configured voters and present ones none', () => {
+test('a controller that is new to the quorum suggests one command, and static or current voters suggest none', () => {
   assert.match(watched([voter(1, 'one')]).said(10_000)[0]!, /To add it, run: \S+ .* add-controller$/);
   assert.deepEqual(watched([voter(1, 'one'), voter(3, 'new')]).said(100_000), []);
   assert.deepEqual(watched([voter(1, 'one'), voter(3, 'old')], 0).said(100_000), []);

@@ -10,7 +10,7 @@ const matching = (pattern: string, texts: readonly string[]): string[] => {
   return texts.filter((text) => compiled.matches(text));
 };
 
-test('what Java and JavaScript read otherwise has its meaning in Java', () => {
+test('syntax that differs between Java and JavaScript has its Java meaning', () => {
   assert.deepEqual(matching('[a-f&&[^bd]]+', ['ace', 'abc', 'acf', '&']), ['ace', 'acf']);
   assert.deepEqual(matching('\\Qa.b\\E+', ['a.b', 'a.bb', 'axb']), ['a.b', 'a.bb']);
   assert.deepEqual(matching('(?i)é|k', ['É', 'K', '\u212a']), ['K']);
@@ -22,7 +22,7 @@ test('what Java and JavaScript read otherwise has its meaning in Java', () => {
   assert.deepEqual(matching('.\\x{1f600}\\uD83D\\uDE00', ['😀😀😀', '😀😀']), ['😀😀😀']);
 });
 
-test('each match is replaced, empty ones too', () => {
+test('every match is replaced, including empty ones', () => {
   assert.equal(
     new JavaPattern('(b)|x*').replaceAll('abxx', ([whole, group]) => `<${whole}${group ?? ''}>`),
     '<>a<bb><xx><>',
@@ -55,7 +55,7 @@ test('an expression that is invalid or not supported is refused with the reason'
   }
 });
 
-test('no expression takes long for a text', () => {
+test('matching time is bounded for any expression', () => {
   for (const pattern of ['(a+)+b', '(a|a)*b', '(?=(a*)*b)a', '(?<!(a+)+b)c']) {
     assert.throws(() => new JavaPattern(pattern).matches(`${'a'.repeat(100)}c`), PatternEffortError, pattern);
   }

@@ -40,7 +40,7 @@ test('every version is supported', async () => {
   }
 });
 
-test('a partition that is named twice is fetched once, as it was named last', async () => {
+test('a duplicate partition is fetched once, using its last entry', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a', { partitions: 2 });
   const at = (partition: number, fetchOffset: bigint) => ({ partition, fetchOffset, partitionMaxBytes: 1 });
@@ -56,7 +56,7 @@ test('a partition that is named twice is fetched once, as it was named last', as
   );
 });
 
-test('a fetch of partitions that are not here completes at once', async () => {
+test('a fetch of non-local partitions completes immediately', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   broker.addTopic('elsewhere', { state: { leader: 2, replicas: [2], isr: [2] } });
@@ -81,7 +81,7 @@ test('a fetch of partitions that are not here completes at once', async () => {
   assert.equal(broker.fetchCalls.length, 0);
 });
 
-test('a follower that leaders alone may serve tells that the expected epoch is another', async () => {
+test('a follower reports a leader epoch mismatch on a leader-only fetch', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a', { state: { leader: 2, replicas: [1, 2], isr: [1, 2], leaderEpoch: 7 } });
   const code = async (currentLeaderEpoch: number): Promise<number> => {
@@ -94,7 +94,7 @@ test('a follower that leaders alone may serve tells that the expected epoch is a
   assert.equal(await code(8), errorCode.UNKNOWN_LEADER_EPOCH);
 });
 
-test('a follower is read for by leaders alone, a consumer that knows of followers by any replica', async () => {
+test('replica fetches need the leader, while a consumer that supports follower fetching may use any replica', async () => {
   const broker = new FakeBroker();
   broker.addTopic('led');
   broker.addTopic('followed', { state: { leader: 2, replicas: [2, 1], isr: [2, 1] } });
@@ -141,7 +141,7 @@ test('a fetch does not wait for more bytes than the response can hold', async ()
   );
 });
 
-test('an unknown isolation fails the request', async () => {
+test('an unknown isolation level fails the request', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   const odd = await fetch(broker, 12, [{ topic: 'a', partitions: [0] }], { isolationLevel: 5 });
@@ -172,7 +172,7 @@ test('sessions: created by epoch 0, continued incrementally, identified in respo
   assert.deepEqual(await step(5), { code: 0, sessionId, found: [] });
 });
 
-test('sessions: one that fetches nothing any longer ends', async () => {
+test('sessions: a session with no partitions left is closed', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   const { sessionId } = await fetch(broker, 12, [{ topic: 'a', partitions: [0] }], { sessionEpoch: 0 });
@@ -197,7 +197,7 @@ test('sessions: one that exceeds the memory limit is closed, and its client gets
   assert.equal(broker.services.fetchSessions.size, 0);
 });
 
-test('sessions: an empty one may begin; the final epoch ends one', async () => {
+test('sessions: a session may start empty, and the final epoch closes it', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   const { sessionId } = await fetch(broker, 12, [], { sessionEpoch: 0 });
@@ -209,7 +209,7 @@ test('sessions: an empty one may begin; the final epoch ends one', async () => {
   assert.deepEqual([unknown.code, unknown.sessionId], [errorCode.FETCH_SESSION_ID_NOT_FOUND, 0]);
 });
 
-test('a connection that goes gives its fetch up', async () => {
+test('closing a connection cancels its fetch', async () => {
   const broker = new FakeBroker();
   broker.holdsCalls = true;
   broker.addTopic('a');

@@ -75,7 +75,7 @@ test('a duplicate partition is invalid and is not looked up', async () => {
   );
 });
 
-test('special timestamps exist from their version on', async () => {
+test('each special timestamp requires its minimum version', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   const since = new Map([
@@ -126,7 +126,7 @@ test('unknown topics and partitions, partitions led elsewhere, unknown isolation
   assert.equal(broker.requests.length, 0);
 });
 
-test('a follower tells that the expected epoch is another before it tells that it does not lead', async () => {
+test('a follower reports a leader epoch mismatch in preference to NOT_LEADER_OR_FOLLOWER', async () => {
   const { NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH } = errorCode;
   const broker = new FakeBroker();
   broker.addTopic('followed', { state: { leader: 2, replicas: [1, 2], isr: [1, 2], leaderEpoch: 7 } });

@@ -44,7 +44,7 @@ test('every version describes brokers and topics, with ids from version 10', asy
   }
 });
 
-test('all topics: null, and in version 0 an empty list', async () => {
+test('null requests all topics, as does an empty list in version 0', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   broker.addTopic('b');
@@ -76,7 +76,7 @@ test('missing topics and invalid names are each listed once', async () => {
   );
 });
 
-test('topics by id: from version 12, and then by id alone', async () => {
+test('from version 12, topics can be requested by ID, and names are then ignored', async () => {
   const broker = new FakeBroker();
   const topicId = broker.addTopic('a');
   broker.addTopic('b');
@@ -103,7 +103,7 @@ test('topics by id: from version 12, and then by id alone', async () => {
   assert.deepEqual(codes(await metadata(broker, 12, [{ name: null }])), [['', errorCode.INVALID_REQUEST]]);
 });
 
-test('missing topics are made when client and broker allow it', async () => {
+test('missing topics are auto-created if both client and broker allow it', async () => {
   const broker = new FakeBroker();
   broker.onCreate = (names) => {
     for (const name of names) if (name !== 'refused') broker.addTopic(name);
@@ -148,7 +148,7 @@ test('leaders that are down, or not on this listener', async () => {
   ]);
 });
 
-test('version 0 leaves out replicas that are offline, and says so', async () => {
+test('version 0 omits offline replicas and returns an error code', async () => {
   const broker = new FakeBroker({ brokers: [brokerView(1), brokerView(2)] });
   broker.addTopic('whole', { state: { leader: 1, replicas: [1, 2], isr: [1, 2] } });
   broker.addTopic('part', { state: { leader: 1, replicas: [3, 1, 2], isr: [1, 2] } });
@@ -179,7 +179,7 @@ test('authorized operations are returned on request', async () => {
   assert.deepEqual([response.clusterAuthorizedOperations, response.topics[0]!.topicAuthorizedOperations], [8096, 3576]);
 });
 
-test('what fails while a topic is made fails its request alone', async () => {
+test('a failure during auto-creation fails only its own request', async () => {
   const broker = new FakeBroker();
   broker.onCreate = () => {
     broker.cluster = null as never;
@@ -199,7 +199,7 @@ test("the controller in a response is any live broker that has the client's list
   assert.equal((await metadata(alone, 12, [])).controllerId, -1);
 });
 
-test('a replica is offline on a broker that is fenced, gone, or out of reach, or in a directory that has failed', async () => {
+test('a replica is offline if its broker is fenced, unregistered or unreachable, or its directory has failed', async () => {
   const [good, failed] = ['moKf96qFXlheT5A2kpuclQ', '7QcLxkTZSFyaXNMz7lZTKg'];
   const unassigned = 'AAAAAAAAAAAAAAAAAAAAAQ';
   const lost = 'AAAAAAAAAAAAAAAAAAAAAg';

@@ -63,7 +63,7 @@ test('a topic that cannot be created is logged, and there is no coordinator', as
   );
 });
 
-test('a node without a properties file has replicas enough for its offsets topic', () => {
+test('a node without a properties file has enough replicas for its offsets topic', () => {
   assert.equal(builtInProperties().get('offsets.topic.replication.factor'), '1');
 });
 
@@ -80,7 +80,7 @@ test('the coordinator is the leader of the partition, if it can be reached', asy
   }
 });
 
-test('a share partition has the leader of its partition, in a topic with no more replicas than the offsets have', async () => {
+test("the share coordinator is the leader of the state partition, whose replication factor is capped by the offsets topic's", async () => {
   const key = 'a:b:AAAAAAAAAAAAAAAAAAAAAg:3';
   for (const [properties, replicas, inSync] of [
     [{ 'offsets.topic.replication.factor': '1' }, 1, '1'],
@@ -105,7 +105,7 @@ test('a share partition has the leader of its partition, in a topic with no more
   }
 });
 
-test('a malformed key of a share partition, or an unknown type of key, makes no topic', async () => {
+test('a malformed share partition key or an unknown key type creates no topic', async () => {
   const broker = new FakeBroker();
   for (const keyType of [2, 9]) {
     const { coordinators } = await find(broker, 6, { keyType, coordinatorKeys: ['x'] });
@@ -115,7 +115,7 @@ test('a malformed key of a share partition, or an unknown type of key, makes no 
   assert.deepEqual(broker.internalTopics, []);
 });
 
-test('a transactional id is coordinated by the leader of its partition, and the topic is made when it is needed', async () => {
+test('the transaction coordinator is the leader of the state partition, whose topic is created on demand', async () => {
   const broker = new FakeBroker({ brokers: [brokerView(1), brokerView(2)] });
   broker.onCreateInternal = ({ name, numPartitions }) => {
     broker.addTopic(name, { partitions: numPartitions, isInternal: true, state: { leader: 2 } });
@@ -129,7 +129,7 @@ test('a transactional id is coordinated by the leader of its partition, and the 
   assert.equal(settings['min.insync.replicas'], '2');
 });
 
-test('a group is asked at the owner of its partition', async () => {
+test("a group request goes to the shard that owns the group's partition", async () => {
   const owners = new Map<number, number>();
   const broker = new FakeBroker({
     shards: 3,

@@ -19,7 +19,7 @@ const joining = {
   protocols: [{ name: 'range', metadata: Uint8Array.of(1) }],
 };
 
-test('the response waits for the group; meanwhile the bytes of the request are not held', async () => {
+test('the response waits for the group without retaining the request buffer', async () => {
   const broker = waitingBroker();
   const exchange = await broker.send(apiKey.JoinGroup, 9, joining);
   assert.equal(exchange.reply, undefined);
@@ -39,7 +39,7 @@ test('the response waits for the group; meanwhile the bytes of the request are n
   assert.equal(broker.peer.onClose, undefined);
 });
 
-test('every version says that there is no protocol, as it can', async () => {
+test('every version can encode a missing protocol', async () => {
   for (let version = 0; version <= 9; version++) {
     const broker = waitingBroker();
     const exchange = await broker.send(apiKey.JoinGroup, version, joining);
@@ -54,7 +54,7 @@ test('every version says that there is no protocol, as it can', async () => {
   }
 });
 
-test('a closed connection gives its wait up, of JoinGroup and of SyncGroup', async () => {
+test('closing the connection cancels a pending JoinGroup or SyncGroup', async () => {
   const broker = waitingBroker();
   const syncing = { groupId: 'g', generationId: 1, memberId: 'm', protocolType: 'consumer', protocolName: 'range' };
   await broker.send(apiKey.JoinGroup, 9, joining);

@@ -38,7 +38,7 @@ async function describe(
   return (response as DescribeGroupsResponse).groups.map((group) => group.rebalances ?? null);
 }
 
-test('a client that asks for them gets the past rebalances of a group', async () => {
+test("a group's past rebalances are returned on request", async () => {
   const codes: Record<string, number> = {
     missing: errorCode.GROUP_ID_NOT_FOUND,
     foreign: errorCode.GROUP_AUTHORIZATION_FAILED,

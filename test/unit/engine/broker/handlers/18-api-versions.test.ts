@@ -12,7 +12,7 @@ async function apiVersions(broker: FakeBroker, version: number, message: object 
   return (await broker.call(apiKey.ApiVersions, version, software)) as ApiVersionsResponse;
 }
 
-test('every version names what the table serves, and nothing else', async () => {
+test('every version lists exactly the APIs in the handler table', async () => {
   const broker = new FakeBroker();
   const served = broker.rows.map(({ api }) => api.key).sort((a, b) => a - b);
   for (const version of [0, 1, 2, 3, 4]) {
@@ -27,7 +27,7 @@ test('every version names what the table serves, and nothing else', async () => 
   }
 });
 
-test('features from version 3, those that may be off from version 4', async () => {
+test('features are listed from version 3, and those that can be disabled from version 4', async () => {
   const broker = new FakeBroker();
   const old = await apiVersions(broker, 3);
   assert.deepEqual(
@@ -43,7 +43,7 @@ test('features from version 3, those that may be off from version 4', async () =
   );
 });
 
-test('names of client software are checked and remembered', async () => {
+test('client software names are validated and stored', async () => {
   const legal = ['a', 'apache-kafka-java', 'a.b-c', '4.3.1'];
   const illegal = ['', 'a b', '-a', 'a-', 'a_b', '1+2', '.', 'é'];
   for (const clientSoftwareName of legal) {

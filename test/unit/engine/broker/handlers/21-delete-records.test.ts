@@ -63,7 +63,7 @@ test('partitions that are unknown, internal or led elsewhere are rejected withou
   assert.equal(broker.requests.length, 0);
 });
 
-test('of a partition that is named twice the last offset counts', async () => {
+test('the last offset wins for a duplicate partition', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   const found = await deleteRecords(broker, 2, [
@@ -78,7 +78,7 @@ test('of a partition that is named twice the last offset counts', async () => {
   );
 });
 
-test('when the owner died, what it did is not known', async () => {
+test('the outcome is unknown if the owning shard dies', async () => {
   const broker = new FakeBroker({ respond: () => undefined });
   broker.addTopic('a');
   assert.deepEqual(await deleteRecords(broker, 2, [['a', [[0, 5n]]]]), [['a-0', errorCode.REQUEST_TIMED_OUT, -1n]]);

@@ -13,14 +13,14 @@ async function init(broker: FakeBroker, version: number, message: object) {
   return [response.errorCode, response.producerId, response.producerEpoch];
 }
 
-test('every version hands out ids one after the other, with epoch 0', async () => {
+test('every version allocates consecutive IDs with epoch 0', async () => {
   const broker = new FakeBroker();
   for (let version = 0; version <= 5; version++) {
     assert.deepEqual(await init(broker, version, {}), [0, BigInt(version), 0]);
   }
 });
 
-test('an id and epoch that are brought along are replaced', async () => {
+test('a supplied producer ID and epoch are replaced', async () => {
   const broker = new FakeBroker();
   assert.deepEqual(await init(broker, 5, { producerId: 77n, producerEpoch: 32767 }), [0, 0n, 0]);
 });
@@ -33,7 +33,7 @@ test('an id without an epoch, or an epoch without an id, is invalid', async () =
   assert.deepEqual(await init(broker, 5, { transactionalId: 'x', transactionTimeoutMs: 1, producerEpoch: 3 }), refused);
 });
 
-test('a transactional id is checked, and its coordinator asked, with an unused producer id if it needs one', async () => {
+test('a transactional ID is validated and passed to its coordinator, with a new producer ID if needed', async () => {
   const calls: TransactionRequest['call'][] = [];
   const broker = new FakeBroker({
     transactions: (_owner, { call }) => {
@@ -68,7 +68,7 @@ test('a transactional id that grows too long for a record when it is decoded is 
   assert.equal(response.errorCode, errorCode.INVALID_REQUEST);
 });
 
-test('a transactional id that another broker coordinates is sent there', async () => {
+test('a transactional ID with another coordinator is redirected', async () => {
   const broker = new FakeBroker();
   broker.addTopic('__transaction_state', { isInternal: true, state: { leader: 2 } });
   const response = await init(broker, 5, { transactionalId: 'x', transactionTimeoutMs: 1000 });

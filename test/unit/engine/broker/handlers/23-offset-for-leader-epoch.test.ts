@@ -53,7 +53,7 @@ test('every version lists partitions in the order of the request, including dupl
   }
 });
 
-test('errors of the owner, and its death, are those of the partition', async () => {
+test('an error or crash of the owning shard becomes a partition error', async () => {
   let response: unknown = [{ errorCode: errorCode.FENCED_LEADER_EPOCH, leaderEpoch: -1, endOffset: -1 }];
   const broker = new FakeBroker({ respond: () => response });
   broker.addTopic('a');
@@ -63,7 +63,7 @@ test('errors of the owner, and its death, are those of the partition', async () 
   assert.equal(await code(), errorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
-test('a follower tells that the expected epoch is another', async () => {
+test('a follower reports a leader epoch mismatch', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a', { state: { leader: 2, replicas: [1, 2], isr: [1, 2], leaderEpoch: 7 } });
   const code = async (epoch: number) =>

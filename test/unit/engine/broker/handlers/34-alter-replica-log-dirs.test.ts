@@ -23,7 +23,7 @@ async function alter(broker: FakeBroker, dirs: Dirs, version = 2): Promise<strin
   );
 }
 
-test('owners are asked by name, even for partitions that are not here; an unknown path is not found', async () => {
+test('owning shards are called by topic name, even for non-local partitions, and an unknown path is not found', async () => {
   const broker = new FakeBroker({ shards: 3 });
   broker.directories = [directory('/one'), directory('/two')];
   broker.addTopic('a', { partitions: 2 });
@@ -50,7 +50,7 @@ test('owners are asked by name, even for partitions that are not here; an unknow
   }
 });
 
-test('a partition that is named twice goes where it was named last', async () => {
+test('the last directory wins for a duplicate partition', async () => {
   const broker = new FakeBroker();
   broker.directories = [directory('/one'), directory('/two')];
   const found = await alter(broker, [
@@ -69,7 +69,7 @@ test('an empty request gets an empty response; the outcome on a shard that died 
   assert.deepEqual(await alter(broker, [['/one', { a: [0] }]]), [`a-0 ${errorCode.REQUEST_TIMED_OUT}`]);
 });
 
-test('a partition that no topic can have is not looked for', async () => {
+test('an invalid partition is not looked up', async () => {
   const broker = new FakeBroker({ shards: 3 });
   broker.directories = [directory('/one')];
   const found = await alter(broker, [['/one', { d: [-2_147_483_648, -1] }]]);
@@ -78,7 +78,7 @@ test('a partition that no topic can have is not looked for', async () => {
   assert.equal(broker.requests.length, 0);
 });
 
-test('a name that is too long for a move is refused before the directory is looked at', async () => {
+test('a name that is too long for a move is rejected before the directory is checked', async () => {
   const broker = new FakeBroker();
   broker.directories = [directory('/one')];
   const name = 'x'.repeat(249);
@@ -86,7 +86,7 @@ test('a name that is too long for a move is refused before the directory is look
   assert.deepEqual(found, [`${name}-0 ${errorCode.INVALID_TOPIC_EXCEPTION}`]);
 });
 
-test('what fails once the directories are known costs the request, and not the shard', async () => {
+test('a failure after the directory lookup fails the request without crashing the shard', async () => {
   const broker = new FakeBroker({ respond: () => assert.fail('for the test') });
   broker.directories = [directory('/one')];
   await assert.rejects(alter(broker, [['/one', { a: [0] }]]), Aborted);

@@ -16,7 +16,7 @@ async function describe(broker: FakeBroker, version: number, topics: { topic: st
   }));
 }
 
-/** Gives a partition a log in the directory, of some bytes. */
+/** Gives a partition a log of this size in the directory. */
 function place(broker: FakeBroker, topic: string, partition: number, directory: number, sizeBytes: number): void {
   const log = { logStartOffset: 0, logEndOffset: 1, highWatermark: 1, recoveryPoint: 0, sizeBytes };
   broker.metadata.runtime.open(broker.rowOf(topic, partition), { ...log, logDirectory: directory });
@@ -24,7 +24,7 @@ function place(broker: FakeBroker, topic: string, partition: number, directory: 
 
 const directory = (path: string, isOnline = true) => ({ path, isOnline, totalBytes: 1000, usableBytes: 400 });
 
-test('every version lists what lies where; space of the volume from version 4', async () => {
+test('every version lists the logs of each directory, with volume sizes from version 4', async () => {
   const broker = new FakeBroker();
   broker.directories = [directory('/one'), directory('/two')];
   broker.addTopic('a', { partitions: 3 });
@@ -65,11 +65,11 @@ test('with several directories, partitions without files are spread over those t
   const found = (await describe(broker, 5, null)).map(({ contents }) => contents);
   assert.deepEqual(found.flat().sort(), ['a-0:0', 'a-1:9', 'a-2:0', 'a-3:0', 'moved-0:0']);
   assert.ok(found[0]!.length > 1 && found[1]!.length > 0, 'both have some');
-  // The controller knows that one, and no other is put where none may be.
+  // The controller knows this assignment. No other partition is placed in a directory that accepts no new logs.
   assert.deepEqual(found.slice(2), [['moved-0:0'], []]);
 });
 
-test('the topics that were asked for, each partition once; none for an empty list', async () => {
+test('only the requested partitions are listed, once each, and none for an empty list', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a', { partitions: 3 });
   broker.addTopic('b');
@@ -98,7 +98,7 @@ test('an offline directory lists no logs, and one that does not respond has no s
   assert.deepEqual([odd!.contents, odd!.totalBytes], [['a-1:1'], -1n]);
 });
 
-test('directories that get no new partitions are marked, if the metadata.version knows of that', async () => {
+test('cordoned directories are marked if the metadata.version supports it', async () => {
   const properties = { 'log.dirs': '/one,/two', 'cordoned.log.dirs': '/two' };
   for (const level of [29, 30]) {
     const broker = new FakeBroker({ properties, features: { 'metadata.version': level } });

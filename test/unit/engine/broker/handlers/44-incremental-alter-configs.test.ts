@@ -94,7 +94,7 @@ test('configs of another broker are refused here, the rest goes to the controlle
   ]);
 });
 
-test('no controller gets a key twice, or without a value: Apache Kafka would take them', async () => {
+test("duplicate keys and missing values are never forwarded, because Apache Kafka's controller would accept them", async () => {
   const seen: string[][] = [];
   const broker = brokerOf(seen);
   const without = (...operations: number[]) => ({
@@ -187,7 +187,7 @@ test('a message that quotes a very long name is shortened; a name that cannot be
   assert.deepEqual(broker.logger.lines, []);
 });
 
-test('the time for many resources is proportional to their number, rejected here or handled by the controller', async () => {
+test('cost is linear in the number of resources, whether they are rejected locally or forwarded', async () => {
   const broker = brokerOf([]);
   const many = (type: number, count: number) => Array.from({ length: count }, (_, id) => resource(type, `${id + 2}`));
   await assertProportional(2000, async (count) => {

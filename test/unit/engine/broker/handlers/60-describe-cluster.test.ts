@@ -22,7 +22,7 @@ function cluster(): FakeBroker {
   });
 }
 
-test('every version lists the brokers of the listener; fenced ones when asked for', async () => {
+test("every version lists the listener's brokers, including fenced ones on request", async () => {
   const broker = cluster();
   for (const version of [0, 1, 2]) {
     const { clusterId, controllerId, brokers, clusterAuthorizedOperations } = await describe(broker, version);
@@ -44,7 +44,7 @@ test('every version lists the brokers of the listener; fenced ones when asked fo
   );
 });
 
-test('operations are named when asked for', async () => {
+test('authorized operations are returned on request', async () => {
   const { clusterAuthorizedOperations } = await describe(cluster(), 0, { includeClusterAuthorizedOperations: true });
   assert.equal(clusterAuthorizedOperations, 8096);
 });

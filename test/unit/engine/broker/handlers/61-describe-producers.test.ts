@@ -33,7 +33,7 @@ async function describeProducers(broker: FakeBroker, topics: { name: string; par
   return (await broker.call(apiKey.DescribeProducers, 0, { topics })) as DescribeProducersResponse;
 }
 
-test('producers are listed by partition; what is not there is said so', async () => {
+test('producers are listed by partition, and unknown partitions get an error', async () => {
   const broker = new FakeBroker({ respond: ownerWith(1) });
   broker.addTopic('a');
   const response = await describeProducers(broker, [
@@ -70,7 +70,7 @@ test('producers are listed by partition; what is not there is said so', async ()
   assert.match(response.topics[2]!.partitions[0]!.errorMessage!, /bad name/);
 });
 
-test('many producers are fetched in pages, one partition a message', async () => {
+test('many producers are fetched in pages, one partition per message', async () => {
   const count = 2 * limits.producersPerResponse + 5;
   const broker = new FakeBroker({ shards: 1, respond: ownerWith(count) });
   broker.addTopic('a', { partitions: 2 });

@@ -36,7 +36,7 @@ function withTopics(properties: Record<string, string> = {}): FakeBroker {
   return broker;
 }
 
-test('all topics in the order of their names, in pages that fit the limit', async () => {
+test('all topics are listed by name, in pages that fit the limit', async () => {
   const broker = withTopics();
   const all = await describe(broker, [], 2000);
   assert.deepEqual(all.topics, [
@@ -56,7 +56,7 @@ test('all topics in the order of their names, in pages that fit the limit', asyn
   }
 });
 
-test('the broker has a limit of its own', async () => {
+test('the broker enforces its own page limit', async () => {
   const firstPage = await describe(withTopics({ 'max.request.partition.size.limit': '4' }), [], 2000);
   assert.deepEqual(firstPage.next, ['b', 1]);
 });
@@ -70,7 +70,7 @@ test('a cursor continues where it points, even after a topic that is deleted or 
   assert.deepEqual((await describe(broker, [], 3, ['zz', 1])).topics, []);
 });
 
-test('pages put together are everything, once', async () => {
+test('the pages contain every partition exactly once', async () => {
   const broker = new FakeBroker();
   for (let i = 0; i < 40; i++) broker.addTopic(`t${(i * 7) % 40}`, { partitions: 1 + (i % 3) });
   for (const limit of [1, 2, 5, 7]) {
@@ -91,7 +91,7 @@ test('pages put together are everything, once', async () => {
   }
 });
 
-test('names are sorted, each once; what is missing says so', async () => {
+test('names are sorted and deduplicated, and unknown topics get an error', async () => {
   const broker = withTopics();
   const { topics, response } = await describe(broker, ['b', 'nope', 'a', 'b', 'bad name'], 20);
   assert.deepEqual(topics, [
@@ -143,7 +143,7 @@ test('replicas, eligible leaders and brokers that are down', async () => {
   });
 });
 
-test('a partition that is written meanwhile is described as it was at one moment', () => {
+test('a concurrently updated partition is described consistently', () => {
   const before = { leader: 1, leaderEpoch: 4, replicas: [1, 2], isr: [1, 2], elr: [], lastKnownElr: [] };
   const after = { leader: 2, leaderEpoch: 5, replicas: [2, 1], isr: [2], elr: [1], lastKnownElr: [3] };
   const broker = new FakeBroker({ brokers: [brokerView(1), brokerView(2)] });

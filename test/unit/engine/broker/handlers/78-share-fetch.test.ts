@@ -1,4 +1,4 @@
-/** What ShareFetch and ShareAcknowledge ask the owners of partitions, and what they refuse before that. */
+/** How ShareFetch and ShareAcknowledge validate requests and pass them to the owning shards. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';

@@ -1,4 +1,4 @@
-/** What every API of groups says in each of its versions when the group can't be asked. */
+/** The error that each version of each group API returns when the group's coordinator is unavailable. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { groupLimits } from '#engine/base/coordinator-limits.ts';
@@ -81,7 +81,7 @@ function brokerOf(response: { errorCode: number; reply: null } | undefined): { b
 }
 
 for (const [name, { key, message }] of Object.entries(cases)) {
-  test(`${name}: every version says why the group was not asked`, async () => {
+  test(`${name}: every version reports why the coordinator is unavailable`, async () => {
     const { minVersion, maxVersion } = apiRow(key)!;
     for (let version = minVersion; version <= maxVersion; version++) {
       for (const code of [errorCode.COORDINATOR_LOAD_IN_PROGRESS, errorCode.NOT_COORDINATOR]) {
@@ -92,7 +92,7 @@ for (const [name, { key, message }] of Object.entries(cases)) {
     }
   });
 
-  test(`${name}: a shard that died is no coordinator that is there`, async () => {
+  test(`${name}: a dead shard is reported as an unavailable coordinator`, async () => {
     const { maxVersion } = apiRow(key)!;
     const { broker, topicId } = brokerOf(undefined);
     const response = await broker.call(key, maxVersion, message(maxVersion, topicId));
@@ -100,20 +100,20 @@ for (const [name, { key, message }] of Object.entries(cases)) {
   });
 }
 
-/** A heartbeat is good while its group is loaded; other brokers keep groups that this one does not list. */
+/** Heartbeats succeed while the group is loading, and ListGroups skips the groups of other brokers. */
 function expectedOf(name: string, code: number): number[] {
   if (name === 'Heartbeat' && code === errorCode.COORDINATOR_LOAD_IN_PROGRESS) return [];
   if (name === 'ListGroups' && code === errorCode.NOT_COORDINATOR) return [];
   return [code];
 }
 
-test('a SyncGroup of version 5 that names no protocol is refused before anybody is asked', async () => {
+test('a SyncGroup v5 without a protocol is rejected before it reaches the coordinator', async () => {
   const { broker } = brokerOf(undefined);
   const response = await broker.call(apiKey.SyncGroup, 5, { groupId: 'g', generationId: 1, memberId: 'm' });
   assert.deepEqual(codesIn(response), [errorCode.INCONSISTENT_GROUP_PROTOCOL]);
 });
 
-test('clients write to internal topics only by the name of the administrator', async () => {
+test('only the admin client ID may produce to internal topics', async () => {
   const broker = new FakeBroker();
   broker.addTopic('__consumer_offsets', { isInternal: true });
   const topicData = [{ name: '__consumer_offsets', partitionData: [{ index: 0, records: null }] }];
@@ -147,7 +147,7 @@ test('a response may list more items than a function call can take as arguments'
   );
 });
 
-test('a group that is named again and again is described again up to a limit', async () => {
+test('a duplicate group is described repeatedly, up to a limit', async () => {
   const memberMetadata = new Uint8Array(100_000);
   const members = [
     { memberId: 'm', clientId: 'c', clientHost: '/h', memberMetadata, memberAssignment: memberMetadata },
@@ -169,7 +169,7 @@ test('a group that is named again and again is described again up to a limit', a
   assert.equal(response.groups.at(-2)!.errorCode, errorCode.INVALID_REQUEST);
 });
 
-test('the same holds for a group of the consumer protocol', async () => {
+test('a duplicate consumer protocol group is described repeatedly, up to a limit', async () => {
   const topicPartitions = Array.from({ length: 1000 }, () => ({ topicName: 'long'.repeat(50), partitions: [0] }));
   const members = [{ memberId: 'm', assignment: { topicPartitions }, targetAssignment: { topicPartitions } }];
   const broker = new FakeBroker({

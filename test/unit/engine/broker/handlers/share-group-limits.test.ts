@@ -27,7 +27,7 @@ function setUp() {
   return { broker, asked, describe };
 }
 
-test('the id of a share group has 500 characters at most', async () => {
+test('a share group ID has at most 500 characters', async () => {
   const { broker, asked, describe } = setUp();
   const groupId = 'g'.repeat(501);
   const request = { groupId, memberId: 'm', subscribedTopicNames: ['jobs'] };

@@ -49,7 +49,7 @@ function brokerOf(...denied: string[]) {
   return { broker, creations, beat, describe, detail: async () => (await beat()).status![0]!.statusDetail };
 }
 
-test('members need Read on their group, and to describe it needs Describe', async () => {
+test('members need Read on their group, and describing it needs Describe', async () => {
   const { broker, beat, describe } = brokerOf('Read Group g', 'Describe Group g');
   const update = broker.call(apiKey.StreamsGroupTopologyDescriptionUpdate, 0, { groupId: 'g' });
   for (const response of [await update, await beat(), await describe()])
@@ -76,7 +76,7 @@ test('internal topics are created only for a client that may create them', async
   assert.deepEqual(creations[0]?.topics, [wanted]);
 });
 
-test('a topic is asked for once at a time; after a failure members hear why, and it is tried again later', async () => {
+test('a topic has one creation request at a time, and a failure is reported to members and retried', async () => {
   const { broker, creations, detail } = brokerOf();
   for (let beat = 0; beat < 2; beat++) await detail();
   creations[0]!.end(errorCode.INVALID_REPLICATION_FACTOR, 'too few brokers');

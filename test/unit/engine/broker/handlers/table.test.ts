@@ -4,7 +4,7 @@ import { brokerApis } from '#engine/broker/handlers/table.ts';
 import { controllerApis } from '#engine/controller-access/listener/controller-table.ts';
 import { apiTable } from '#engine/protocol/api-table.ts';
 
-test('every API that Apache Kafka names is named', () => {
+test('every API that Apache Kafka advertises is advertised', () => {
   const named = new Set(brokerApis.map(({ key }) => key));
   const missing = apiTable.filter(
     ({ key, advertised, withTelemetryReceiver }) => advertised && !withTelemetryReceiver && !named.has(key),
@@ -15,7 +15,7 @@ test('every API that Apache Kafka names is named', () => {
   );
 });
 
-test('the listeners of controllers serve every API that its schema gives them', () => {
+test('controller listeners serve every API whose schema lists them', () => {
   const served = new Set(controllerApis.map(({ key }) => key));
   const missing = apiTable.filter(({ key, listeners }) => listeners.includes('controller') && !served.has(key));
   assert.deepEqual(

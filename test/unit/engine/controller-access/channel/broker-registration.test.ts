@@ -55,7 +55,7 @@ class Fixture {
     });
   }
 
-  /** The one request that is under way. */
+  /** The only request in flight. */
   next(apiKey: number): Asked {
     assert.deepEqual(
       this.asked.map((asked) => asked.apiKey),
@@ -103,7 +103,7 @@ describe('broker registration', () => {
     assert.equal(fixture.registration.epoch, 11);
   });
 
-  it('says at once that it has become ready, also when a heartbeat was under way', () => {
+  it('reports readiness immediately, even with a heartbeat in flight', () => {
     const fixture = new Fixture();
     fixture.registration.start();
     fixture.next(70).respond({ errorCode: 0 });
@@ -120,7 +120,7 @@ describe('broker registration', () => {
     assert.deepEqual(fixture.asked, [], 'it was said');
   });
 
-  it('waits for a controller without a limit, and for one that refuses until the time-out', () => {
+  it('waits indefinitely for a controller, but only until the timeout for one that rejects it', () => {
     const fixture = new Fixture([directory1], true);
     fixture.registration.start();
     for (let minutes = 0; minutes < 10; minutes++) {
@@ -136,7 +136,7 @@ describe('broker registration', () => {
     assert.deepEqual(fixture.events, ['no controller accepted its registration within 60000 ms']);
   });
 
-  it('gives up in a cluster that is not its own', () => {
+  it('gives up on a cluster ID mismatch', () => {
     const fixture = new Fixture();
     fixture.registration.start();
     fixture.next(70).respond({ errorCode: 0 });
@@ -146,7 +146,7 @@ describe('broker registration', () => {
     assert.deepEqual(fixture.asked, []);
   });
 
-  it('registers again where its epoch is stale, and is silent while it may not heartbeat', () => {
+  it('re-registers when its epoch is stale, and sends nothing while heartbeats are suspended', () => {
     const fixture = new Fixture().running();
     fixture.mayHeartbeat = false;
     fixture.clock.advance(2000);
@@ -175,7 +175,7 @@ describe('broker registration', () => {
     assert.deepEqual(beat(2, accepted), [false, 'info']);
   });
 
-  it('leaves when the controller lets it, or when time is up', () => {
+  it('shuts down when the controller allows it, or on timeout', () => {
     const fixture = new Fixture().running();
     fixture.registration.leave(1000, () => fixture.events.push('left'));
     fixture.clock.advance(0);
@@ -208,7 +208,7 @@ describe('broker registration', () => {
     assert.ok(fixture.clock.monotonicMs() - startMs > 1000);
   });
 
-  it('gives up when no controller takes it in time', () => {
+  it('gives up if no controller accepts it in time', () => {
     const fixture = new Fixture();
     fixture.registration.start();
     fixture.next(70).respond({ errorCode: 0 });
@@ -238,7 +238,7 @@ describe('broker registration', () => {
     cordonedLogDirs: null,
   };
 
-  it('registers again when an image that has its registration shows another, or none', () => {
+  it('re-registers when a later image has a different registration or none', () => {
     for (const seen of [undefined, { ...own, epoch: 20 }, { ...own, incarnationId: 'AAAAAAAAAAAAAAAAAAAAAg' }]) {
       const fixture = new Fixture().running();
       fixture.imageOffset = 10;
@@ -258,7 +258,7 @@ describe('broker registration', () => {
     }
   });
 
-  it('tells the controller at once which directories take no new replicas, and when they do again', () => {
+  it('reports cordoned and uncordoned directories immediately', () => {
     const fixture = new Fixture().running();
     const publish = (cordoned: string[]): void => {
       fixture.cordonedLogDirs = cordoned;
@@ -279,7 +279,7 @@ describe('broker registration', () => {
     assert.deepEqual(fixture.asked, [], 'nothing changed');
   });
 
-  it('says of each image whether it is of a time after the registration', () => {
+  it('reports whether each image is newer than the registration', () => {
     const fixture = new Fixture();
     assert.equal(fixture.registration.imageChanged(undefined, latest), false, 'nothing is registered');
     fixture.running();
@@ -291,7 +291,7 @@ describe('broker registration', () => {
     assert.equal(fixture.registration.imageChanged(undefined, latest), false, 'it is about to be registered again');
   });
 
-  it('registers again with its log directories once the image can hold them, and never those that have failed', () => {
+  it('re-registers with its log directories, except failed ones, once the metadata version supports them', () => {
     const fixture = new Fixture().running();
     const without = { ...own, logDirs: [] };
     fixture.registration.imageChanged(without, 10);
@@ -324,7 +324,7 @@ describe('broker registration', () => {
     fixture.next(63);
   });
 
-  it('tells at once of a directory that has failed, also when a heartbeat was under way', () => {
+  it('reports a failed directory immediately, even with a heartbeat in flight', () => {
     const fixture = new Fixture([directory1, directory2, 'StillWellDirectory0000']).running();
     fixture.offlineLogDirs = [directory1];
     fixture.registration.directoryFailed();
@@ -344,7 +344,7 @@ describe('broker registration', () => {
     assert.deepEqual(fixture.asked, [], 'it was said');
   });
 
-  it('leaves also when it was about to register again', () => {
+  it('shuts down even if it was about to re-register', () => {
     const fixture = new Fixture().running();
     fixture.clock.advance(2000);
     fixture.next(63).respond({ errorCode: 102 });
@@ -356,7 +356,7 @@ describe('broker registration', () => {
     assert.deepEqual(fixture.events, ['unfenced', 'left']);
   });
 
-  it('tells an older controller what that can hear', () => {
+  it('sends an older controller only what it supports', () => {
     const fixture = new Fixture();
     fixture.heartbeatVersion = 0;
     fixture.registration.start();

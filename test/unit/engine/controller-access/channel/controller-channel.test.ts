@@ -76,7 +76,7 @@ class Fixture {
     });
   }
 
-  /** The one that is under way. */
+  /** The only request in flight. */
   next(to: number, apiKey: number): Sent {
     assert.deepEqual(
       this.sent.map((each) => [each.to, each.apiKey]),
@@ -103,7 +103,7 @@ function versions(apiKeys: { apiKey: number; minVersion: number; maxVersion: num
 }
 
 describe('the channel to the active controller', () => {
-  it('asks which versions there are once, and sends in the newest that both have', () => {
+  it('negotiates versions once, and uses the highest common one', () => {
     const fixture = new Fixture();
     fixture.request(7);
     fixture.request(8);
@@ -118,7 +118,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual([fixture.channel.size, fixture.closed], [0, []]);
   });
 
-  it('what the controller has no version of is not sent', () => {
+  it('does not send a request that the controller does not support', () => {
     const fixture = new Fixture();
     fixture.request(1, { apiKey: 62 });
     fixture.request(2, { minVersion: 2 });
@@ -127,7 +127,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.sent, []);
   });
 
-  it('a node that does not lead is left, and what was on its way goes to the one that does, in order', () => {
+  it('leaves an inactive controller, and resends in-flight requests to the leader in order', () => {
     const fixture = new Fixture();
     fixture.request(1);
     fixture.request(2);
@@ -165,7 +165,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.outcomes, ['1 response 2 0', '2 response 2 0']);
   });
 
-  it('hears of a new leader without waiting for the old one to time out', () => {
+  it('switches to a new leader without waiting for the old one to time out', () => {
     const fixture = new Fixture();
     fixture.request(1);
     fixture.negotiated(2);
@@ -219,7 +219,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.outcomes, ['1 response 2 0']);
   });
 
-  it('asks its own controller where that leads, and another when it does no longer', () => {
+  it('uses the local controller while it is active, and a remote one afterwards', () => {
     const fixture = new Fixture();
     fixture.leaderId = 1;
     fixture.request(1);
@@ -256,7 +256,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.outcomes, ['1 timed-out', '2 response 2 0']);
   });
 
-  it('holds so many requests and bytes, sends some of them at a time, and refuses the rest', () => {
+  it('bounds queued requests, queued bytes and requests in flight, and rejects the excess', () => {
     const fixture = new Fixture();
     fixture.request(0, { bytes: limits.requestBytes + 1 });
     fixture.request(1, { bytes: limits.requestBytes });
@@ -278,7 +278,7 @@ describe('the channel to the active controller', () => {
     assert.equal(responded, limits.requests);
   });
 
-  it('refuses what waits, and what comes, when it is closed', () => {
+  it('rejects queued and new requests once it is closed', () => {
     const fixture = new Fixture();
     fixture.request(1);
     fixture.channel.close();

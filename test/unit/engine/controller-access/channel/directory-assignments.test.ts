@@ -103,7 +103,7 @@ test('only replicas whose directory differs from the image are reported', async 
   ]);
 });
 
-test('one request at a time, and again until the image has it', async () => {
+test('one request is sent at a time, and repeated until the image has the assignment', async () => {
   const fixture = new Fixture();
   fixture.broker.addTopic('a', { state: placed });
   fixture.lies('a', 0, 0);
@@ -186,7 +186,7 @@ test('a replica whose log cannot be opened is reported as lost, before all other
 
   fixture.broker.write('a', rows - 1, { ...placed, leader: -1, replicas: [1], directories: [lost] });
   const found = { logDirectory: 0, logStartOffset: 0, logEndOffset: 0, highWatermark: 0, recoveryPoint: 0 };
-  // Found by the next process, and not opened yet.
+  // After a restart, the log has been found but not opened yet.
   runtime.open(last, { ...found, sizeBytes: unknownSize });
   for (let looks = 0; looks < 3; looks++) await fixture.pass();
   assert.deepEqual(fixture.told(), []);

@@ -161,7 +161,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.notEqual(next.image.committed.topicByName('t'), undefined);
   });
 
-  it('connections to the controller break with the response in flight: the topic is there, as Apache Kafka would say', async () => {
+  it('if the controller connection drops before the response, the retry finds that the topic exists, as in Apache Kafka', async () => {
     const cluster = new ChannelCluster([1, 2]);
     const toController = cluster.broker(9);
     cluster.elect(1);
@@ -285,7 +285,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.deepEqual(newer.responses, [null]);
   });
 
-  it('closing refuses the requests that wait', async () => {
+  it('closing rejects pending requests', async () => {
     const cluster = new ChannelCluster([1]);
     const toController = cluster.broker(9);
     const sent = new Forwarded<CreateTopicsResponse>(toController, await message(apiKey.CreateTopics, 7, topic('t')));

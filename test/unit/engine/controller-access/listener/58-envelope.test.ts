@@ -28,7 +28,7 @@ class Fixture {
   readonly failed: unknown[] = [];
   aborted: string | undefined;
   readonly controller = { isActive: false };
-  /** What the inner request's row does. */
+  /** The handler of the inner request. */
   serve: (request: Request, resume: () => void) => boolean = () => true;
   response: Promise<EnvelopeResponse>;
   readonly #handler: ApiHandler;
@@ -111,7 +111,7 @@ const responseTo = (request: Request, code: number): void => {
 };
 
 describe('Envelope on the controller', () => {
-  it('serves the request as the client itself would have made it, and embeds the response with its header', async () => {
+  it('serves the request on behalf of the client, and embeds the response with its header', async () => {
     const fixture = new Fixture();
     fixture.serve = (request) => {
       responseTo(request, 36);
@@ -131,7 +131,7 @@ describe('Envelope on the controller', () => {
     assert.deepEqual([...responseData!], [0, 0, 0, 0, 0, ...expected.toBytes()]);
   });
 
-  it('leaves a client id out that grew too long for a header when it was read', async () => {
+  it('omits a client ID that became too long for a header when it was decoded', async () => {
     const fixture = new Fixture();
     fixture.serve = (request) => {
       responseTo(request, 0);
@@ -144,7 +144,7 @@ describe('Envelope on the controller', () => {
     );
   });
 
-  it('a codec that is still loaded makes it start again', async () => {
+  it('restarts the request once its codec has loaded', async () => {
     const fixture = new Fixture();
     fixture.serve = (request, resume) => {
       if (fixture.served.length === 1) {
@@ -205,7 +205,7 @@ describe('Envelope on the controller', () => {
     assert.deepEqual([(await response).errorCode, served], [errorCode.CLUSTER_AUTHORIZATION_FAILED, []]);
   });
 
-  it("refuses with Kafka's codes what cannot be opened", async () => {
+  it("rejects an invalid envelope with Kafka's error codes", async () => {
     const { INVALID_REQUEST, PRINCIPAL_DESERIALIZATION_FAILURE, UNSUPPORTED_VERSION } = errorCode;
     assert.equal(await codeOf(envelope({ requestPrincipal: null })), PRINCIPAL_DESERIALIZATION_FAILURE);
     assert.equal(await codeOf(envelope({ requestPrincipal: Uint8Array.of(0) })), PRINCIPAL_DESERIALIZATION_FAILURE);

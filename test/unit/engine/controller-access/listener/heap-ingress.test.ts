@@ -12,7 +12,7 @@ function receive(buffer: IngressBuffer, bytes: Uint8Array): boolean {
   return buffer.planReceive(length, false);
 }
 
-test('a frame that comes in pieces lies whole in one buffer, and its bytes are given back', () => {
+test('a fragmented frame is assembled in one buffer, and its memory is released', () => {
   const memory = new HeapIngress(0, () => {});
   const buffer = new IngressBuffer(memory);
   const frame = Uint8Array.from({ length: 300_000 }, (_, index) => index % 251);
@@ -27,7 +27,7 @@ test('a frame that comes in pieces lies whole in one buffer, and its bytes are g
   assert.equal(memory.usedHeapBytes, 0);
 });
 
-test('bytes that come one by one are copied a few times each, not with every one that follows', () => {
+test('a frame that arrives byte by byte is not recopied for every byte', () => {
   class CountingIngress extends HeapIngress {
     copiedBytes = 0;
     override countCopied(bytes: number): void {
@@ -43,7 +43,7 @@ test('bytes that come one by one are copied a few times each, not with every one
   assert.ok(memory.usedHeapBytes <= 3 * frameBytes, `${memory.usedHeapBytes} bytes are held for ${frameBytes}`);
 });
 
-test('two connections never share what they received', () => {
+test('two connections never share a buffer', () => {
   const memory = new HeapIngress(0, () => {});
   const [one, other] = [new IngressBuffer(memory), new IngressBuffer(memory)];
   receive(one, new Uint8Array(100).fill(1));
@@ -52,7 +52,7 @@ test('two connections never share what they received', () => {
   assert.ok(other.block!.bytes.subarray(other.start, other.end).every((byte) => byte === 2));
 });
 
-test('without budget a connection waits, and tries again only when bytes have been given back', () => {
+test('a connection without budget waits, and retries only when memory is released', () => {
   let turns = 0;
   const memory = new HeapIngress(100_000, () => {
     turns += 1;

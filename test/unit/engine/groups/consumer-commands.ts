@@ -97,7 +97,7 @@ export function heartbeatCall(name: string, epoch: number, words: Words): Consum
   };
 }
 
-/** Does the work for the machine that a host would do: searches the topics. */
+/** Resolves the patterns to topics, as the state machine's host would. */
 export function topicsOfPatterns(patterns: readonly string[], topics: MadeTopics): Map<string, readonly string[]> {
   return new Map(
     patterns.map((pattern) => [pattern, topics.names.filter((name) => new RegExp(`^(${pattern})$`).test(name))]),

@@ -1,6 +1,6 @@
 /**
- * Consumers join, leave, crash and change their subscriptions, while appends fail or take too long and the machine
- * restarts. No partition ever has two readers, a restart loses nothing, and in the end each partition has a reader.
+ * Consumers join, leave, crash and change their subscriptions, while appends fail or time out and the state machine
+ * restarts. No partition ever has two owners, a restart loses nothing, and every partition is eventually assigned.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -47,7 +47,7 @@ interface Client {
   waiter: number | null;
   heardAtMs: number;
   next(): GroupCall;
-  /** The request with which it leaves; null if it is not a member. */
+  /** The client's leave request, or null if it is not a member. */
   last(random: SeededRandom): GroupCall | null;
   learn(reply: object, nowMs: number): void;
   restarted(): void;
@@ -126,15 +126,15 @@ class Consumer implements Client {
   }
 }
 
-/** A client of the classic protocol, which gives up all partitions before it joins again. It reads topic a. */
+/** A classic protocol client that subscribes to topic a, and revokes all its partitions before rejoining. */
 class ClassicConsumer implements Client {
   readonly instanceId = null;
   owned: readonly Owned[] = [];
   waiter: number | null = null;
   heardAtMs = 0;
   /**
-   * The group became a classic one, as whose record Apache Kafka and we write what members are to read, not what they
-   * read. Until it joins again, another may read the same.
+   * Set after a downgrade to a classic group. As in Apache Kafka, the downgrade records the target assignment rather
+   * than the current one, so this member may share partitions with another until it rejoins.
    */
   isBehind = false;
   private readonly topics: MadeTopics;
@@ -232,7 +232,7 @@ class Run extends MachineRun {
     this.settle();
   }
 
-  /** Nothing fails any more, so every partition must get its reader. */
+  /** Runs without further failures, so every partition must get an owner. */
   finish(): void {
     this.decide(false);
     for (let round = 0; round < 60; round++) {
@@ -308,7 +308,7 @@ class Run extends MachineRun {
     this.settle();
   }
 
-  /** Time passes. Living clients send their heartbeats in time. */
+  /** Advances time while live clients keep sending heartbeats. */
   private pass(ms: number): void {
     this.advance(ms);
     for (const consumer of this.consumers) {
@@ -351,7 +351,7 @@ class Run extends MachineRun {
     }
   }
 
-  /** The process ends, and the next one reads the log, with or without the append that was under way. */
+  /** Restarts from the log, with or without the append in flight. */
   private restart(): void {
     if (this.held.length === 0) this.compareWithLog();
     const committed = this.log.length;
@@ -414,6 +414,6 @@ function described(machine: GroupMachine, now: Moment): unknown {
   };
 }
 
-test('whatever consumers do and whatever fails, each partition has at most one reader, and gets one in the end', () => {
+test('under random actions and failures, each partition has at most one owner and eventually gets one', () => {
   runSeeds(300, (seed) => new Run(seed));
 });

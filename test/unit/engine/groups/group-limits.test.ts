@@ -1,4 +1,4 @@
-/** Clients that make groups, ids and members without end, or large ones, come to a limit. */
+/** Limits on the number and size of the groups, member IDs and members that clients can create. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
@@ -14,7 +14,7 @@ function joining(scenario: GroupScenario, name: string, more: object = {}, metad
   return { ...call, request: { ...call.request, protocols, ...more } };
 }
 
-test('a member with too much to say is refused, and so is one more when all say much', () => {
+test('a member is rejected if its metadata exceeds the per-member or the total limit', () => {
   const scenario = new GroupScenario();
   scenario.call('huge', joining(scenario, 'huge', {}, groupLimits.memberBytes + 1));
   assert.match(scenario.lines.join(), /refused INVALID_REQUEST/);
@@ -48,7 +48,7 @@ test('an existing member can rejoin, however large the metadata of the others is
   assert.match(scenario.lines.at(-1)!, /m1 joined as .* generation 2/);
 });
 
-test('what a member says counts for the memory that it takes, also where it says nothing many times', () => {
+test('member metadata is charged by its memory use, even for many empty entries', () => {
   const scenario = new GroupScenario();
   const metadata = new Uint8Array(0);
   const protocols = Array.from({ length: 100_000 }, (_, n) => ({ name: String(n), metadata, unknownTaggedFields: [] }));
@@ -56,7 +56,7 @@ test('what a member says counts for the memory that it takes, also where it says
   assert.match(scenario.lines.at(-1)!, /a join refused INVALID_REQUEST/);
 });
 
-test('ids that are given out and groups that are made have an end', () => {
+test('pending member IDs and groups are limited', () => {
   const scenario = new GroupScenario();
   const joinByNew = (name: string, groupId: string): void => {
     const call = joining(scenario, name, { groupId });
@@ -71,13 +71,13 @@ test('ids that are given out and groups that are made have an end', () => {
   assert.equal(scenario.machine.groups.size, groupLimits.groupsPerPartition);
   joinByNew('d', 'one more');
   assert.match(scenario.lines.at(-1)!, /d join refused COORDINATOR_NOT_AVAILABLE/);
-  // They are left over if no member joined with an id and nothing was committed, so they are removed.
+  // Groups whose pending members never joined and that have no commits are removed.
   scenario.config = { ...scenario.config, maxSessionTimeoutMs: 20_000 };
   scenario.advance(200_000);
   assert.equal(scenario.machine.groups.size, 0);
 });
 
-test('what leaders assign counts too: beyond the limit it is refused, and the group has another rebalance', () => {
+test('an assignment over the memory limit is rejected, and the group rebalances again', () => {
   const scenario = new GroupScenario();
   scenario.config = { ...scenario.config, initialRebalanceDelayMs: 0 };
   const assignment = new Uint8Array(1_000_000);
@@ -93,7 +93,7 @@ test('what leaders assign counts too: beyond the limit it is refused, and the gr
     scenario.call(name, { ...call, request: { ...call.request, assignments } });
   };
   for (const [n, name] of names.entries()) {
-    // What a group has counts once, also while there is another generation.
+    // A group's assignments are charged once, even across generations.
     if (n === count - 1) {
       scenario.call('m0', joining(scenario, 'm0', { groupId: 'g0' }));
       sync('m0', 0);
@@ -107,7 +107,7 @@ test('what leaders assign counts too: beyond the limit it is refused, and the gr
   assert.equal(scenario.machine.usage.bytes, 0);
 });
 
-test('long ids that are given out count as what members say does', () => {
+test('long pending member IDs are charged like member metadata', () => {
   const scenario = new GroupScenario();
   const clientId = 'c'.repeat(32_000);
   for (const version of [3, 9]) {
@@ -121,7 +121,7 @@ test('long ids that are given out count as what members say does', () => {
   assert.equal(scenario.machine.usage.bytes, 0);
 });
 
-test('many groups are listed by many states in time by the number of both', async () => {
+test('listing many groups with many state filters takes linear time', async () => {
   await assertProportional(1000, (count) => {
     const scenario = new GroupScenario();
     for (let n = 0; n < count; n++) {
@@ -152,7 +152,7 @@ function tombstonesOf({ machine }: GroupScenario): number {
   return machine.takeEffects().flatMap((effect) => (effect.kind === 'append' ? effect.records : [])).length;
 }
 
-test('offsets expire some at a time, and others have their turn in between', () => {
+test('offsets expire in batches, yielding to other work in between', () => {
   const scenario = new GroupScenario();
   for (let group = 0; group < 100; group++) {
     for (let partition = 0; partition < 1000; partition++) replayOffset(scenario, `g${group}`, 't', partition);
@@ -162,7 +162,7 @@ test('offsets expire some at a time, and others have their turn in between', () 
   assert.ok(count > 0 && count <= groupLimits.offsetsPerExpiry + 1000, `${count} at once`);
 });
 
-test('topics that are deleted one by one take their offsets with them in time by their number', async () => {
+test('deleting topics one by one removes their offsets in linear time', async () => {
   await assertProportional(1000, (count) => {
     const scenario = new GroupScenario();
     for (let topic = 0; topic < count; topic++) replayOffset(scenario, 'g', `t${topic}`, 0);
@@ -172,7 +172,7 @@ test('topics that are deleted one by one take their offsets with them in time by
   });
 });
 
-test('a member that a record names twice is one, and the group goes on', () => {
+test('a duplicate member in a record is loaded once, and the group keeps working', () => {
   const scenario = new GroupScenario();
   const noBytes = new Uint8Array(0);
   const member = { memberId: 'm', clientId: 'c', clientHost: '/h', sessionTimeout: 10_000, subscription: noBytes };

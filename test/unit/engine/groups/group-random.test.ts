@@ -170,11 +170,11 @@ class Run extends MachineRun {
     this.machine.call(call, waiter, this.now);
   }
 
-  /** The oldest append comes to its end, now and then a bad one. */
+  /** Completes the oldest append, occasionally with an error. */
   private decide(): void {
     const append = this.held.shift();
     if (append === undefined) return;
-    // What takes long is written, and waits for replicas.
+    // A slow append has been written, and is waiting for replication.
     const isLate = this.nowMs >= append.atMs + config.commitTimeoutMs;
     if (!isLate && this.random.oneIn(15)) {
       this.machine.appended(append.id, failures[this.random.below(failures.length)]!, -1, this.now);
@@ -206,7 +206,7 @@ class Run extends MachineRun {
     this.restartBeyond(this.log.length - this.random.below(10));
   }
 
-  /** The same, where not all is known to be committed: that comes out sooner or later, and all is as if it had been known. */
+  /** Restarts with a log tail that is not known to be committed. Once it commits, the state must be the same. */
   private restartBeyond(committed: number): void {
     const known = this.machine;
     this.machine = this.start(committed);
@@ -242,7 +242,7 @@ class Run extends MachineRun {
   }
 }
 
-/** What is so of a group at any time. */
+/** Checks the invariants of a group. */
 function check(group: ClassicGroup): void {
   const members = [...group.members.values()];
   assert.equal(group.joiningCount, members.filter(({ joining }) => joining !== null).length);
@@ -258,6 +258,6 @@ function check(group: ClassicGroup): void {
   }
 }
 
-test('whatever clients do and whatever fails, the machine holds together', () => {
+test('the state machine keeps its invariants under random client actions and failures', () => {
   runSeeds(400, (seed) => new Run(seed));
 });

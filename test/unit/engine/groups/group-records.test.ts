@@ -16,7 +16,7 @@ const offset = {
 };
 const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex.replaceAll(' ', ''), 'hex'));
 
-/** Records as a node of Apache Kafka 4.3.1 wrote them. */
+/** Records written by Apache Kafka 4.3.1. */
 const written: readonly { readonly record: GroupRecord; readonly key: string; readonly value: string | null }[] = [
   {
     record: { kind: 'offset', groupId: 'simple', topic: 'a', partition: 0, value: offset },
@@ -56,7 +56,7 @@ test('records are written as Apache Kafka writes them', () => {
   }
 });
 
-test('a huge record leaves no memory behind that is kept for the next ones', () => {
+test('the buffer of a huge record is not retained for later records', () => {
   const noBytes = new Uint8Array(0);
   const member = { memberId: 'm', clientId: 'c', clientHost: '/h', sessionTimeout: 1, subscription: noBytes };
   const members = [{ ...member, rebalanceTimeout: 1, assignment: new Uint8Array(20_000_000) }];
@@ -66,7 +66,7 @@ test('a huge record leaves no memory behind that is kept for the next ones', () 
   assert.ok(next.value!.buffer.byteLength < 1_000_000);
 });
 
-test('what is written is read again, an expiry too', () => {
+test('records round-trip, including an expiry time', () => {
   const expiring = { ...offset, expireTimestampMs: 99, topicId: zeroUuid };
   const member = {
     memberId: 'm',
@@ -98,7 +98,7 @@ function withoutTags<T>(value: T): T {
   return Object.fromEntries(fields.map(([field, given]) => [field, withoutTags(given)])) as T;
 }
 
-test('older keys and values are read; records of other kinds are none of ours', () => {
+test('older keys and values are decoded, and unknown record types are ignored', () => {
   const legacy = decodeGroupRecord(
     bytesOf('0000 0001 67 0001 74 00000002'),
     bytesOf('0000 0000000000000009 0000 0000000000000001'),
@@ -113,7 +113,7 @@ test('older keys and values are read; records of other kinds are none of ours', 
   assert.equal(decodeGroupRecord(bytesOf('0063 0001 67'), null), null);
 });
 
-test('broken records are refused and nothing else', () => {
+test('corrupt records cause only decoding errors', () => {
   const random = new SeededRandom(1);
   for (let run = 0; run < 5000; run++) {
     const { key, value } = written[random.below(written.length)]!;

@@ -86,20 +86,20 @@ export class GroupScenario extends MachineRun {
     this.settle();
   }
 
-  /** Only the newest of those fails, at once: the log does not take as much. */
+  /** Immediately fails only the newest held append, as when it is too large for the log. */
   refuse(code: number): void {
     this.appended(this.held.pop()!, code);
     this.settle();
   }
 
-  /** The process ends, and another one reads the log. */
+  /** Restarts the state machine from the log. */
   restart(): void {
     this.held.length = 0;
     this.machine = this.newMachine();
     this.settle();
   }
 
-  /** Another node leads. It has the appends that were held back, and does not know whether they are committed. */
+  /** Fails over to a node that has the held appends, but does not know whether they are committed. */
   takeOver(): void {
     const committed = this.log.length;
     for (const { records } of this.held.splice(0)) this.log.push(...records);
@@ -143,7 +143,7 @@ export class GroupScenario extends MachineRun {
     this.machine.call({ api: 'patternsResolved', groupId, version: this.topics.version, found }, -1, this.now);
   }
 
-  /** The work for another thread is done, or has failed. */
+  /** Completes or fails the offloaded assignment jobs. */
   assigned(isDone: boolean): void {
     for (const { groupId, job } of this.jobs.splice(0)) {
       const targets = isDone ? assignPartitions(job.assignor, job.task) : null;

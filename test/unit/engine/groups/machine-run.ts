@@ -5,14 +5,14 @@ import type { GroupMachineOptions } from '#engine/groups/types.ts';
 import { consumerConfig, defaultSettings, MadeTopics } from '../../../support/clients/made-topics.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 
-/** A machine of groups with its clock, its log and its topics. */
+/** A group state machine with its clock, log and topics. */
 export abstract class MachineRun {
   readonly log: GroupRecord[] = [];
   readonly topics = new MadeTopics();
   readonly logger = new MemoryLogger();
   abstract machine: GroupMachine;
   nowMs = 0;
-  /** What the clock on the wall shows at the start. */
+  /** The initial wall clock time. */
   wallStartMs = 1_000_000;
   protected ids = 0;
 

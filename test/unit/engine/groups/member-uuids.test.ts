@@ -6,7 +6,7 @@ import { calls, GroupScenario } from './group-scenario.ts';
 
 const random = new SeededRandom(1);
 
-test('the id of a static member tells its time, and no other id does', () => {
+test("only a static member's ID encodes its creation time", () => {
   for (const timeMs of [0, 1, 255, 256, 2 ** 32 - 1, 2 ** 32, 1_700_000_000_123, 2 ** 48 - 1]) {
     const id = `a-b-${memberUuid(random, timeMs)}`;
     assert.deepEqual([issuedAtMs(id, 'a-b'), issuedAtMs(id, 'a'), issuedAtMs(id, 'a-c')], [timeMs, null, null]);
@@ -20,7 +20,7 @@ class ScenarioWithUuids extends GroupScenario {
   }
 }
 
-test('the later process of an instance fences the earlier one, also when the clock is set back between them', () => {
+test('a newer process of an instance fences the older one, even if the clock was set back in between', () => {
   const scenario = new ScenarioWithUuids();
   scenario.config = { ...scenario.config, initialRebalanceDelayMs: 0 };
   const send = (api: string, name: string): string => {

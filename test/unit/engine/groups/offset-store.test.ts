@@ -21,7 +21,7 @@ function record(partition: number, offset: bigint | null): OffsetRecord {
   return { kind: 'offset', groupId: 'g', topic: 't', partition, value };
 }
 
-test('offsets of a transaction count when it is committed, unless a later one was committed besides', () => {
+test('transactional offsets take effect on commit, unless a later offset was committed in the meantime', () => {
   const store = new OffsetStore();
   store.replay(record(0, 1n), 0, null);
   store.replay(record(0, 2n), 1, 7n);
@@ -42,7 +42,7 @@ test('offsets of a transaction count when it is committed, unless a later one wa
   assert.equal(store.isUnstable('g', 't', 0), false);
 });
 
-test('a tombstone takes what a transaction would commit with it', () => {
+test('a tombstone also removes pending transactional offsets', () => {
   const store = new OffsetStore();
   store.replay(record(0, 1n), 0, null);
   store.replay(record(0, 2n), 1, 7n);
@@ -52,7 +52,7 @@ test('a tombstone takes what a transaction would commit with it', () => {
   assert.equal(store.ofGroup('g').size, 0);
 });
 
-test('offsets that only an open transaction would commit can be deleted, with their topic and with their group too', () => {
+test('pending transactional offsets can be deleted directly, with their topic or with their group', () => {
   const noTags = { unknownTaggedFields: [] };
   const deleteOffsets = (scenario: GroupScenario): void => {
     const topics = [{ name: 't', partitions: [{ partitionIndex: 0, ...noTags }], ...noTags }];

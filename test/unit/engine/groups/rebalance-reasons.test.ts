@@ -47,7 +47,7 @@ test('members that join and leave are named, with the reason that they gave', ()
   assert.equal(reasons(scenario).at(-1), '3: a-1 left (no reason given) [|a-1|]');
 });
 
-test('members that time out are named, also while others join', () => {
+test('members that time out are recorded, even while others join', () => {
   const scenario = pair();
   for (let beats = 0; beats < 3; beats++) {
     scenario.advance(4000);

@@ -7,7 +7,7 @@ function rebalanceOf(groupId: string, more: Partial<Rebalance> = {}): Rebalance 
   return { atMs: 1000, groupId, protocol: 'classic', epochOrGeneration: 1, reason: 'a joins', ...more };
 }
 
-test('the last rebalances of a group are remembered, with all members that came and went meanwhile', () => {
+test("a group's recent rebalances are recorded, with all members that joined or left", () => {
   const rebalances = new Rebalances();
   for (let generation = 1; generation <= 60; generation++) {
     rebalances.begin(rebalanceOf('g', { epochOrGeneration: generation, joined: ['a'] }));

@@ -12,7 +12,7 @@ const v1 = (directory: string, quota: number) => ({
   [`${directory}/cpu.cfs_period_us`]: '100000\n',
 });
 
-test('the lowest quota of a cgroup v2 and its ancestors counts, in whole cores', () => {
+test('the lowest cgroup v2 quota in the hierarchy applies, in whole cores', () => {
   const files = { 'pods/cpu.max': '450000 100000\n', 'pods/a/cpu.max': 'max 100000\n' };
   assert.equal(coresWith('0::/pods/a\n', files), 4);
   assert.equal(coresWith('0::/\n', { 'cpu.max': '50000 100000\n' }), 1);
@@ -24,7 +24,7 @@ test('a quota of cgroup v1 is found on the host and in a container', () => {
   assert.equal(coresWith(cgroups, v1('cpu', 300_000)), 3);
 });
 
-test('without a quota, or without cgroups, the cores of the host count', () => {
+test("without a quota or cgroups, the host's core count applies", () => {
   assert.equal(coresWith('4:cpu:/\n', v1('cpu', -1)), 64);
   assert.equal(coresWith('0::/\n', { 'cpu.max': '12800000 100000\n' }), 64);
   assert.equal(coresWith('', {}), 64);

@@ -4,7 +4,7 @@ import { availableMemory } from '../../../../engine/io/available-memory.ts';
 
 const mib = 1024 * 1024;
 
-test("a container's limit counts where it is below the machine's memory", () => {
+test("a container's limit applies if it is below the machine's memory", () => {
   assert.equal(availableMemory(300 * mib, 8192 * mib), 300 * mib);
   // Without a limit Node returns 0, or a number far beyond the machine.
   assert.equal(availableMemory(0, 8192 * mib), 8192 * mib);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { systemClock } from '../../../../engine/io/clock.ts';
 
-/** What fires, and how long the scheduling took: each delay begins with its own call. */
+/** Returns the firing order and how long scheduling took, since each delay is relative to its own call. */
 async function fireAll(): Promise<{ readonly fired: readonly string[]; readonly tookMs: number }> {
   const fired: string[] = [];
   const startMs = performance.now();
@@ -20,12 +20,12 @@ async function fireAll(): Promise<{ readonly fired: readonly string[]; readonly 
 
 it('fires once, later, in the order of the delays, and not after cancel', async () => {
   let tried = await fireAll();
-  // A machine that stood still between two calls says nothing of the order.
+  // A pause between two calls makes the order meaningless, so retry.
   while (tried.tookMs > 5) tried = await fireAll();
   assert.deepEqual(tried.fired, ['a', 'b']);
 });
 
-it('bears delays longer than the timers of Node', async () => {
+it("supports delays beyond the maximum of Node's timers", async () => {
   let fired = false;
   const timer = systemClock.schedule(2 ** 40, () => {
     fired = true;

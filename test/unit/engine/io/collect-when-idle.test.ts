@@ -5,7 +5,7 @@ import { Worker } from 'node:worker_threads';
 
 const module = new URL('../../../../engine/io/collect-when-idle.ts', import.meta.url);
 
-/** Leaves garbage behind in a heap that V8 has no reason to collect, and says how much of it there is, again and again. */
+/** Creates garbage that V8 has no reason to collect, and repeatedly reports the heap size. */
 const program = `
   const { getHeapStatistics } = require('node:v8');
   const { parentPort } = require('node:worker_threads');

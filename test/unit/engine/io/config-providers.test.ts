@@ -21,7 +21,7 @@ function setUp(t: TestContext) {
   return { home, settings, fill };
 }
 
-test('values come from the environment, a file and a directory, and are not filled in again', (t) => {
+test('values come from the environment, a file or a directory, and are not expanded recursively', (t) => {
   const { home, fill } = setUp(t);
   assert.equal(fill(`a \${env:MILL_ZONE}, \${env::MILL_ID}}`), `a north $& \${env:MILL_ID}, 7}`);
   assert.equal(fill(`\${file:${home}/open/a.properties:word}`), 'für dich');
@@ -56,7 +56,7 @@ test('a variable without a value is refused, with the key and the reason', (t) =
   assert.equal(fill('plain'), 'plain', 'a provider that nothing needs does no harm');
 });
 
-test('large files are refused, and so are many variables that are large together', (t) => {
+test('large files are rejected, as are many variables with a large total size', (t) => {
   const { home, fill } = setUp(t);
   writeFileSync(join(home, 'open/large'), 'x'.repeat(5 << 20));
   writeFileSync(join(home, 'open/medium'), 'x'.repeat(1 << 20));
@@ -82,7 +82,7 @@ test('a file is read once, however many variables name it', (t) => {
   assert.equal(reads.mock.callCount(), 1);
 });
 
-test('a node and the commands read the same values, also for overrides', (t) => {
+test('a node and the commands resolve the same values, including overrides', (t) => {
   const { home, settings } = setUp(t);
   const file = join(home, 'server.properties');
   const rack = `\${file:${home}/open/a.properties:word}`;

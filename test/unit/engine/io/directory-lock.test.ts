@@ -16,7 +16,7 @@ const support = join(import.meta.dirname, '../../../support');
 
 interface Holder {
   readonly child: ChildProcess;
-  /** First line of its output; of its errors if it ended without one. */
+  /** The first line of standard output, or of standard error if the process exited without output. */
   readonly word: string;
 }
 
@@ -51,7 +51,7 @@ it('refuses a second start in one line, and leaves no trace but .lock', async (t
   await lock!.release();
 });
 
-it('is free again after release, after the end and after kill -9', async (t) => {
+it('is free again after a release, an exit or kill -9', async (t) => {
   const directory = tempDirFor(t);
   const released = await lockDirectory(directory);
   await released.release();
@@ -67,7 +67,7 @@ it('is free again after release, after the end and after kill -9', async (t) => 
   assert.equal(again.word, 'locked');
 });
 
-it('refuses the same directory twice in one process, and gives back those taken before', async (t) => {
+it('rejects a duplicate directory in one process, and releases the locks acquired so far', async (t) => {
   const directory = tempDirFor(t);
   const held = (error: DirectoryLockError) => error.reason === 'held' && /^log directory/.test(error.message);
   await assert.rejects(lockDirectories([directory, directory]), held);
@@ -76,14 +76,14 @@ it('refuses the same directory twice in one process, and gives back those taken 
   await lock.release();
 });
 
-it('says what is wrong with a directory that is not there', async (t) => {
+it('reports a missing directory', async (t) => {
   await assert.rejects(
     lockDirectory(join(tempDirFor(t), 'absent')),
     (error: DirectoryLockError) => error.reason === 'unavailable' && /ENOENT/.test(error.message),
   );
 });
 
-it('and the lock of Apache Kafka refuse each other', async (t) => {
+it("is mutually exclusive with Apache Kafka's lock", async (t) => {
   if (findProgram('java') === null && !skipForWant(t, 'Java')) return;
   const directory = tempDirFor(t);
   const java = await javas(t, directory);
@@ -97,7 +97,7 @@ it('and the lock of Apache Kafka refuse each other', async (t) => {
   assert.equal((await javas(t, directory)).word, 'locked');
 });
 
-it('finds the holder in the list of the kernel', () => {
+it("finds the holder in the kernel's lock table", () => {
   const locks = [
     '1: FLOCK  ADVISORY  WRITE 7 fe:00:42 0 EOF',
     '2: POSIX  ADVISORY  WRITE 8 fe:00:421 0 EOF',

@@ -28,7 +28,7 @@ function settingsFor(provider: OauthProvider, more: Partial<OauthSettings> = {})
   };
 }
 
-test('a token of the provider is good, and its keys are fetched once', async (t) => {
+test('a token from the provider is valid, and the keys are fetched once', async (t) => {
   const provider = await startOauthProvider(t);
   const checker = tokenChecker(settingsFor(provider), new MemoryLogger());
   for (const subject of ['alice', 'bob']) {
@@ -68,7 +68,7 @@ test('CVE-2026-33557: default OAUTHBEARER validator accepted any JWT (4.1.0–1)
   assert.equal(typeof (await anyIssuer.check(bad['alg:none']!)), 'string');
 });
 
-test('a token that does not name its key is good if any key of the provider has signed it', async (t) => {
+test("a token without a key ID is valid if any of the provider's keys signed it", async (t) => {
   const provider = await startOauthProvider(t);
   const checker = tokenChecker(settingsFor(provider), new MemoryLogger());
   for (const key of [0, 1] as const) {
@@ -80,7 +80,7 @@ test('a token that does not name its key is good if any key of the provider has 
   assert.match(String(await checker.check(expired)), /"exp" claim/);
 });
 
-test('while the provider is out, tokens are checked with the keys of before', async (t) => {
+test('during a provider outage, tokens are verified with the cached keys', async (t) => {
   const provider = await startOauthProvider(t);
   const logger = new MemoryLogger();
   const checker = tokenChecker(
@@ -115,7 +115,7 @@ test('the log names the reason why a provider cannot be reached', async (t) => {
   assert.match(JSON.stringify(logger.lines), /ECONNREFUSED/);
 });
 
-test('keys may come from a file; without keys no token is good', async (t) => {
+test('keys may come from a file, and no token is valid without keys', async (t) => {
   const provider = await startOauthProvider(t);
   const directory = makeTempDir('millrace-jwt-');
   t.after(() => removeTempDir(directory));
@@ -128,7 +128,7 @@ test('keys may come from a file; without keys no token is good', async (t) => {
   assert.equal(typeof (await checker.check(token)), 'object');
 });
 
-test('a node gets its own token from a URL that is allowed, and from no other', async (t) => {
+test('a node fetches its own token only from an allowed URL', async (t) => {
   const provider = await startOauthProvider(t);
   const valuesWith = (allowed: string) =>
     parseBrokerConfig(
@@ -146,7 +146,7 @@ test('a node gets its own token from a URL that is allowed, and from no other', 
   const checked = await tokenChecker(settingsFor(provider), new MemoryLogger()).check(token);
   assert(typeof checked === 'object' && checked.name === 'broker-1');
   await assert.rejects(fetchToken(valuesWith(provider.keysUrl), login), /not in org.apache.kafka/);
-  // The token is used again, also while the provider is out. Other credentials need their own.
+  // The token is reused, even during a provider outage. Other credentials need their own token.
   assert.equal(provider.tokenRequests(), 1);
   provider.isOut = true;
   assert.equal(await fetchToken(valuesWith(provider.tokenUrl), login), token);

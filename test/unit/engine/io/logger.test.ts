@@ -8,7 +8,7 @@ import { findProgram } from '../../../support/nodes/find-program.ts';
 import { skipForWant } from '../../../support/nodes/skip.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 
-it('writes each line at once, with thread and level, without what is to be hidden', (t) => {
+it('writes each line immediately, with its thread and level, and with secrets redacted', (t) => {
   const path = join(tempDirFor(t), 'out');
   const fd = openSync(path, 'w');
   t.after(() => closeSync(fd));
@@ -27,7 +27,7 @@ it('writes each line at once, with thread and level, without what is to be hidde
   });
 });
 
-it('does not end the work where nothing can be written', { skip: !existsSync('/dev/full') }, (t) => {
+it('does not throw if the output is unwritable', { skip: !existsSync('/dev/full') }, (t) => {
   const fd = openSync('/dev/full', 'w');
   t.after(() => closeSync(fd));
   const logger = createLogger({ thread: 'shard-1', fd });
@@ -35,7 +35,7 @@ it('does not end the work where nothing can be written', { skip: !existsSync('/d
   for (let count = 0; count < 30; count++) assert.doesNotThrow(() => logger.info({ count }, line));
 });
 
-it('tells of an error whatever its field is called', (t) => {
+it('serializes an error under any field name', (t) => {
   const path = join(tempDirFor(t), 'out');
   const fd = openSync(path, 'w');
   t.after(() => closeSync(fd));
@@ -52,7 +52,7 @@ it('tells of an error whatever its field is called', (t) => {
   assert.equal(third!.error, 'NOT_CONTROLLER');
 });
 
-it('writes plain text to a terminal, without what a terminal would obey', (t) => {
+it('writes plain text to a terminal, without control sequences', (t) => {
   const script = findProgram('script');
   if (script === null) return void skipForWant(t, 'script');
   const logger = join(import.meta.dirname, '../../../../engine/io/logger.ts');

@@ -19,19 +19,19 @@ it('reads the limit of open files', () => {
   assert.ok(openFileLimit() >= 64);
 });
 
-it('divides what connections and the reserve leave over the threads', () => {
+it('splits the descriptors left after connections and the reserve among the threads', () => {
   assert.equal(descriptorBudget(20_000, 1000, 4), Math.floor((20_000 - 1000 - 1024 - 12_992 / 8 - 512) / 4));
   assert.equal(descriptorBudget(20_000, 2 ** 31 - 1, 4), Math.floor((20_000 - 12_992 - 512) / 4));
   assert.equal(descriptorBudget(560, 500, 4), 8, 'never none');
 });
 
-it('keeps a third of what there is for files, however many connections are allowed', () => {
+it('keeps a third of the descriptors for files, however many connections are allowed', () => {
   assert.equal(connectionCeiling(20_000), 12_992);
   assert.equal(connectionCeiling(1024), 341);
   assert.equal(connectionCeiling(100), 8);
 });
 
-it('sizes the pool by the disks', () => {
+it('sizes the thread pool by the number of disks', () => {
   assert.equal(threadPoolSize(2 * 4 + 1, 2), 22);
   assert.equal(threadPoolSize(100_000, 2), 1024, 'what libuv takes at most');
 });

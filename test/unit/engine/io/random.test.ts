@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { SystemRandom } from '../../../../engine/io/random.ts';
 
-it('draws below the bound, all of it, and evenly', () => {
+it('draws uniformly from the whole range below the bound', () => {
   const random = new SystemRandom();
   const counts = new Array<number>(7).fill(0);
   for (let draw = 0; draw < 14_000; draw++) counts[random.below(7)]!++;
-  // 2,000 expected, standard deviation 41: ten of them.
+  // The expected count is 2,000, with a tolerance of ten standard deviations of 41.
   for (const count of counts) assert.ok(Math.abs(count - 2000) < 410, `${counts}`);
   assert.equal(random.below(1), 0);
   assert.throws(() => random.below(0));
@@ -14,7 +14,7 @@ it('draws below the bound, all of it, and evenly', () => {
   assert.ok(large.some((value) => value > 2 ** 50) && large.every((value) => Number.isSafeInteger(value)));
 });
 
-it('fills memory, shared memory too, and never the same twice', () => {
+it('fills plain and shared memory with different bytes each time', () => {
   const random = new SystemRandom();
   for (const memory of [new Uint8Array(10_000), new Uint8Array(new SharedArrayBuffer(10_000))]) {
     random.fill(memory);

@@ -13,7 +13,7 @@ function stage(log: PartitionLog): void {
   log.stage(batch, 0, batch.length);
 }
 
-test('a log that is retired during a write that flush.messages must flush still calls its callbacks', async () => {
+test('a log that is retired during a write under flush.messages still calls its callbacks', async () => {
   const { disk, held } = holdingDisk(['write']);
   const log = await openTestLog(disk, logFixture(), { config: { flushMessages: 1 } });
   const first = appendTo(log);
@@ -66,7 +66,7 @@ test('a batch that is retried during a flush for flush.messages completes with t
     stage(log);
     log.submit((error) => responses.push(error?.name));
     assert.equal(log.logEndOffset, 1);
-    // It is in the log, so that nothing is staged.
+    // The batch is already in the log, so nothing is staged.
     log.submit((error) => responses.push(error?.name));
     assert.deepEqual(responses, []);
     while (held.length > 0) held.shift()!();

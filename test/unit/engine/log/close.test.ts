@@ -11,7 +11,7 @@ import { appendTo, logFixture, openTestLog, testBatch } from '../../../support/w
 import { RecordingDisk } from '../../../support/worlds/recording-disk.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
-test('after a clean close a producer may send its last five batches again, also where others wrote between them', async () => {
+test('after a clean close a producer may retry its last five batches, even if they were interleaved with others', async () => {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture());
   for (let i = 0; i < 7; i++) {
@@ -72,13 +72,13 @@ test('a clean stop syncs each file of a log once, and its directory once', async
   const steps = disk.recorded.slice(before);
   assert.deepEqual(disk.recorded.slice(flushed), [], 'nothing is left to the close');
   const synced = steps.flatMap((step) => (step.kind === 'sync' ? [step.path.slice('topic-0/'.length)] : []));
-  // An empty offset index has nothing to be synced.
+  // An empty offset index needs no sync.
   const names = ['00000000000000000000.log', '00000000000000000000.timeindex', '00000000000000000003.snapshot.tmp'];
   assert.deepEqual(synced.sort(), [...names, 'leader-epoch-checkpoint.tmp']);
   assert.equal(steps.filter(({ kind }) => kind === 'syncDirectory').length, 1);
 });
 
-test('the producers of a new segment are encoded a few at a time, as they were when it began', async () => {
+test('the producer snapshot for a new segment is encoded incrementally, with the state at the roll', async () => {
   const disk = new SimulatedDisk();
   const fixture = logFixture();
   const log = await openTestLog(disk, fixture, { config: { segmentBytes: 1_000_000 } });

@@ -96,7 +96,7 @@ test('gaps, empty batches, large batches and old formats are healthy', async () 
   assert.deepEqual(await rangesIn(bytes, 90), [[47, 60]]);
 });
 
-test('batches inside a record are not taken for those of the log', async () => {
+test('batches embedded in a record are not mistaken for log batches', async () => {
   const outer = new BatchBuilder({ baseOffset: 0, partitionLeaderEpoch: 3 }).append(1, null, dense()).build(checksum);
   const bytes = new Uint8Array(Buffer.concat([outer, batchAt(1), batchAt(20)]));
   bytes[9] = 1;
@@ -122,7 +122,7 @@ test('a batch with a raised base offset is not served, not even alone', async ()
   await assert.rejects(readFrom(log, 4, batchBytes), { reason: 'corrupt' });
 });
 
-test('a log claims no end that it does not hold, after opening or truncation', async () => {
+test('the log end offset never exceeds the stored records, after opening or truncation', async () => {
   const { corrupt, open } = await logWithOffset(9, 146);
   await corrupt();
   assert.equal((await open()).logEndOffset, 20);

@@ -9,7 +9,7 @@ function epochsOf(...entries: [epoch: number, startOffset: number][]): LeaderEpo
   return epochs;
 }
 
-test('the end of an epoch is the start of the next one, that of the newest the log end', () => {
+test('an epoch ends where the next one starts, and the latest ends at the log end offset', () => {
   const epochs = epochsOf([2, 10], [3, 20], [6, 30]);
   assert.deepEqual(epochs.endOffsetFor(6, 45), { epoch: 6, endOffset: 45 });
   assert.deepEqual(epochs.endOffsetFor(3, 45), { epoch: 3, endOffset: 30 });

@@ -9,7 +9,7 @@ import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 const logs = 10;
 const batches = 300;
 const config = { segmentBytes: 4000, indexIntervalBytes: 0 };
-/** At least: 8 of the offset index and 12 of the time index for each batch, of which some 40 fit in. */
+/** A lower bound: about 40 batches, each with 8 bytes of offset index and 12 of time index. */
 const segmentIndexBytes = 40 * 20;
 
 function sealedSegments(disk: SimulatedDisk): number[] {
@@ -20,7 +20,7 @@ function sealedSegments(disk: SimulatedDisk): number[] {
     .slice(0, -1);
 }
 
-test('however many logs there are, the indexes of their sealed segments share one bound of memory', async () => {
+test('the indexes of the sealed segments of all logs share one memory limit', async () => {
   const heldSegments = 6;
   const fixture = logFixture();
   const environment = {

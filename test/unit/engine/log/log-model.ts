@@ -13,7 +13,7 @@ import { RecordCursor } from '../../../../engine/protocol/records/record-cursor.
 import type { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { readFrom } from '../../../support/worlds/log-fixture.ts';
 
-/** What a log should hold: its batches in a list, and all that were ever appended. */
+/** The expected contents of a log: its current batches, and all batches ever appended. */
 export class LogModel {
   batches: Uint8Array[] = [];
   logStartOffset = 0;
@@ -48,13 +48,13 @@ export class LogModel {
     this.endOffset = offset;
   }
 
-  /** The log's start moved: batches wholly below are not checked any more. */
+  /** Moves the log start offset. Batches entirely below it are no longer checked. */
   startAt(offset: number): void {
     this.logStartOffset = offset;
     this.batches = this.batches.filter((batch) => batchLastOffset(batch, 0) >= offset);
   }
 
-  /** First record at or after a time, as ListOffsets has it. */
+  /** The first record at or after a timestamp, as ListOffsets returns it. */
   firstAtOrAfter(timestampMs: number): { offset: number; timestampMs: number } {
     const cursor = new RecordCursor();
     for (const batch of this.batches) {

@@ -19,7 +19,7 @@ const baseOffsetBytes = [0, 1, 2, 3, 4, 5, 6, 7];
 /** The base offset, the length and the last offset's delta. */
 const placingBytes = [...baseOffsetBytes, 8, 9, 10, 11, 23, 24, 25, 26];
 
-/** Each record has a key of its own, and its offset as its time. */
+/** Each record has a unique key, and its offset as its timestamp. */
 function batchAt(baseOffset: number): Uint8Array {
   const builder = new BatchBuilder({ baseOffset, partitionLeaderEpoch: 0 });
   for (let offset = baseOffset; offset < baseOffset + count; offset++) {

@@ -16,7 +16,7 @@ import { type DiskOperation, SimulatedDisk } from '../../../support/worlds/simul
 
 const isOfRecords = ({ kind, path }: DiskOperation): boolean => kind === 'write' && path.endsWith('.log');
 
-/** A log with a few segments, of which the last has room. From here on some operations are done when that is called for. */
+/** A log with a few segments, the last not yet full. Later operations that match `isHeld` wait for the test. */
 async function heldLog(flushMessages: number, isHeld = isOfRecords) {
   const config = { segmentBytes: 1000, flushMessages };
   const held: (() => void)[] = [];
@@ -77,7 +77,7 @@ test('a record acknowledged as durable survives a power failure, even the first 
   assert.equal((await crashed(() => false)).logEndOffset, log.logEndOffset);
 });
 
-test('a segment is scanned after a crash until the names of its indexes are durable', async () => {
+test('a segment is scanned after a crash unless the directory entries of its indexes were synced', async () => {
   const isOfNames = ({ kind }: DiskOperation): boolean => kind === 'syncDirectory';
   const { log, held } = await heldLog(Number.POSITIVE_INFINITY, isOfNames);
   const sealedEnd = log.logEndOffset;

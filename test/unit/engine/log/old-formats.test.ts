@@ -29,7 +29,7 @@ async function oldFiles(magic: 0 | 1) {
 }
 
 for (const magic of [0, 1] as const) {
-  test(`a log of magic ${magic} is whole after clean and unclean stops, byte for byte`, async () => {
+  test(`a log of magic ${magic} is byte-identical after clean and unclean shutdowns`, async () => {
     const { files, batches } = await oldFiles(magic);
     for (const cleanShutdown of [true, false]) {
       const disk = new SimulatedDisk({ files });
@@ -51,7 +51,7 @@ for (const magic of [0, 1] as const) {
     }
   });
 
-  test(`in a log of magic ${magic} each offset is found, and each time where it has times`, async () => {
+  test(`a log of magic ${magic} supports lookups by offset, and by timestamp if it has any`, async () => {
     const { files, batches } = await oldFiles(magic);
     const log = await openTestLog(new SimulatedDisk({ files }), logFixture(compression), {
       config,
@@ -79,7 +79,7 @@ for (const magic of [0, 1] as const) {
     }
   });
 
-  test(`compaction rewrites magic ${magic} as magic 2 with the codec that it had`, async () => {
+  test(`compaction rewrites magic ${magic} as magic 2 with the same codec`, async () => {
     const { files } = await oldFiles(magic);
     const disk = new SimulatedDisk({ files });
     const fixture = logFixture(compression);

@@ -6,7 +6,7 @@ import { ForwardingDisk } from '../../../support/worlds/forwarding-disk.ts';
 import { appendTo, logFixture, type OpenChoices, openTestLog } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
-/** Knows the files that were named and not closed. */
+/** Tracks open file handles. */
 class CountingDisk extends ForwardingDisk {
   readonly files = new Set<DiskFile>();
 
@@ -45,7 +45,7 @@ for (const [what, choices] of [
   ['broken in the middle', { cleanShutdown: false }],
   ['lost above its start', { cleanShutdown: false, logStartOffset: 1000 }],
 ] as const satisfies readonly (readonly [string, OpenChoices])[]) {
-  test(`a log that was ${what} keeps the files of its segments open, and none where any step of its opening fails`, async () => {
+  test(`a log that was ${what} keeps its segment files open, and leaks none if any step of opening fails`, async () => {
     const whole = await filledFiles();
     const name = second(whole);
     const files = what === 'broken in the middle' ? { ...whole, [name]: whole[name]!.slice(0, -1) } : whole;

@@ -10,7 +10,7 @@ import { type LogFixture, logFixture, openTestLog, testBatch } from '../../../su
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../support/worlds/simulated-disk.ts';
 import { assertLogIs, LogModel, readAll } from './log-model.ts';
 
-/** One run: random operations on a log and on a model of it, with the seed that repeats it. */
+/** A seeded run of random operations on a log and its model. */
 class Run {
   readonly random: SeededRandom;
   readonly fixture: LogFixture = logFixture();
@@ -113,7 +113,7 @@ class Run {
   }
 
   /**
-   * A power failure, at times with a write in flight: what was flushed is there, and nothing that was never written.
+   * A power failure, sometimes with a write in flight. Flushed records must survive, and no unwritten ones may appear.
    */
   async crash(): Promise<void> {
     const { random, model } = this;

@@ -21,7 +21,7 @@ class Run {
   });
   private readonly open = new Set<number>();
   private readonly sequences = [0, 0, 0];
-  /** What the checkpoint file says. */
+  /** The value in the checkpoint file. */
   private recoveryPoint = 0;
   private log!: PartitionLog;
 
@@ -70,7 +70,7 @@ class Run {
     this.batches.push(bytes);
   }
 
-  /** All that was durable is there, and what is known of transactions is what the records tell. */
+  /** Checks that all durable records survive, and that the transaction state matches them. */
   async crash(): Promise<void> {
     const { config, recoveryPoint, log, random } = this;
     const left = this.disk.crash({ random });

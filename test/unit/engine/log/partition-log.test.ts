@@ -13,7 +13,7 @@ for (const [name, options] of [
   ['at once', {}],
   ['later', later],
 ] as const) {
-  test(`batches are appended and read again, completions ${name}`, async () => {
+  test(`batches are appended and read back, completions ${name}`, async () => {
     const fixture = logFixture();
     const disk = new SimulatedDisk(options);
     const log = await openTestLog(disk, fixture, { config: { segmentBytes: 2000 } });
@@ -43,7 +43,7 @@ for (const [name, options] of [
     assert.equal(await readFrom(log, log.logEndOffset + 1), 'out-of-range');
   });
 
-  test(`a log is opened again where it ended, completions ${name}`, async () => {
+  test(`a log reopens at its previous end offset, completions ${name}`, async () => {
     const fixture = logFixture();
     const disk = new SimulatedDisk(options);
     const log = await openTestLog(disk, fixture, { config: { segmentBytes: 2000 } });

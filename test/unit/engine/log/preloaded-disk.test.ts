@@ -15,7 +15,7 @@ async function filledFiles(): Promise<Readonly<Record<string, Uint8Array>>> {
 }
 
 for (const cleanShutdown of [true, false]) {
-  test(`a small log is opened with fewer reads, and as before (closed well: ${cleanShutdown})`, async () => {
+  test(`a small log opens with fewer reads and the same result (clean shutdown: ${cleanShutdown})`, async () => {
     const files = await filledFiles();
     const [plain, atOnce] = await Promise.all(
       [false, true].map(async (readsDirectories) => {

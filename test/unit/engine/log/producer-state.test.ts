@@ -42,7 +42,7 @@ class Producers {
   }
 }
 
-test('sequences must follow each other, and begin anywhere for a producer that is not known', () => {
+test('sequences must be consecutive, but may start anywhere for an unknown producer', () => {
   const producers = new Producers();
   assert.equal(producers.append({ baseSequence: 5, count: 3 }), 'ok');
   assert.equal(producers.verdict({ baseSequence: 9 }), 'out-of-order-sequence-number');
@@ -51,7 +51,7 @@ test('sequences must follow each other, and begin anywhere for a producer that i
   assert.equal(producers.append({ producerId: -1n, producerEpoch: -1, baseSequence: -1 }), 'ok');
 });
 
-test('a producer whose epoch rises with each transaction begins at 0, although it is not known', () => {
+test('a producer that bumps its epoch per transaction must start at sequence 0, even if it is unknown', () => {
   const producers = new Producers();
   const transactional = { isTransactional: true, count: 5 };
   assert.equal(producers.verdict({ ...transactional, baseSequence: 5 }, 2), 'out-of-order-sequence-number');
@@ -151,7 +151,7 @@ test('a snapshot carries what is needed to continue, and a corrupt one is reject
   }
 });
 
-test('a snapshot holds the producers as they were when it was begun, whatever happens while it is encoded', () => {
+test('a snapshot holds the producer state at its start, regardless of changes during encoding', () => {
   const producers = new Producers(16);
   const append = (id: number, baseSequence: number, timestampMs = 5000) =>
     assert.equal(producers.append({ producerId: BigInt(id), baseSequence, timestampMs }), 'ok');
@@ -171,7 +171,7 @@ test('a snapshot holds the producers as they were when it was begun, whatever ha
   assert.equal(decodeProducerSnapshot(second.finish(checksum), checksum)!.get(9)?.lastSequence, 7);
 });
 
-test('producers expire, but not in the middle of a transaction; at the cap the idlest are forgotten', () => {
+test('producers expire unless they have an open transaction, and the longest-idle ones are evicted at the limit', () => {
   const producers = new Producers(16);
   producers.append({ baseSequence: 0, timestampMs: 1000 });
   producers.append({ producerId: 8n, isTransactional: true, baseSequence: 0, timestampMs: 1000 });

@@ -201,7 +201,7 @@ test('missing, torn and damaged indexes are rebuilt', async () => {
   }
 });
 
-test('a log does not begin with its second segment after a power failure that lost all it could of the first', async () => {
+test('a log does not start at its second segment after a power failure loses all unsynced data of the first', async () => {
   const fixture = logFixture();
   // The flush after a roll begins with a snapshot, whose write never ends here.
   const disk = new SimulatedDisk({ defer: ({ path }, run) => void (path.endsWith('.snapshot') || run()) });
@@ -247,7 +247,7 @@ test('leftovers of deletions and cleanings are removed, and a complete swap is f
   );
 });
 
-test('a swap file that is not whole replaces nothing while the old segments are there', async () => {
+test('an incomplete swap file replaces nothing while the old segments exist', async () => {
   const { fixture, files } = await filled();
   const [, second, third] = logNames(files);
   const torn = Uint8Array.from(Buffer.concat([files[second], files[third]]).subarray(0, -1));
@@ -336,14 +336,14 @@ test('batches whose leader epoch is lower than the one before are kept, and the 
   );
 });
 
-test('a gap between segments is kept where nothing tells that this node wrote them', async () => {
+test('a gap between segments is kept unless this node is known to have written them', async () => {
   const files = {
     [firstLog]: testBatch({ baseOffset: 0, count: 100, partitionLeaderEpoch: 0 }),
     'topic-0/00000000000000000150.log': testBatch({ baseOffset: 150, count: 100, partitionLeaderEpoch: 0 }),
   };
   const { log } = await opened(logFixture(), files, false);
   assert.deepEqual([log.logStartOffset, log.logEndOffset], [0, 250]);
-  // A log of Apache Kafka was given another topic id.
+  // Simulates an Apache Kafka log whose topic ID was edited.
   for (const end of ['\n', '\r\n']) {
     const metadata = encodeText(`version: 0${end}topic_id: ${testTopicId}${end}`);
     const edited = await opened(logFixture(), { ...files, 'topic-0/partition.metadata': metadata }, false);

@@ -28,7 +28,7 @@ test('a power failure while retention deletes every segment does not lose the lo
   assert.ok(states > 50, `${states} states`);
 });
 
-test('producers are known after a kill, though retention had deleted every segment', async () => {
+test('producer state survives a kill after retention has deleted every segment', async () => {
   const config = { segmentBytes: 400, retentionMs: 1000 };
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });

@@ -27,7 +27,7 @@ const lookUp = (log: PartitionLog, timestampMs: number) =>
 const names = (disk: SimulatedDisk, suffix: string) =>
   Object.keys(disk.contents()).filter((name) => name.endsWith(suffix));
 
-test('retention by time deletes whole segments below the high watermark, files later', async () => {
+test('retention by time deletes whole segments below the high watermark, and removes their files later', async () => {
   const { fixture, disk, log } = await filled({ retentionMs: 1000 });
   assert.equal(await retain(log, 1_003_000), 0);
   log.setHighWatermark(30);
@@ -55,7 +55,7 @@ test('on a full disk, the active segment is deleted once all its records are bel
   assert.deepEqual([log.logStartOffset, log.logEndOffset], [3, 3]);
 });
 
-test('a file that can not be renamed keeps no other segment from being deleted', async () => {
+test('a failed rename does not prevent the deletion of other segments', async () => {
   let failures = 0;
   const fault = ({ kind }: DiskOperation): Fault | null =>
     kind === 'rename' && failures++ === 0 ? { code: 'EMFILE' } : null;
@@ -82,7 +82,7 @@ test('a reader continues at the log start offset while the earlier segments are 
   sameLog.setHighWatermark(30);
   assert.ok((await retain(sameLog, 1_003_000)) > 1);
   const start = sameLog.logStartOffset;
-  // It is at the end of the last of them, which is cached as a position in that segment.
+  // The reader is at the end of the last deleted segment, and its cached position points into that segment.
   for (let next = 0; next < start; ) {
     const read = await readFrom(log, next, 1, start);
     assert.ok(read !== 'out-of-range');
@@ -113,7 +113,7 @@ test('retention deletes the active segment too, beginning a new one at the log e
   assert.equal(await appendTo(log), 30);
 });
 
-test('records without a time age from the last write to their segment, whoever opens the log', async () => {
+test("records without a timestamp age from their segment's modification time, even after reopening", async () => {
   const fixture = logFixture();
   const { clock } = fixture;
   const disk = new SimulatedDisk({ wallMs: () => clock.nowMs });
@@ -183,7 +183,7 @@ test('lookup by timestamp, and of the special offsets', async () => {
   for (const place of [-5, -6]) assert.equal((await lookUp(log, place)).offset, -1);
 });
 
-test('deleted records whose segments are still there hide no later ones from lookups by time', async () => {
+test('deleted records in a remaining segment do not hide later records from timestamp lookups', async () => {
   const { log } = await filled();
   log.setHighWatermark(30);
   const { segmentCount } = log;
@@ -194,7 +194,7 @@ test('deleted records whose segments are still there hide no later ones from loo
   }
 });
 
-test('the record with the maximum timestamp is a written one, whatever is in flight', async () => {
+test('the max timestamp lookup ignores writes in flight', async () => {
   const { log } = await filled();
   const latest = { offset: 29, timestampMs: 1_002_900, leaderEpoch: 0 };
   const { segmentCount } = log;
@@ -209,7 +209,7 @@ test('the record with the maximum timestamp is a written one, whatever is in fli
   assert.deepEqual(await lookUp(log, -3), last);
 });
 
-test('the greatest time is that of its own record, also where that was deleted, as in Apache Kafka', async () => {
+test('the max timestamp lookup returns its record even if that was deleted, as in Apache Kafka', async () => {
   const log = await openTestLog(new SimulatedDisk(), logFixture());
   await appendTo(log, { count: 4, timestampMs: 5000, timestampStepMs: -10 });
   log.setHighWatermark(4);
@@ -217,7 +217,7 @@ test('the greatest time is that of its own record, also where that was deleted, 
   assert.deepEqual(await lookUp(log, -3), { offset: 0, timestampMs: 5000, leaderEpoch: 0 });
 });
 
-test('where no record has a time the first one has the greatest, as in Apache Kafka', async () => {
+test('without timestamps, the max timestamp lookup returns the first record, as in Apache Kafka', async () => {
   const log = await openTestLog(new SimulatedDisk(), logFixture(), {
     config: { indexIntervalBytes: 0, segmentIndexBytes: 40 },
   });
@@ -234,7 +234,7 @@ test('where no record has a time the first one has the greatest, as in Apache Ka
   assert.deepEqual(await lookUp(log, -3), { offset: 20, timestampMs: 5, leaderEpoch: 0 });
 });
 
-test('lookup by time inflates a batch within bounds, and returns its start where that fails', async () => {
+test('a timestamp lookup decompresses a batch within limits, and falls back to its base offset', async () => {
   let fails = false;
   const fixture = logFixture({
     decompress(codec: CompressionCodec, bytes: Uint8Array) {

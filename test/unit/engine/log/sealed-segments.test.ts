@@ -30,7 +30,7 @@ const next = (log: PartitionLog, nowMs = thenMs) =>
 const retain = (log: PartitionLog, nowMs: number) => promised<number>((done) => log.applyRetention(nowMs, done));
 const startsOf = (log: PartitionLog) => [log.logStartOffset, log.localLogStartOffset];
 
-test('segments are offered in order, but not the active one, and none with a record that waits', async () => {
+test('segments are offered in order, except the active one and those with a pending record', async () => {
   const log = await tieredLog(3);
   assert.deepEqual(log.sealedSegments().backlog, { segmentCount: 2, sealedBytes: 156, localOnlyBytes: 234 });
   assert.equal((await next(log))?.nextOffset, 1);
@@ -43,7 +43,7 @@ test('segments are offered in order, but not the active one, and none with a rec
   assert.equal(await next(log), null);
 });
 
-test('a segment waits for its transaction, and a snapshot that is missing is made again', async () => {
+test('a segment waits for its open transaction, and a missing snapshot is rebuilt', async () => {
   const disk = new SimulatedDisk();
   const log = await tieredLog(0, {}, disk);
   await appendTo(log, { ...producer, baseSequence: 0 });
@@ -136,7 +136,7 @@ for (const isTiered of [true, false]) {
   });
 }
 
-test('indexes that exceed the limit for loading their files are offered whole, also after a restart', async (t) => {
+test('indexes over the load limit are offered in full, even after a restart', async (t) => {
   t.mock.property(logLimits as { indexFileBytes: number }, 'indexFileBytes', 1000);
   const disk = new SimulatedDisk();
   const config = { segmentBytes: 3000 * 78, indexIntervalBytes: 0 };

@@ -41,7 +41,7 @@ test('a segment is read however many transactions were aborted in it', async (t)
   t.after(() => {
     limits.indexFileBytes = indexFileBytes;
   });
-  // In place of 100 MB, which are three million transactions.
+  // Stands in for the real limit of 100 MB, or three million transactions.
   limits.indexFileBytes = 1000;
   const disk = new SimulatedDisk();
   const config = { segmentBytes: 20_000 };

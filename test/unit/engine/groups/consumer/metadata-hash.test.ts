@@ -40,7 +40,7 @@ const known = `0 2d06800538d394c2
   2049 215115dee6e09597
   5000 3be1ff1b0768cfb2`;
 
-test('XXH3 of every length that is treated in its own way', () => {
+test('XXH3 is correct for every length class', () => {
   for (const line of known.split('\n')) {
     const [length, hash] = line.trim().split(' ');
     const bytes = Uint8Array.from({ length: Number(length) }, (_, index) => index * 37 + 11);
@@ -71,7 +71,7 @@ test('topics have the hash that Apache Kafka 4.4.0 recorded for them', () => {
   );
 });
 
-test('other racks give another hash', () => {
+test('different racks give a different hash', () => {
   const hashes = [[], ['r'], ['r', 'r'], ['r', 's'], ['rs']].map((racks) =>
     metadataHash(['a'], () => topic('a', racks)),
   );

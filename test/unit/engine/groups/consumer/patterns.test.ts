@@ -11,7 +11,7 @@ const needs: PatternNeeds = {
   nowMs: 60_000,
 };
 
-test('expressions are resolved when there is a reason, and not again within ten seconds', () => {
+test('regular expressions are resolved only when needed, and at most once in ten seconds', () => {
   assert.equal(arePatternsDue(needs), false);
   assert.equal(arePatternsDue({ ...needs, hasNew: true }), true);
   assert.equal(arePatternsDue({ ...needs, hasNew: true, nowMs: 11_000 }), false);

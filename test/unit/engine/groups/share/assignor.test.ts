@@ -39,7 +39,7 @@ function assertEven(
 }
 
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
-test(`partitions have equally many members, and loads are even, whatever came before; MILLRACE_SEED=${seed}`, () => {
+test(`members and partitions are balanced for any previous assignment; MILLRACE_SEED=${seed}`, () => {
   const random = new SeededRandom(seed);
   let targets: Targets = new Map();
   for (let round = 0; round < byLength(600, 50_000); round++) {

@@ -22,7 +22,7 @@ function partitionsOf(host: ShareHost, id: string, withJobs = true): readonly nu
   return host.served!.group.members.get(id)!.assigned.get(idOf('a')) ?? [];
 }
 
-test('a member asks again soon until its partitions have state and the assignment interval has passed', () => {
+test('a member heartbeats quickly until its partitions are initialized and the assignment interval has passed', () => {
   const host = hostWithTopic();
   host.own.clear();
   assert.equal(host.ask(beat('m', 0, ['a'])).heartbeatIntervalMs, 500);
@@ -33,7 +33,7 @@ test('a member asks again soon until its partitions have state and the assignmen
   assert.deepEqual(host.ask(beat('m', 2)), { memberId: 'm', memberEpoch: 3, heartbeatIntervalMs: 5000, assignment });
 });
 
-test("a group's own intervals count within the broker's limits, and a silent member is removed", () => {
+test("a group's own intervals apply within the broker's limits, and a member that times out is removed", () => {
   const host = hostWithTopic();
   host.own.set('share.heartbeat.interval.ms', '99000').set('share.session.timeout.ms', '50000');
   assert.equal(host.ask(beat('m', 0, ['none'])).heartbeatIntervalMs, 15_000);
@@ -49,7 +49,7 @@ test("a group's own intervals count within the broker's limits, and a silent mem
   assert.deepEqual([host.machine.usage.share, host.machine.usage.bytes], [{ Empty: 1, Stable: 0 }, 0]);
 });
 
-test('a heartbeat that waits for other records keeps its member, although the session ends while it waits', () => {
+test('a heartbeat that waits behind a write keeps its member, even if the session expires meanwhile', () => {
   const host = hostWithTopic();
   host.ask(beat('m', 0, ['none']));
   host.pass(44_000);
@@ -60,14 +60,14 @@ test('a heartbeat that waits for other records keeps its member, although the se
   assert.deepEqual([...host.served!.group.members.keys()], ['m', 'other']);
 });
 
-test('a full group refuses new members, and keeps those that it has', () => {
+test('a full group rejects new members and keeps its existing ones', () => {
   const host = hostWithTopic();
   for (let number = 0; number < 200; number++) host.send(beat(`m${number}`, 0, ['none']));
   assert.equal(host.ask(beat('more', 0, ['a'])).errorCode, errorCode.GROUP_MAX_SIZE_REACHED);
   assert.equal(host.ask(beat('m0', 0, ['a'])).errorCode, undefined);
 });
 
-test('a topic whose state could not be made is tried again later, and only an added partition begins at its first record', () => {
+test('a failed state initialization is retried, and only an added partition starts at its first record', () => {
   const host = hostWithTopic();
   host.ask(beat('m', 0, ['a']), false);
   host.endJob((partition) => (partition === 1 ? unavailable : 0));
@@ -82,7 +82,7 @@ test('a topic whose state could not be made is tried again later, and only an ad
   assert.equal(host.states.get('a-2')?.startOffset, 0);
 });
 
-test('a new coordinator initialises at once what the old one left, in an epoch that fences its request', () => {
+test('a new coordinator immediately resumes pending initializations, with an epoch that fences the old request', () => {
   const host = hostWithTopic();
   host.ask(beat('m', 0, ['a']), false);
   const [old] = host.restart();
@@ -106,7 +106,7 @@ test('a group stays until its state is deleted, and a second request finishes th
   assert.deepEqual([host.states.size, host.load().batched.size], [0, 0]);
 });
 
-test('state that was made before a deletion does not count for a request after it', () => {
+test('state initialized before a deletion does not satisfy a later request', () => {
   const host = hostWithTopic();
   host.ask(beat('m', 0, ['a']), false);
   host.ask(beat('m', -1), false);
@@ -160,7 +160,7 @@ function disturb(host: ShareHost, random: SeededRandom): void {
 }
 
 const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
-test(`after any scenario, members get all partitions, each with state, as the log says; MILLRACE_SEED=${firstSeed}`, () => {
+test(`after any scenario, all partitions are assigned and initialized, matching the log; MILLRACE_SEED=${firstSeed}`, () => {
   for (let seed = firstSeed; seed < firstSeed + byLength(60, 20_000); seed++) {
     const random = new SeededRandom(seed);
     const host = hostWithTopic();

@@ -29,7 +29,7 @@ test('the first members wait for the initial delay, and later ones for the assig
   assert.equal(c.tasks.size, 2);
 });
 
-test('a member is removed when its session ends, or when it does not give tasks up in time', () => {
+test('a member is removed when its session expires, or when it does not revoke tasks in time', () => {
   for (const isSilent of [true, false]) {
     const world = new StreamsWorld();
     const [a, b] = [world.thread('a'), world.thread('b')];
@@ -95,7 +95,7 @@ test('a group waits for its topics, and loses its tasks when they no longer fit'
   assert.equal(shown(a), '');
 });
 
-test('another thread computes a large assignment, again if that fails', () => {
+test('a large assignment is computed on another thread, and retried on failure', () => {
   const world = new StreamsWorld(6000, 1);
   const a = world.thread('a', 'instance');
   world.beat(a);
@@ -110,7 +110,7 @@ test('another thread computes a large assignment, again if that fails', () => {
   assert.equal(again.tasks.size, 6001);
 });
 
-test('topologies beyond the limits, or with faults, are refused and leave no group', () => {
+test('oversized or invalid topologies are rejected without creating a group', () => {
   const part = reading('0', ['in']);
   const many = (count: number) => Array.from({ length: count }, (_, index) => reading(String(index), ['in']));
   const faults = [
@@ -156,7 +156,7 @@ test('one member at a time is asked for a description, which outlives the coordi
   assert.equal(isAsked(), false);
 });
 
-test('a request to shut down reaches all members, and ends with the last of them', () => {
+test('a shutdown request reaches all members, and is cleared when the last one leaves', () => {
   const world = new StreamsWorld();
   const [a, b] = [world.thread('a'), world.thread('b')];
   world.rounds(a, b);
@@ -166,7 +166,7 @@ test('a request to shut down reaches all members, and ends with the last of them
   assert.deepEqual(codes(world.beat(world.thread('c'))), []);
 });
 
-test('a request to shut down ends when the only member, a static one, has restarted and heard it', () => {
+test('a shutdown request is cleared once the only member, a static one, has restarted and received it', () => {
   const world = new StreamsWorld();
   const [a, b, c] = ['a', 'b', 'c'].map((id) => world.thread(id, 'instance'));
   world.rounds(a!);
@@ -189,7 +189,7 @@ test('a group without members expires with its offsets', () => {
   assert.equal(world.describe().errorCode, errorCode.GROUP_ID_NOT_FOUND);
 });
 
-test('a text that grew too long when it was decoded is refused before it reaches a record', () => {
+test('a string that became too long when it was decoded is rejected before it reaches a record', () => {
   const world = new StreamsWorld();
   const grown = '\ufffd'.repeat(20_000);
   const call = world.heartbeatOf(world.thread('a').heartbeat());
@@ -215,7 +215,7 @@ test('a heartbeat that waits behind a write keeps its member, even if the sessio
   assert.equal(world.describe().members?.length, 2);
 });
 
-test('long ids of subtopologies are refused before the name of a task is made of them', () => {
+test('long subtopology IDs are rejected before they are used in task names', () => {
   const world = new StreamsWorld();
   const a = world.thread('a');
   world.rounds(a);

@@ -21,12 +21,12 @@ class Run {
   readonly world = new StreamsWorld(7, 3);
   warmUps = 0;
   private readonly random: SeededRandom;
-  /** With the time of the last heartbeat that got a response. */
+  /** Maps each thread to the time of its last heartbeat response. */
   private readonly threads = new Map<StreamsThread, number>();
   private readonly asking = new Set<StreamsThread>();
   /**
-   * Copies among a thread's tasks that it was told to make active. As in Apache Kafka, the coordinator takes such a task
-   * back without waiting if the thread still names it as a copy.
+   * The standby and warm-up tasks that a thread was told to promote. As in Apache Kafka, the coordinator revokes such a
+   * task without waiting if the thread still reports it in its old role.
    */
   private readonly promoted = new WeakMap<Tasks, Set<StreamsTask>>();
   private ids = 0;
@@ -108,7 +108,7 @@ class Run {
     }
   }
 
-  /** Nothing fails any more. */
+  /** Runs to completion without further failures. */
   finish(): void {
     const { world } = this;
     while (this.threads.size === 0) this.join();

@@ -1,4 +1,4 @@
-/** A machine of groups with its log, its topics and its clock, and threads of one application. */
+/** A group state machine with its log, topics and clock, and the stream threads of one application. */
 import assert from 'node:assert/strict';
 import { decodeGroupRecord, encodeGroupRecord } from '#engine/groups/group-records.ts';
 import { GroupMachine } from '#engine/groups/machine.ts';
@@ -111,7 +111,7 @@ export class StreamsWorld {
     this.settle();
   }
 
-  /** Ends the oldest held append with this error code, or does the oldest held work. */
+  /** Completes the oldest held append with this error code, or runs the oldest held job. */
   release(code = 0): void {
     this.carryOut(this.held.shift()!, code);
     this.settle();
@@ -169,7 +169,7 @@ export class StreamsWorld {
     );
   }
 
-  /** The thread sends a heartbeat, and does what it is told. */
+  /** Sends the thread's heartbeat and applies the response. */
   beat(thread: StreamsThread, more: Beat = {}, version = 1): Response {
     const { response } = this.call(this.heartbeatOf({ ...thread.heartbeat(), ...more }, version));
     if (response.errorCode === undefined) thread.hear(response);
@@ -197,7 +197,7 @@ export class StreamsWorld {
   }
 }
 
-/** What a thread reports for copies of tasks that lag by so many records. */
+/** The heartbeat fields for standby or warm-up tasks that are `lag` records behind. */
 export function lagging(lag: number, ...tasks: StreamsTask[]): Beat {
   const at = (offset: bigint) =>
     tasks.map((task) => ({ subtopologyId: subtopologyOf(task), partition: partitionOf(task), offset }));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lagging, StreamsWorld, shown } from './streams-world.ts';
 
-/** Thread a has read `offset` records with each of six tasks when b joins, which is to get four of them. */
+/** Thread a has processed `offset` records in each of six tasks. Then b joins, with a target of four tasks. */
 function scaledOut(offset = 1_000_000n, configs: Record<string, string> = {}, joining = 'b') {
   const world = new StreamsWorld(6, 2);
   for (const [key, value] of Object.entries(configs)) world.configs.set(`streams.${key}`, value);
@@ -47,7 +47,7 @@ test('tasks move at once if they are small, stay in their process, or warm-up ta
   }
 });
 
-test('a client before Kafka 4.4 gets its tasks at once, also from a new coordinator', () => {
+test('a client older than Kafka 4.4 gets its tasks immediately, even from a new coordinator', () => {
   const { world, a, b } = scaledOut();
   world.beat(b, {}, 0);
   assert.equal(shown(b), '');
@@ -74,7 +74,7 @@ test('a task waits while its lag shrinks, and moves after ten minutes without pr
   assert.equal(shown(b), '0_2 0_3 0_4 0_5');
 });
 
-test('a warm-up task that does not know its lag is complete when its offset has stood still for two reports', () => {
+test('a warm-up task with unknown lag is complete once its offset is unchanged for two reports', () => {
   const { world, a, b } = scaledOut();
   world.rounds(b, a);
   const at = (offset: bigint) => [{ subtopologyId: '0', partition: 2, offset }];
@@ -112,7 +112,7 @@ test('a new coordinator continues with the same warm-up tasks, and with a move t
   assert.equal(shown(b), '0_2 warmup:0_3 warmup:0_4');
 });
 
-test('tasks go at once to a lagging warm-up task if their owner leaves, and stay if its member leaves', () => {
+test('a lagging warm-up task is promoted immediately if the owner leaves, and is dropped if its own member leaves', () => {
   for (const leaving of ['a', 'b'] as const) {
     const { world, ...threads } = scaledOut();
     world.rounds(threads.b, threads.a);

@@ -24,7 +24,7 @@ function trial(maxOpen: number) {
   return { cache, closed, open };
 }
 
-it('closes the one that was used least recently', () => {
+it('closes the least recently used descriptor', () => {
   const { cache, closed, open } = trial(3);
   const a = open('a');
   open('b');
@@ -36,7 +36,7 @@ it('closes the one that was used least recently', () => {
   assert.equal(cache.openCount, 3);
 });
 
-it('closes dirty ones last', () => {
+it('closes dirty descriptors last', () => {
   const { cache, closed, open } = trial(2);
   const a = open('a');
   a.dirty = true;
@@ -51,7 +51,7 @@ it('closes dirty ones last', () => {
   assert.deepEqual(closed, ['b', 'c', 'a']);
 });
 
-it('goes over the budget rather than close what is in use', () => {
+it('exceeds the budget rather than closing a descriptor in use', () => {
   const { cache, closed, open } = trial(1);
   const a = open('a');
   a.inFlight = 1;

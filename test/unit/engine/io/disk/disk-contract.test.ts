@@ -11,7 +11,7 @@ const text = (value: string) => new TextEncoder().encode(value);
 const plain = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const code = (expected: string) => (error: unknown) => (error as { code?: string }).code === expected;
 
-/** Every Disk keeps the same promises; what is tested on the simulated one holds on the real one. */
+/** All Disk implementations share one contract, so that tests on the simulated disk also hold for the real one. */
 const kinds: Record<string, (t: TestContext) => Disk> = {
   'real, through the pool': (t) => realDisk(tempDirFor(t)),
   'real, synchronous': (t) => realDisk(tempDirFor(t), { policy: quickDirectory() }),
@@ -25,7 +25,7 @@ const kinds: Record<string, (t: TestContext) => Disk> = {
 
 for (const [kind, make] of Object.entries(kinds)) {
   describe(`Disk: ${kind}`, () => {
-    it('makes a file at the first write and reads it back', async (t) => {
+    it('creates a file on the first write and reads it back', async (t) => {
       const calls = new DiskCalls(make(t));
       await calls.makeDirectory('topic-0');
       const file = calls.disk.file('topic-0/0.log');
@@ -40,7 +40,7 @@ for (const [kind, make] of Object.entries(kinds)) {
       assert.equal(await calls.size('topic-0/0.log'), 12);
     });
 
-    it('takes shared memory and more buffers than one system call does', async (t) => {
+    it('accepts shared memory, and more buffers than fit in one system call', async (t) => {
       const calls = new DiskCalls(make(t));
       const shared = new Uint8Array(new SharedArrayBuffer(6000), 16, 5000).map((_, index) => index & 0xff);
       const file = calls.disk.file('shared');
@@ -75,7 +75,7 @@ for (const [kind, make] of Object.entries(kinds)) {
       assert.equal(plain(await calls.read(file, 0, 100)), 'aaaabc\0\0');
     });
 
-    it('closes when all is done, and a file can be named again', async (t) => {
+    it('closes a file after its pending operations, and can reopen it', async (t) => {
       const calls = new DiskCalls(make(t));
       const file = calls.disk.file('f');
       const order: string[] = [];
@@ -88,7 +88,7 @@ for (const [kind, make] of Object.entries(kinds)) {
       assert.equal(plain(await calls.read(calls.disk.file('f'), 0, 9)), 'abc');
     });
 
-    it('lets named files follow a rename of them or of their directory', async (t) => {
+    it('file handles follow a rename of the file or its directory', async (t) => {
       const calls = new DiskCalls(make(t));
       await calls.makeDirectory('a-0');
       const open = calls.disk.file('a-0/1.log');
@@ -110,7 +110,7 @@ for (const [kind, make] of Object.entries(kinds)) {
       await assert.rejects(calls.rename('absent', 'x'), code('ENOENT'));
     });
 
-    it('replaces small files, also several times at once', async (t) => {
+    it('replaces small files, even concurrently', async (t) => {
       const calls = new DiskCalls(make(t));
       await Promise.all(['one', 'two', 'three'].map((value) => calls.replaceFile('checkpoint', text(value))));
       assert.equal(plain(await calls.readFile('checkpoint')), 'three');
@@ -119,7 +119,7 @@ for (const [kind, make] of Object.entries(kinds)) {
       assert.deepEqual(await calls.list(''), [{ name: 'checkpoint', isDirectory: false }]);
     });
 
-    it('makes and removes directories and files, absent ones too', async (t) => {
+    it('creates and removes directories and files, and tolerates missing ones', async (t) => {
       const calls = new DiskCalls(make(t));
       await calls.makeDirectory('a/b/c');
       await calls.makeDirectory('a/b/c');

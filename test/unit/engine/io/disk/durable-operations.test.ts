@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { callByCall, durableOperations } from '../../../../../engine/io/disk/durable-operations.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
-test('the name of a directory is made durable, new or not: whoever made it may have been killed', async (t) => {
+test("even an existing directory's entry is synced, because its creator may have been killed", async (t) => {
   const home = tempDirFor(t);
   const opened = t.mock.method(fs, 'open');
   const synced = (): unknown[] => opened.mock.calls.map((call) => call.arguments[0]);
@@ -22,7 +22,7 @@ for (const [name, operations] of [
   ['call by call', callByCall],
   ['at once', durableOperations],
 ] as const) {
-  test(`${name}: directories and files are made, replaced and removed`, async (t) => {
+  test(`${name}: directories and files are created, replaced and removed`, async (t) => {
     const home = tempDirFor(t);
     const at = (...names: string[]): string => join(home, ...names);
     await operations.makeDirectory(at('a', 'b', 'c'));
@@ -44,7 +44,7 @@ for (const [name, operations] of [
     assert.deepEqual(readdirSync(at('kept')), ['file'], 'what a link leads to stays');
   });
 
-  test(`${name}: what the kernel refuses is refused with its code`, async (t) => {
+  test(`${name}: kernel errors keep their code`, async (t) => {
     const home = tempDirFor(t);
     const file = join(home, 'file');
     writeFileSync(file, '');

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { GatheredWrites, type Written } from '../../../../../engine/io/disk/gathered-writes.ts';
 import { type WriterThread, writeColumn, writeColumns } from '../../../../../native-bindings/writes.ts';
 
-/** A writer that is late when told to, and ends when told to. */
+/** A writer whose delays and completions the test controls. */
 class PlainWriter implements WriterThread {
   isSlow = false;
   readonly batches: number[] = [];
@@ -61,12 +61,12 @@ it('hands over the writes of a turn together, including those made by their call
   assert.deepEqual(timed, [860, 7]);
 });
 
-it('writes by itself when the event at hand is over', async () => {
+it('writes automatically at the end of the current event', async () => {
   const { writes } = gathered();
   assert.equal(await new Promise((resolve) => writes.add(3, 0, [new Uint8Array(5)], (_, bytes) => resolve(bytes))), 5);
 });
 
-it('goes on without a writer that is late, and hears of the end', () => {
+it('does not wait for a slow writer, and is notified when it completes', () => {
   const { writer, writes, timed, occupied } = gathered();
   let told = 0;
   writer.isSlow = true;

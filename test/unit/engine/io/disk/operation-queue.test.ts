@@ -27,7 +27,7 @@ class Trial {
   }
 }
 
-it('runs so many at a time, in order, and counts a finish once', () => {
+it('runs operations in order with limited concurrency, and counts each completion once', () => {
   const trial = new Trial(2);
   for (const name of ['a', 'b', 'c', 'd', 'e']) trial.submit(lane.change, name);
   assert.deepEqual(trial.started, ['a', 'b']);
@@ -61,7 +61,7 @@ it('keeps a slot free of syncs and removals, which take long', () => {
   assert.deepEqual(trial.started, ['s1', 's2', 'w1', 's3', 'x1']);
 });
 
-it('refuses what is over its limit, and takes more when there is room', () => {
+it('rejects operations over its limit, and accepts more when there is room', () => {
   const trial = new Trial(1, 2);
   assert.deepEqual(
     ['a', 'b', 'c', 'd'].map((name) => trial.submit(lane.read, name)),
@@ -71,7 +71,7 @@ it('refuses what is over its limit, and takes more when there is room', () => {
   assert.ok(trial.submit(lane.read, 'e'));
 });
 
-it('runs everything once, whatever the order of the ends', () => {
+it('runs each operation once, in any completion order', () => {
   const random = new SeededRandom(3);
   const trial = new Trial(3, 10_000);
   for (let index = 0; index < 5000; index++) {
@@ -88,7 +88,7 @@ it('runs everything once, whatever the order of the ends', () => {
   assert.equal(trial.queue.queued, 0);
 });
 
-it('lets a write pass names that wait to be made or changed', () => {
+it('lets a write overtake queued creates and renames', () => {
   const trial = new Trial(1);
   for (const name of ['n1', 'n2', 'n3']) trial.submit(lane.name, name);
   trial.submit(lane.change, 'w1');

@@ -62,7 +62,7 @@ it('keeps the descriptor open until all regions are released, without delaying a
   assert.equal(sent(ranges[1]!), 'that');
   ranges[1]!.release();
   const { fd } = ranges[1]!;
-  // Descriptors are closed through the pool: what is asked for later is done later.
+  // Descriptors are closed in the thread pool, so a later operation gives the close time to finish.
   for (let tries = 0; isOpen(fd) && tries < 1000; tries++) await calls.size('first');
   assert.ok(!isOpen(fd));
 });

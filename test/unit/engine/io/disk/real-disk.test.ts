@@ -47,7 +47,7 @@ function readsAtOnce(calls: DiskCalls, file: DiskFile): Promise<boolean> {
   });
 }
 
-it('closes files before they or their directories are renamed, where a system may insist on that', async (t) => {
+it('closes files before they or their directories are renamed, on systems that require it', async (t) => {
   const calls = new DiskCalls(realDisk(tempDirFor(t)));
   await calls.makeDirectory('a-0');
   const file = calls.disk.file('a-0/1.log') as RealFile;
@@ -59,7 +59,7 @@ it('closes files before they or their directories are renamed, where a system ma
   assert.equal(await calls.size('b-0/1.log'), 20);
 });
 
-it('opens files while a rename is being made durable, and ends the rename only then', async (t) => {
+it('opens files while a rename is being synced, and completes the rename only after the sync', async (t) => {
   const root = tempDirFor(t);
   const calls = new DiskCalls(realDisk(root));
   await calls.makeDirectory('a-0');
@@ -108,7 +108,7 @@ describe('a directory that responds at memory speed', () => {
     assert.ok(await writesAtOnce(healthy, other), 'another directory is not concerned');
   });
 
-  it('is not written synchronously past a write that is on its way', async (t) => {
+  it('is not written synchronously while another write is in flight', async (t) => {
     const policy = quickDirectory();
     const calls = new DiskCalls(realDisk(tempDirFor(t), { policy }));
     const file = calls.disk.file('f');
@@ -119,7 +119,7 @@ describe('a directory that responds at memory speed', () => {
     assert.equal(Buffer.from(await calls.read(file, 0, 10)).toString(), 'aab');
   });
 
-  it('is read synchronously where the bytes are in memory, however old they are, and nowhere else', async (t) => {
+  it('is read synchronously if and only if the bytes are cached, regardless of their age', async (t) => {
     const root = tempDirFor(t);
     const policy = quickDirectory();
     const calls = new DiskCalls(realDisk(root, { policy }));
@@ -127,13 +127,13 @@ describe('a directory that responds at memory speed', () => {
     await calls.write(file, 0, new Uint8Array(100_000));
     const fd = openSync(join(root, 'f'), 'r');
     t.after(() => closeSync(fd));
-    // Without native code, nothing old is read at once.
+    // Without native code, old data is never read synchronously.
     const isTold = isCached(fd, 0, 100_000);
     assert.ok(!isCached(fd, 0, 200_000), 'what lies beyond the end is not there');
     assert.equal(await readsAtOnce(calls, file), isTold);
     await calls.sync(file);
     execFileSync('dd', [`if=${join(root, 'f')}`, 'iflag=nocache', 'count=0', 'status=none']);
-    // A file system in memory keeps them.
+    // An in-memory file system never evicts the pages.
     const isKept = isCached(fd, 0, 100_000);
     assert.equal(await readsAtOnce(calls, file), isKept);
   });
@@ -187,7 +187,7 @@ describe('a directory that responds at memory speed', () => {
 });
 
 describe('a directory that stalls', { skip: !isLinux }, () => {
-  it('holds only its own threads of the pool, and no other directory', async (t) => {
+  it('blocks only its own share of the thread pool, and no other directory', async (t) => {
     const stalledRoot = tempDirFor(t);
     const fifo = join(stalledRoot, 'fifo');
     execFileSync('mkfifo', [fifo]);
@@ -254,7 +254,7 @@ describe('failures', { skip: !isLinux }, () => {
     assert.ok(calls.disk.isOnline());
   });
 
-  it('tells when a file was changed last', async (t) => {
+  it("reports a file's modification time", async (t) => {
     const root = tempDirFor(t);
     const calls = new DiskCalls(realDisk(root));
     await calls.write(calls.disk.file('f'), 0, new Uint8Array(1));
@@ -292,7 +292,7 @@ describe('failures', { skip: !isLinux }, () => {
     assert.equal(output, 'pooled ESHORT true\ndirect ESHORT true\n');
   });
 
-  it('more operations than may wait are refused, and none is lost', async (t) => {
+  it('operations beyond the queue limit are rejected, and none is lost', async (t) => {
     const calls = new DiskCalls(realDisk(tempDirFor(t), { operationsInFlight: 3, operationsQueued: 3 }));
     const outcomes = await Promise.allSettled(Array.from({ length: 10 }, () => calls.size('absent')));
     const refused = outcomes.filter((outcome) => outcome.status === 'rejected');

@@ -3,11 +3,11 @@ import { quickDirectory } from '../../../../support/worlds/quick-directory.ts';
 import { realDisk } from '../../../../support/worlds/real-disk.ts';
 
 /**
- * Writes 16 KiB in a process that may make files of 8 KiB only (`ulimit -f`), through the pool and synchronously, and
- * prints what became of each write.
+ * Writes 16 KiB under a file size limit of 8 KiB (`ulimit -f`), both through the pool and synchronously, and prints the
+ * outcome of each write.
  */
 process.on('SIGXFSZ', () => {
-  // The kernel's way to tell of the limit; without a listener it ends the process.
+  // The kernel sends this signal at the limit. Without a listener, it would kill the process.
 });
 for (const name of ['pooled', 'direct']) {
   const calls = new DiskCalls(realDisk(process.argv[2]!, name === 'direct' ? { policy: quickDirectory() } : {}));

@@ -9,7 +9,7 @@ function quietMs(policy: SpeedPolicy, nowMs: number): number {
   return ms;
 }
 
-it('starts with direct writes, and grants a transfer time for its bytes', () => {
+it('starts with direct writes, and allows more time for larger ones', () => {
   const policy = new SpeedPolicy();
   assert.ok(!policy.direct(200, 50_000_000, 0));
   assert.ok(policy.isDirect(0));

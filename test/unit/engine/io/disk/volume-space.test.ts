@@ -10,12 +10,12 @@ function spaceOf(path: string): Promise<Space> {
   return new Promise((resolve) => volumeSpace(path, resolve));
 }
 
-test('a volume has a size and no more to write than that', async () => {
+test("a volume's usable space does not exceed its size", async () => {
   const space = await spaceOf(tmpdir());
   assert.ok(space !== undefined);
   assert.ok(space.totalBytes > 0 && space.usableBytes >= 0 && space.usableBytes <= space.totalBytes);
 });
 
-test('a path that is not there has none', async () => {
+test('a missing path has no volume size', async () => {
   assert.equal(await spaceOf(join(tmpdir(), 'millrace-no-such-directory')), undefined);
 });

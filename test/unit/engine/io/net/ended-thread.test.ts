@@ -41,7 +41,7 @@ async function endAt(where: string, worker: Worker, client: Socket): Promise<voi
   await ended;
 }
 
-test('a client notices that a thread ended, also while it was taking the connection over', async (t) => {
+test('a client is disconnected if its thread exits while accepting the connection', async (t) => {
   const worker = startThread(`
     const { listen } = await load();
     const listener = await listen(options);
@@ -52,7 +52,7 @@ test('a client notices that a thread ended, also while it was taking the connect
   await endAt('accepting', worker, await connectTo(port, t));
 });
 
-test('so it does when the thread was about to give the connection to another one', { skip }, async (t) => {
+test('a client is disconnected if its thread exits just before handing the connection over', { skip }, async (t) => {
   const worker = startThread(`
     const { listen } = await load();
     const handOver = { isWanted: () => true, give: () => stand('giving') };
@@ -65,7 +65,9 @@ test('so it does when the thread was about to give the connection to another one
 
 const skipAdopting = nativeSockets === null ? 'sockets.c was not compiled' : skip;
 
-test('so it does when the thread had just taken it from another one', { skip: skipAdopting }, async (t) => {
+test('a client is disconnected if its thread exits just after receiving the connection', {
+  skip: skipAdopting,
+}, async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   t.after(() => server.close());
   await once(server, 'listening');

@@ -10,7 +10,7 @@ import { MemoryEvents } from '../../../../support/worlds/memory-events.ts';
 
 const skip = duplicateDescriptor(0) === null ? 'descriptors.c was not compiled: there is no C compiler' : false;
 
-test('a connection goes on where it was given to, with all that was sent', { skip }, async (t) => {
+test('a handed-over connection keeps all the data sent so far', { skip }, async (t) => {
   const given: { readonly offer: number; readonly address: string }[] = [];
   const listener = await listen({
     host: '127.0.0.1',
@@ -49,7 +49,7 @@ test('a connection goes on where it was given to, with all that was sent', { ski
   await new Promise((resolve) => client.once('close', resolve));
 });
 
-test('a duplicate is closed by itself', { skip }, () => {
+test('a duplicated descriptor is closed independently', { skip }, () => {
   const copy = duplicateDescriptor(1);
   assert.ok(copy !== null && copy > 2);
   closeSync(copy);
@@ -58,7 +58,7 @@ test('a duplicate is closed by itself', { skip }, () => {
   assert.equal(duplicateDescriptor(copy), null);
 });
 
-test('a connection that was served for a while goes on elsewhere, with what is on its way', { skip }, async (t) => {
+test('an active connection is handed over with its in-flight data', { skip }, async (t) => {
   const served = new MemoryEvents();
   const { server, client } = await acceptedConnection(t, served, 'first');
   const offer = server.detach!();

@@ -31,7 +31,7 @@ async function exchange(server: HttpServer, bytes: string, andThen: (socket: Soc
   const socket = connect(server.port, '127.0.0.1');
   const chunks: Buffer[] = [];
   socket.on('data', (chunk) => chunks.push(chunk));
-  // A server that closes on what it does not read resets the connection.
+  // A server that closes with unread data resets the connection.
   socket.on('error', () => {});
   await once(socket, 'connect');
   socket.write(bytes);
@@ -40,14 +40,14 @@ async function exchange(server: HttpServer, bytes: string, andThen: (socket: Soc
   return Buffer.concat(chunks).toString();
 }
 
-/** Waits for the end, however it comes about. */
+/** Waits for the socket to close, for any reason. */
 function closed(socket: Socket): Promise<void> {
   return new Promise((resolve) => (socket.closed ? resolve() : socket.once('close', () => resolve())));
 }
 
 const statusLine = (response: string): string => response.split('\r\n', 1)[0]!;
 
-test('pages, with and without a query; HEAD; what is not there; other methods; a page that fails', async (t) => {
+test('serves pages with and without a query, and handles HEAD, unknown paths, other methods and failing pages', async (t) => {
   const server = await serve(t);
   assert.deepEqual(await getPage(server.port, '/page'), { status: 200, text: 'a page\n', contentType: 'text/plain' });
   assert.equal((await getPage(server.port, '/page?x=1', 'x/y')).text, 'for x/y\n');
@@ -65,7 +65,7 @@ test('pages, with and without a query; HEAD; what is not there; other methods; a
   assert.match(String(failures.pop()), /a page that cannot be made/);
 });
 
-test('on a loopback address a request names an address or this machine: a page of another origin has its own name', async (t) => {
+test("on loopback, the Host header must be an address or this machine's name, which blocks other origins", async (t) => {
   const server = await serve(t);
   for (const [host, status] of [
     ['localhost', 200],
@@ -84,7 +84,7 @@ test('on a loopback address a request names an address or this machine: a page o
   }
 });
 
-test('a body is not read, and ends the connection; rubbish and large headers are refused', async (t) => {
+test('a request body closes the connection unread, and garbage and oversized headers are rejected', async (t) => {
   const server = await serve(t);
   const smuggled = 'GET /throws HTTP/1.1\r\nHost: localhost\r\n\r\n';
   const withBody = await exchange(
@@ -103,7 +103,7 @@ test('a body is not read, and ends the connection; rubbish and large headers are
   assert.equal((await getPage(server.port, '/page')).status, 200);
 });
 
-test('whoever is slow with headers, or does not read, is disconnected', async (t) => {
+test('a client that sends headers slowly or does not read is disconnected', async (t) => {
   const server = await serve(t, 'x'.repeat(64 << 20));
   const slow = exchange(server, 'GET /page HTTP/1.1\r\n', (socket) => {
     const drip = setInterval(() => socket.write('X: y\r\n'), 200);
@@ -115,7 +115,7 @@ test('whoever is slow with headers, or does not read, is disconnected', async (t
   deaf.write('GET /page HTTP/1.1\r\nHost: localhost\r\n\r\n');
   deaf.pause();
   assert.match(statusLine(await slow), /^HTTP\/1\.1 408 /);
-  // Its end shows once it reads again: not all of the page has come.
+  // The client notices the disconnect once it reads again, and gets only part of the page.
   await sleep(httpLimits.requestMs + 2000);
   let bytes = 0;
   deaf.on('data', (chunk) => {
@@ -126,7 +126,7 @@ test('whoever is slow with headers, or does not read, is disconnected', async (t
   assert.ok(bytes < 64 << 20, `${bytes} bytes came`);
 });
 
-test('more connections than there may be are closed, and those that are there go on', async (t) => {
+test('connections over the limit are closed, and existing ones keep working', async (t) => {
   const server = await serve(t);
   const sockets = Array.from({ length: httpLimits.connections }, () => connect(server.port, '127.0.0.1'));
   t.after(() => sockets.forEach((socket) => void socket.destroy()));
@@ -139,7 +139,7 @@ test('more connections than there may be are closed, and those that are there go
   assert.match(String(response[0]), /^HTTP\/1\.1 200 OK/);
   sockets[1]!.destroy();
   await closed(sockets[1]!);
-  // The server hears of it in its own time, and turns connections away until then.
+  // The server keeps rejecting connections until it notices the close.
   const isServed = () =>
     getPage(server.port, '/page').then(
       ({ status }) => status === 200,

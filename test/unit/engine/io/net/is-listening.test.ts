@@ -18,6 +18,6 @@ test('an open port is distinguished from a closed one', async (t) => {
   assert.equal(await ask('127.0.0.1', closed!), false);
 });
 
-test('a name that does not resolve says nothing about a process', async () => {
+test('an unresolvable name gives an unknown result', async () => {
   assert.equal(await ask('no-such-host.invalid', 9092), null);
 });

@@ -65,7 +65,7 @@ function pattern(length: number, seed: number): Uint8Array {
   return bytes;
 }
 
-/** A file of its own with this content, open while the test runs. */
+/** Creates a temporary file with this content, and keeps it open during the test. */
 function openFile(t: TestContext, content: Uint8Array): number {
   const directory = mkdtempSync(join(tmpdir(), 'millrace-transport-'));
   const path = join(directory, 'file');
@@ -79,7 +79,7 @@ function openFile(t: TestContext, content: Uint8Array): number {
 }
 
 describe('transport', () => {
-  it('lands reads in the memory that the owner gave', async (t) => {
+  it('reads into the buffer that the owner provides', async (t) => {
     const { server, serverEvents, client, clientEvents } = await pair(t);
     client.write(pattern(300_000, 1));
     await serverEvents.until(() => serverEvents.receivedBytes === 300_000);
@@ -96,7 +96,7 @@ describe('transport', () => {
   it('reports when nothing arrived in the buffer that it requested', async (t) => {
     const { server, serverEvents, client } = await pair(t);
     if (server.writeFile === undefined && !skipForWant(t, 'native sockets')) return;
-    // As much as there is room for: there may be more.
+    // A read that fills the buffer means that more data may follow.
     client.write(pattern(serverEvents.landingPlace.length, 6));
     await serverEvents.until(() => serverEvents.receivedBytes === serverEvents.landingPlace.length);
     await serverEvents.until(() => serverEvents.idleCount > 0);
@@ -136,7 +136,7 @@ describe('transport', () => {
     assert.equal(client.unsentBytes(), 0);
   });
 
-  it('tells each write done exactly once where the peer goes in the middle', async (t) => {
+  it('completes each write exactly once if the peer disconnects midway', async (t) => {
     const { server, serverEvents, client, clientEvents } = await pair(t);
     const ledger = new WriteLedger();
     client.pauseReading();
@@ -158,7 +158,7 @@ describe('transport', () => {
     assert.equal(clientEvents.closedWith?.error, undefined);
   });
 
-  it('tells each write done exactly once where it is destroyed here', async (t) => {
+  it('completes each write exactly once if it is destroyed locally', async (t) => {
     const { server, serverEvents, client, clientEvents } = await pair(t);
     client.pauseReading();
     const ledger = new WriteLedger();
@@ -174,7 +174,7 @@ describe('transport', () => {
     await clientEvents.until(() => clientEvents.hasEnded || clientEvents.closedWith !== null);
   });
 
-  it('counts unsent bytes against a peer that does not read, and tells when they are gone', async (t) => {
+  it('counts unsent bytes for a peer that does not read, and reports when they have drained', async (t) => {
     const { server, serverEvents, client, clientEvents } = await pair(t);
     client.pauseReading();
     const bytes = pattern(16 << 20, 3);
@@ -244,7 +244,7 @@ describe('transport', () => {
     await serverEvents.until(() => serverEvents.closedWith !== null);
   });
 
-  it('sends parts of files between bytes, also to a peer that is slow', async (t) => {
+  it('interleaves file regions with buffers, even for a slow peer', async (t) => {
     const { server, serverEvents, client, clientEvents } = await pair(t);
     if (server.writeFile === undefined && !skipForWant(t, 'native sockets')) return;
     const content = pattern(9_000_000, 4);
@@ -266,7 +266,7 @@ describe('transport', () => {
     assert.deepEqual([ledger.isComplete(), ledger.failures], [true, 0]);
   });
 
-  it('fails where a file ends too soon: what follows would be taken for its bytes', async (t) => {
+  it('fails if a file is too short, because later data would be mistaken for its bytes', async (t) => {
     const { server, serverEvents, clientEvents } = await pair(t);
     if (server.writeFile === undefined && !skipForWant(t, 'native sockets')) return;
     const ledger = new WriteLedger();
@@ -281,7 +281,7 @@ describe('transport', () => {
     assert.equal(clientEvents.receivedBytes, 400);
   });
 
-  it('tells of a reset that came while it did not read when it reads again', async (t) => {
+  it('reports a reset during a pause once it resumes reading', async (t) => {
     const { server, serverEvents, client } = await pair(t);
     server.pauseReading();
     client.write(pattern(1000, 1));
@@ -293,7 +293,7 @@ describe('transport', () => {
     assert.match(String(serverEvents.closedWith?.error), /ECONNRESET/);
   });
 
-  it('tells of a connection that cannot be made', async () => {
+  it('reports a failure to connect', async () => {
     const events = new MemoryEvents();
     const port = await freePort();
     const transport = connect({ host, port, events, connected: () => assert.fail('connected') });
@@ -306,7 +306,7 @@ describe('transport', () => {
 });
 
 describe('listener', () => {
-  it('names a peer by its IPv4 address also where it listens for both families', async (t) => {
+  it("reports a peer's IPv4 address even on a dual-stack socket", async (t) => {
     const accepted = Promise.withResolvers<Transport>();
     const listener = await started(t, {
       host: '',
@@ -330,7 +330,7 @@ describe('listener', () => {
     client.destroy();
   });
 
-  it('takes no connection while paused, and open ones stay', async (t) => {
+  it('accepts no connections while paused, and keeps the open ones', async (t) => {
     const { listener, server, client, clientEvents } = await pair(t);
     listener.pause();
     await new Promise((resolve) => setImmediate(resolve));
@@ -403,13 +403,13 @@ describe('bind probe', () => {
     });
   });
 
-  it('refuses an address that is not of this machine', async () => {
+  it('rejects a non-local address', async () => {
     await assert.rejects(probeBind('192.0.2.1', 0), (error: BindError) => error.reason === 'address-not-available');
   });
 });
 
 describe('re-wrapping an accepted socket', () => {
-  it('is what this Node does, and its server counts the connection out', async (t) => {
+  it("works on this Node version, and removes the connection from the server's count", async (t) => {
     const sockets: Socket[] = [];
     const server = createServer({ pauseOnConnect: true });
     server.maxConnections = 2;

@@ -92,7 +92,7 @@ test('discarded TLS state is gone', { skip }, async (t) => {
   assert.equal(tlsOffers.hold(offer), false);
 });
 
-test('a connection stays during its handshake', { skip }, async (t) => {
+test('a connection does not move during its handshake', { skip }, async (t) => {
   const { promise: accepted, resolve } = Promise.withResolvers<Transport>();
   const accept = (transport: Transport): MemoryEvents => {
     resolve(transport);

@@ -12,7 +12,7 @@ const sockets = threadSockets();
 const skip = sockets === null ? 'sockets.c was not compiled' : false;
 const enospc = -28;
 
-test('a connection that the kernel does not watch any more is closed, and says why', { skip }, async (t) => {
+test('a connection that the kernel no longer polls is closed with a reason', { skip }, async (t) => {
   const events = new MemoryEvents();
   const { server, client } = await acceptedConnection(t, events, 'here');
   client.pause();
@@ -22,7 +22,7 @@ test('a connection that the kernel does not watch any more is closed, and says w
     native.watch = watch;
   });
   native.watch = () => enospc;
-  // More than the kernel takes at once: the rest goes when the socket is said to be writable.
+  // This exceeds the socket buffer, so the rest is sent when the socket becomes writable.
   const ledger = new WriteLedger();
   ledger.write(server, new Uint8Array(64 * 1024 * 1024));
   await events.until(() => events.closedWith !== null);
@@ -30,18 +30,18 @@ test('a connection that the kernel does not watch any more is closed, and says w
   assert.deepEqual(ledger.outcomes, [[true]]);
 });
 
-test('a peer that goes closes a connection that waits to be read, whatever it had sent', { skip }, async (t) => {
+test("a peer's disconnect closes a paused connection, even with unread data", { skip }, async (t) => {
   const events = new MemoryEvents();
   const { server, client } = await acceptedConnection(t, events, 'here');
   server.pauseReading(true);
-  // What it sent is not read, which a closed connection responds to with a reset.
+  // Closing a connection with unread data causes a reset.
   client.on('error', () => {});
   client.end(new Uint8Array(1000));
   await events.until(() => events.closedWith !== null);
   assert.deepEqual([events.receivedBytes, events.hasEnded], ['here'.length, false]);
 });
 
-test('a connection that waited to be read has all that its peer sent meanwhile', { skip }, async (t) => {
+test('a resumed connection receives everything that was sent during the pause', { skip }, async (t) => {
   const events = new MemoryEvents();
   const { server, client } = await acceptedConnection(t, events, 'here');
   server.pauseReading(true);
@@ -78,7 +78,9 @@ test('a thread that sleeps is woken through its token each time, and takes its t
   assert.throws(() => sockets!.native.wake(4000), /the token of a thread/);
 });
 
-test('a turn without time serves small and prioritized connections, then one bulk connection', { skip }, async (t) => {
+test('a turn with no time budget serves small and prioritized connections, then one bulk connection', {
+  skip,
+}, async (t) => {
   t.mock.property(turnLimits as { socketsMs: number }, 'socketsMs', 0);
   t.mock.property(turnLimits, 'bulkBytes', 10);
   const names = ['bulk 1', 'bulk 2', 'bulk 3', 'follower', 'small'];

@@ -107,7 +107,7 @@ describe('TLS', () => {
     assert.ok(client.events.bytes().subarray(1, 70_001).equals(sent.subarray(0, 70_000)));
   });
 
-  it('names the client by its certificate, and refuses those without one where they are required', async (t) => {
+  it('identifies a client by its certificate, and rejects clients without one if it is required', async (t) => {
     const required = { ...ofNode, clientCertificates: 'required' } as const;
     const { listener, accepted, refused } = await served(t, required);
     await connected(t, listener.port, certificates.material('alice'));
@@ -120,7 +120,7 @@ describe('TLS', () => {
     assert.match(refused.join(), /^127\.0\.0\.1: peer did not return a certificate$/);
   });
 
-  it('does not take a certificate that is not trusted, also where none is required', async (t) => {
+  it('rejects an untrusted certificate even if none is required', async (t) => {
     const requested = { ...ofNode, clientCertificates: 'requested' } as const;
     const { listener, accepted, refused } = await served(t, requested);
     const stranger = { ...new TrialCertificates().material('alice'), trusted: ofNode.trusted };
@@ -133,7 +133,7 @@ describe('TLS', () => {
     assert.equal(accepted[1]!.events.subject, null);
   });
 
-  it('trusts a server only with a certificate for its host, of an authority that is known', async (t) => {
+  it('trusts a server only if a known CA issued a certificate for its host', async (t) => {
     const { listener } = await served(t, certificates.material('node', ['localhost']));
     const other = await connected(t, listener.port, certificates.material(null));
     assert.equal(other.isConnected(), false);
@@ -150,7 +150,7 @@ describe('TLS', () => {
     assert.equal(client.isConnected(), true);
   });
 
-  it('shows a new certificate to new connections, and keeps the old ones', async (t) => {
+  it('presents a new certificate to new connections, and keeps existing connections open', async (t) => {
     const { listener, tls, accepted } = await served(t);
     const old = await connected(t, listener.port, certificates.material(null));
     const others = new TrialCertificates();
@@ -161,7 +161,7 @@ describe('TLS', () => {
     await accepted[0]!.events.until(() => accepted[0]!.events.receivedBytes === 10);
   });
 
-  it('keeps to the versions and cipher suites that are configured', async (t) => {
+  it('uses only the configured versions and cipher suites', async (t) => {
     const responses: string[] = [];
     for (const [versions, suites] of [
       ['TLSv1.2', 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256'],
@@ -227,7 +227,7 @@ describe('TLS', () => {
     assert.equal((await client).isConnected(), true);
   });
 
-  it('tells a client that does not use TLS apart from one that fails', async (t) => {
+  it('distinguishes a plaintext client from a failed handshake', async (t) => {
     const { listener, accepted, refused } = await served(t);
     const client = connectPlain(listener.port, host);
     t.after(() => client.destroy());

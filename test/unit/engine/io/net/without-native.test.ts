@@ -15,11 +15,11 @@ function testListener(options: readonly string[], variables: Readonly<Record<str
   assert.match(run.stdout, /pass \d\d/);
 }
 
-test('without native sockets connections are the same over streams of Node', () => {
+test('without native sockets, connections behave the same over Node streams', () => {
   testListener([], { MILLRACE_NATIVE: 'off' });
 });
 
-test('native sockets need nothing else of the native code', () => {
+test('native sockets do not depend on the other native code', () => {
   const missing = `
     import { registerHooks } from 'node:module';
     registerHooks({

@@ -12,7 +12,7 @@ for (const clientCertificates of ['none', 'required'] as const) {
       authority.material('node', ['localhost'], { clientCertificates, maxVersion, trusted });
     const terms = `${maxVersion}, certificates of clients ${clientCertificates}`;
 
-    test(`an authority is replaced in three steps (${terms})`, async () => {
+    test(`a CA is rotated in three steps (${terms})`, async () => {
       const steps = [of(old), of(old), of(old, both), of(next, both), of(next)];
       for (let at = 1; at < steps.length; at++) await assert.doesNotReject(checkMutualTrust(steps[at - 1], steps[at]));
     });
@@ -24,7 +24,7 @@ for (const clientCertificates of ['none', 'required'] as const) {
       await assert.rejects(checkMutualTrust(of(old), of(old, [both[1]])), error);
     });
 
-    test(`a broker that does not trust its own certificate is not judged (${terms})`, () =>
+    test(`the check is skipped for a broker that does not trust its own certificate (${terms})`, () =>
       assert.doesNotReject(checkMutualTrust(of(old, [both[1]]), of(next, [both[0]]))));
   }
 }

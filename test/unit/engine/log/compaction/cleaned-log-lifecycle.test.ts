@@ -24,7 +24,7 @@ interface Written {
   readonly key: string;
   readonly value: string | null;
   readonly producerId: number;
-  /** Of a transaction that is open, or was aborted. */
+  /** Whether the record belongs to an open or aborted transaction. */
   isVoid: boolean;
 }
 
@@ -155,10 +155,7 @@ class Life {
     await this.#settle();
   }
 
-  /**
-   * After a clean stop, a kill, or a power failure that comes when all is flushed; at times in the middle of a
-   * cleaning.
-   */
+  /** Reopens the log after a clean shutdown, a kill, or a power failure after a flush, sometimes during a cleaning. */
   async #restart(): Promise<void> {
     const log = this.#log;
     const how = this.#random.below(3);
@@ -233,7 +230,7 @@ class Life {
     }
   }
 
-  /** What is located may be replaced before it is read: then it is located again. */
+  /** Retries if a segment is replaced between the lookup and the read. */
   async #readAll(): Promise<Uint8Array[]> {
     for (;;) {
       const batches = await batchesOf(this.#log).catch((error: Error) => error);

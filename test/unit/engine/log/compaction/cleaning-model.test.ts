@@ -45,7 +45,7 @@ async function runModel(random: SeededRandom): Promise<number> {
     }
     if (random.oneIn(2)) await model.endTransactions(log);
     const newest = model.newest();
-    // Sometimes the map takes a few keys only.
+    // Sometimes the offset map holds only a few keys.
     const mapBytes = random.oneIn(3) ? 24 * (2 + random.below(8)) : testSettings.mapBytes;
     const settings = { ...testSettings, mapBytes, readBytes: 100 + random.below(3000) };
     let segmentsEnd = 0;
@@ -110,7 +110,7 @@ function producersOf(log: Awaited<ReturnType<typeof openTestLog>>): object {
   return Object.fromEntries(known);
 }
 
-test('a log that is cleaned again and again holds what a naive model says', async () => {
+test('a repeatedly cleaned log matches a naive model', async () => {
   let cleanings = 0;
   for (let run = 0; run < 25; run++) {
     const runSeed = seed * 1000 + run;

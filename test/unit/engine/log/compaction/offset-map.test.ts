@@ -11,7 +11,7 @@ function hexOf(hash: KeyHash): string {
   return Buffer.from(hash.words.buffer).toString('hex');
 }
 
-test('keys are hashed as SipHash-2-4-128 says', () => {
+test('keys are hashed with SipHash-2-4-128', () => {
   const hash = new KeyHash(hashKey);
   const input = Uint8Array.from({ length: 64 }, (_, index) => index);
   // From the vectors of the reference implementation: the first bytes of 0, 1, 2, …
@@ -28,7 +28,7 @@ test('keys are hashed as SipHash-2-4-128 says', () => {
   }
 });
 
-test('a hash depends on every byte, wherever the key lies, and on the key of the hash', () => {
+test('a hash depends on every input byte, at any position in the buffer, and on the hash key', () => {
   const hash = new KeyHash(hashKey);
   const other = new KeyHash(Uint32Array.of(1, 2, 3, 4));
   const seen = new Set<string>();

@@ -44,7 +44,7 @@ interface Filled {
   readonly log: PartitionLog;
 }
 
-/** Single records of a few keys, some 8 a segment; the time of each is the clock's, which goes on by 10 ms. */
+/** Appends single records over a few keys, about 8 per segment, with timestamps 10 ms apart. */
 async function append(
   log: PartitionLog,
   fixture: LogFixture,
@@ -89,7 +89,7 @@ const planOf = (log: PartitionLog, nowMs: number): Promise<CleaningPlan> =>
 const strays = (disk: SimulatedDisk): string[] =>
   Object.keys(disk.contents()).filter((name) => /\.(cleaned|swap)$/.test(name));
 
-test('batches of any size are kept in their order, also those larger than one write', async () => {
+test('batches of any size keep their order, even those larger than one write', async () => {
   const { disk, fixture, log } = await filled({ segmentBytes: 8 * cleanerLimits.writeBytes }, {}, 0, 10);
   const shares = [0.6, 0.6, 1.5, 1.5, 0.001, 1.5, 0.6, 7];
   for (const share of shares) {
@@ -173,7 +173,7 @@ test('closing or truncating a log stops its cleaning first', async () => {
   }
 });
 
-test('a log that is not to be compacted any more is not cleaned any further', async () => {
+test('cleaning stops when compaction is disabled', async () => {
   const { disk, fixture, log } = await filled();
   const before = recordsIn(await batchesOf(log));
   const beforeReplace = (): void =>
@@ -205,7 +205,7 @@ test('segments that retention deletes meanwhile are left out', async () => {
   const settings = { ...testSettings };
   const request = (asked: Parameters<NonNullable<Parameters<typeof jobsOver>[1] & object>['request'] & object>[0]) => ({
     ...asked,
-    // No two segments become one.
+    // Prevents segments from being merged.
     segmentBytes: 1,
   });
   const hooks = { beforeReplace, request, afterReplace: (verdict: string) => void verdicts.push(verdict) };
@@ -234,7 +234,7 @@ test('segments that were to be merged with one that retention deleted meanwhile 
   assert.deepEqual(strays(disk), []);
 });
 
-test('what a transaction committed stays, though retention deletes one that its producer aborted before', async () => {
+test('committed records survive when retention deletes an earlier aborted transaction of the same producer', async () => {
   const changes = { cleanupDelete: true };
   const { disk: first, fixture, log: writer } = await filled(changes, {}, 0, 1);
   const producer = { producerId: 5n, producerEpoch: 0, partitionLeaderEpoch: 0, isTransactional: true };
@@ -274,7 +274,7 @@ test('what a transaction committed stays, though retention deletes one that its 
   assert.ok(recordsIn(await batchesOf(log)).some(({ key }) => key === 'commit'));
 });
 
-test('a corrupt batch ends the cleaning; one that inflates to too much stays as it is', async () => {
+test('a corrupt batch aborts the cleaning, and a batch that is too large to decompress is kept unchanged', async () => {
   const broken = await filled();
   const files = { ...broken.disk.contents() };
   const name = `topic-0/${'0'.repeat(20)}.log`;
@@ -344,7 +344,7 @@ test('leftovers of an interrupted cleaning do not lose the records of a later in
   await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs);
   assert.equal(disk.isOnline(), false);
   const again = await openTestLog(disk.copy(), fixture, { config, cleanShutdown: false, recoveryPoint: 120 });
-  // Each has a key of its own.
+  // Each record has a unique key.
   const newest = recordsIn(await batchesOf(again)).filter(({ offset }) => offset >= 60);
   assert.equal(newest.length, 60);
 });
@@ -369,11 +369,11 @@ test('only durable, sealed segments without an open transaction are cleaned, and
   assert.equal(log.lastStableOffset, baseOffset);
 });
 
-test('min.compaction.lag.ms holds young records back, and max.compaction.lag.ms lets none wait for longer', async () => {
+test('min.compaction.lag.ms protects recent records, and max.compaction.lag.ms bounds their wait', async () => {
   const { fixture, log } = await filled({ minCompactionLagMs: 300 });
   const nowMs = fixture.clock.nowMs;
   const held = await planOf(log, nowMs);
-  // One record every 10 ms: the last 30 are too young, and the segments that they lie in.
+  // With one record every 10 ms, the last 30 and their segments are too recent.
   assert.ok(held.firstUncleanableOffset > 10 && held.firstUncleanableOffset <= 30, `${held.firstUncleanableOffset}`);
   assert.ok(held.nextCheckMs > nowMs && held.nextCheckMs <= nowMs + 300);
   assert.ok((await planOf(log, held.nextCheckMs + 10)).firstUncleanableOffset > held.firstUncleanableOffset);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { CleanerThrottle } from '../../../../../engine/log/compaction/throttle.ts';
 import { ManualClock } from '../../../../support/worlds/log-fixture.ts';
 
-/** Time that passes until `bytes` may be followed by more. */
+/** How long the throttle blocks after `bytes`. */
 async function waitMs(throttle: CleanerThrottle, clock: ManualClock, bytes: number): Promise<number> {
   const startedMs = clock.nowMs;
   for (let wait = throttle.used(bytes); wait !== null; wait = throttle.used(0)) {

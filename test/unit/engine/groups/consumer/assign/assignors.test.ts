@@ -80,7 +80,7 @@ test('uniform: members differ by at most one partition, and only necessary moves
   }
 });
 
-test('uniform: a partition that a record gives to two members, or that does not exist, does no harm', () => {
+test('uniform: a doubly assigned or nonexistent partition in a record is tolerated', () => {
   const subscribed = new Set([topicIdOf(1)]);
   const assignment = new Map([[topicIdOf(1), [0, 1, 1, 7, -1]]]);
   const members = ['a', 'b'].map((id) => memberOf(id, { subscribed, assignment }));
@@ -89,7 +89,7 @@ test('uniform: a partition that a record gives to two members, or that does not 
   assert.equal(ownersIn({ members: varied, topics: topicsOf([3, 2]) }, assignUniformly).size, 5);
 });
 
-test('range: members get the same partitions of topics that are partitioned alike', () => {
+test('range: members get the same partitions of co-partitioned topics', () => {
   const subscribed = new Set([topicIdOf(1), topicIdOf(2)]);
   const members = ['c', 'a', 'b'].map((id) => memberOf(id, { subscribed }));
   members.push(memberOf('d', { subscribed, instanceId: 'static' }));
@@ -102,7 +102,7 @@ test('range: members get the same partitions of topics that are partitioned alik
 });
 
 for (const [name, assignor] of assignors) {
-  test(`${name}: the time goes by the number of members and partitions`, async () => {
+  test(`${name}: running time is linear in the number of members and partitions`, async () => {
     const run = (isAlike: boolean) => (size: number) => {
       const topics = topicsOf(Array.from({ length: 10 }, () => Math.ceil(size / 10)));
       const all = [...topics.keys()];

@@ -1,4 +1,4 @@
-/** `millrace COMMAND`: what people type. Apache Kafka's own commands are beside it, for scripts. */
+/** `millrace COMMAND`: the interactive CLI. Apache Kafka's commands are provided separately, for scripts. */
 import { Command as Commander, CommanderError, Option } from 'commander';
 import manifest from '#package.json' with { type: 'json' };
 import { buildCommit } from '../../engine/io/build-commit.ts';
@@ -94,7 +94,7 @@ export function makeProgram(context: Context): Commander {
   return program;
 }
 
-/** Commands write to the streams that they were given, and end by an error, not by ending the process. */
+/** Makes commands write to the injected streams, and throw instead of exiting the process. */
 function prepare(command: Commander, context: Context): void {
   const { stdout, stderr } = context.streams;
   command.exitOverride().configureOutput({

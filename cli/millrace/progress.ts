@@ -2,7 +2,7 @@ import type { Writable } from 'node:stream';
 
 const everyMs = 200;
 
-/** Counts what a long command has done, in one line that is written over; only on a terminal. */
+/** A progress counter that overwrites its line. It is shown only on a terminal. */
 export class Progress {
   count = 0;
   private readonly out: Writable | null;

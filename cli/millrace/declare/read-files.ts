@@ -7,7 +7,9 @@ import { isJulie, readJulie } from './formats/julie.ts';
 import { isOwn, readOwn } from './formats/own.ts';
 import { isKubernetes, readStrimzi } from './formats/strimzi.ts';
 
-/** Reads files, and the YAML files in folders. Each document tells its format by its fields. Throws CommandError. */
+/**
+ * Reads files, and the YAML files in folders. Each document's format is detected from its fields. Throws CommandError.
+ */
 export function readFiles(paths: readonly string[], secrets?: string): Declared {
   const declared = new Declared();
   const files = paths.flatMap((path) => filesIn(path, /\.ya?ml$/i) ?? path);
@@ -41,7 +43,7 @@ function mayDeclare(file: string): boolean {
   }
 }
 
-/** Null if the path is no folder. */
+/** Returns null if the path is not a folder. */
 function filesIn(path: string, pattern: RegExp): string[] | null {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return null;
   const names = readdirSync(path, { recursive: true, encoding: 'utf8' });

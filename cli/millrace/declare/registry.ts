@@ -5,7 +5,7 @@ const timeoutMs = 60_000;
 
 /** A client of a schema registry: Millrace's or Confluent's. */
 export class Registry {
-  /** Without name and password. */
+  /** The URL without credentials. */
   private readonly address: string;
   private readonly headers: Record<string, string> = { 'content-type': 'application/vnd.schemaregistry.v1+json' };
 
@@ -21,7 +21,7 @@ export class Registry {
     this.headers.authorization = `Basic ${Buffer.from(pair).toString('base64')}`;
   }
 
-  /** Undefined: the subject or the schema is not there. Throws CommandError. */
+  /** Returns undefined if the subject or schema does not exist. Throws CommandError. */
   async find<T>(method: string, path: string, body?: object): Promise<T | undefined> {
     const { status, response } = await this.exchange(method, path, body);
     return status === 404 && typeof response?.error_code === 'number' && response.error_code > 40_400

@@ -1,7 +1,7 @@
 import { CommandError } from '../../kit/command-error.ts';
 import { type Field, readText } from './field.ts';
 
-/** A value that stands outside the declaring file and is never printed. It is read only when it is needed. */
+/** A value stored outside the declaring file. It is read on demand and never printed. */
 export interface Secret {
   /** Java saves properties files as Latin-1. Throws CommandError. */
   read(options?: { allowsLatin1: boolean }): string;
@@ -20,7 +20,7 @@ export function secretOf(field: Field): Secret {
 export function secretInFile(path: string): Secret {
   return {
     read: (options) => {
-      // Editors end a file with a line break, which is no part of the secret.
+      // The trailing newline that editors add is not part of the secret.
       const text = readText(path, options).replace(/\n$/, '');
       if (text === '') throw new CommandError(`${path} is empty, and should hold a secret`);
       return text;

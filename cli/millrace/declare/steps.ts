@@ -17,20 +17,20 @@ export interface Difference {
 /** Changes that are made together. */
 export interface Step {
   readonly changes: readonly Difference[];
-  /** Asks the cluster whether it would accept them. */
+  /** Validates the changes with the cluster. */
   check?(): Promise<void>;
   execute(): Promise<void>;
-  /** It reassigns replicas, so it needs the cluster's lease. `check` runs again under the lease. */
+  /** The step reassigns replicas, so it needs the cluster's lease. `check` runs again under the lease. */
   readonly needsLease?: true;
-  /** The user must confirm it, even without `--prune`. */
+  /** A prompt that the user must confirm, even without `--prune`. */
   readonly question?: string;
 }
 
 export interface Sources {
   readonly client: Client;
-  /** Undefined: the user named none. */
+  /** Undefined if no registry was specified. */
   readonly registry: Registry | undefined;
-  /** Tells the user something that is no change. */
+  /** Prints an informational note. */
   note(text: string): void;
 }
 
@@ -40,18 +40,18 @@ export interface Planning extends Sources {
   readonly setsSecrets: boolean;
   /** The SASL user that this command is authenticated as. */
   readonly ownUser: string | undefined;
-  /** That user, super users and the brokers' users are pruned like any other. */
+  /** Whether `ownUser`, super users and inter-broker users are pruned too. */
   readonly prunesProtected: boolean;
-  /** Tells why `--prune` keeps something. */
+  /** Reports why `--prune` keeps a resource. */
   noteKept(text: string): void;
-  /** Undefined: the listener does not let a client try. */
+  /** Resolves to undefined if the password cannot be tested on this listener. */
   authenticates(user: string, mechanism: ScramMechanism, password: string): Promise<boolean | undefined>;
 }
 
 /** Controllers refuse requests that need more than 10,000 records. */
 const maxWeight = 2000;
 
-/** Splits things into lists that fit into one request each. */
+/** Splits items into lists that each fit into one request. */
 export function inRequests<T>(things: readonly T[], weightOf: (thing: T) => number = () => 2): T[][] {
   const lists: T[][] = [];
   let room = 0;
@@ -70,7 +70,7 @@ export function inRequests<T>(things: readonly T[], weightOf: (thing: T) => numb
 export interface StepKind<T> {
   changeOf(thing: T): Difference;
   send(things: readonly T[], validateOnly: boolean): Promise<void>;
-  /** Whether `send` heeds `validateOnly`. */
+  /** Whether `send` supports `validateOnly`. */
   readonly validates?: true;
   readonly weightOf?: (thing: T) => number;
 }

@@ -1,4 +1,4 @@
-/** What to change for each obstacle on the way of a client. */
+/** Advice for each problem that keeps a client from connecting. */
 import { isIP } from 'node:net';
 import { type Address, addressText } from '../../../client/addresses.ts';
 import { kerberosAdvice } from './kerberos-advice.ts';
@@ -74,7 +74,7 @@ export function nameAddress(
   place: PropertyLine | null,
 ): string {
   const file = place === null ? `the properties file of node ${member.nodeId}` : placeText(place);
-  // Under the same host only the port can be wrong, and the one that was asked has responded.
+  // If the hosts match, only the port can be wrong, and the bootstrap port is known to work.
   const port = asked.host === member.host ? asked.port : member.port;
   const line = `advertised.listeners=PLAINTEXT://${addressText({ host: asked.host, port })}`;
   const why =

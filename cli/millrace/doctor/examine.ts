@@ -1,4 +1,4 @@
-/** Walks the way of a client that connects, and says at the first obstacle what to change, and where. */
+/** Follows the steps of a connecting client, and explains how to fix the first one that fails. */
 import { isIP } from 'node:net';
 import { type Address, addressText } from '../../../client/addresses.ts';
 import type { KnownBroker } from '../../../client/broker.ts';
@@ -17,9 +17,9 @@ import { quorumWarnings } from './quorum-warnings.ts';
 export interface Finding {
   readonly isGood: boolean;
   readonly what: string;
-  /** Clients can connect, but somebody must act. */
+  /** Clients can connect, but the operator needs to act. */
   readonly isWarning?: true;
-  /** What to do; only with what is wrong, and with warnings. */
+  /** The remedy. Set only for failures and warnings. */
   readonly advice?: string;
 }
 
@@ -27,7 +27,7 @@ interface Member extends Address {
   readonly nodeId: number;
 }
 
-/** @param placeOf the properties file of a node, as far as this machine knows it. */
+/** @param placeOf locates a node's properties file, if it is on this machine. */
 export async function* examine(
   address: Address,
   placeOf: (nodeId: number) => PropertyLine | null,
@@ -88,7 +88,7 @@ async function* examineMembers(
   for (const member of reachable) yield* examineLogs(member, protection);
 }
 
-/** Says nothing unless the broker has found corruption, and the caller may describe the cluster. */
+/** Reports corruption that the broker has found, if the caller may describe the cluster. */
 async function* examineLogs(member: Member, protection: Protection): AsyncGenerator<Finding, void, void> {
   const reached = await reach(member, protection);
   if (reached.kind !== 'kafka') return;
@@ -108,7 +108,7 @@ async function* examineLogs(member: Member, protection: Protection): AsyncGenera
   }
 }
 
-/** Says nothing unless the cluster has mirrors that the caller may describe. */
+/** Reports on the mirrors that the caller may describe, if any. */
 async function* examineMirrors(address: Address, broker: KnownBroker, protection: Protection) {
   if (!broker.serves(apiKey.DescribeLogDirs) || broker.versionOf(apiKey.DescribeLogDirs) < 2) return;
   try {
@@ -156,7 +156,7 @@ async function askMetadata(
   }
 }
 
-/** Clients connect to the address that a broker advertises, whatever address they began with. */
+/** Clients connect to a broker's advertised address, regardless of their bootstrap address. */
 async function examineMember(
   asked: Address,
   member: Member,

@@ -23,7 +23,7 @@ const advice: Readonly<Record<KerberosCause, string>> = {
 /** Apache Kafka does not tell clients why it rejects a ticket. */
 const withoutCause = /invalid credentials with SASL mechanism GSSAPI/;
 
-/** What to do about a failure of Kerberos; undefined if the error is about something else. */
+/** Advice for a Kerberos failure, or undefined for other errors. */
 export function kerberosAdvice(error: string): string | undefined {
   const cause = (Object.keys(advice) as KerberosCause[]).find((each) => error.includes(kerberosCauses[each]));
   if (cause !== undefined) return advice[cause];

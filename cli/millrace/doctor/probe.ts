@@ -1,4 +1,4 @@
-/** What responds at an address: the checks that a Kafka client's connection depends on, run one by one. */
+/** Probes an address by running each step of a Kafka client's connection separately. */
 import { lookup } from 'node:dns/promises';
 import { connect as connectPlain } from 'node:net';
 import { connect as connectTls, type PeerCertificate } from 'node:tls';
@@ -9,7 +9,7 @@ import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import type { ConnectSettings } from '../../../client/settings.ts';
 import { TlsClient } from '../../../engine/io/net/tls-client.ts';
 
-/** How long each check may take. A firewall that drops packets is found by this. */
+/** The timeout per check, which detects firewalls that drop packets. */
 export const probeTimeoutMs = 5000;
 
 const options: ConnectionOptions = {
@@ -23,9 +23,9 @@ export type Reached =
   | { readonly kind: 'kafka'; readonly broker: KnownBroker }
   | { readonly kind: 'unknown-name'; readonly why: string }
   | { readonly kind: 'refused' | 'silent' | 'unreachable'; readonly why: string }
-  /** The server speaks Kafka's protocol, but the two sides do not agree on certificates or users. */
+  /** The server speaks the Kafka protocol, but TLS or authentication failed. */
   | { readonly kind: 'insecure'; readonly why: string }
-  /** Takes connections, and speaks something else. */
+  /** The server accepts connections, but speaks another protocol. */
   | { readonly kind: 'tls'; readonly certificate: PeerCertificate }
   | { readonly kind: 'http' | 'mute'; readonly why: string };
 
@@ -42,7 +42,7 @@ export async function resolveName(host: string): Promise<readonly string[] | nul
 /** The client's settings for TLS and authentication. */
 export type Protection = Pick<ConnectSettings, 'tls' | 'authenticate'>;
 
-/** Connects as a client does. The broker's connection is the caller's to close. */
+/** Connects as a client would. The caller must close the connection. */
 export async function reach(address: Address, { tls, authenticate }: Protection): Promise<Reached> {
   if ((await resolveName(address.host)) === null) {
     return { kind: 'unknown-name', why: `this machine cannot resolve the name ${address.host}` };
@@ -71,14 +71,14 @@ function unreachable(address: Address, error: NoResponse): Reached {
 
 function speaksTls({ host, port }: Address): Promise<Reached | null> {
   return new Promise((resolve) => {
-    // Nothing is sent over this connection: an unknown certificate is a finding, not a danger.
+    // Nothing is sent over this connection, so it is safe to accept and report an untrusted certificate.
     const socket = connectTls({ host, port, rejectUnauthorized: false, timeout: probeTimeoutMs });
     const end = (result: Reached | null): void => {
       socket.destroy();
       resolve(result);
     };
     socket.once('secureConnect', () => end({ kind: 'tls', certificate: socket.getPeerCertificate() }));
-    // Some servers ask for a client's certificate first, and say so in an alert.
+    // Some servers require a client certificate, and send a TLS alert without one.
     socket.once('error', ({ message }) =>
       end(/alert/i.test(message) ? { kind: 'tls', certificate: noCertificate } : null),
     );

@@ -1,4 +1,4 @@
-/** Controllers that count for a majority and are not there, so that the next one to fail may stop the cluster. */
+/** Warns about unavailable voters, since one more failure may then cost the quorum its majority. */
 import { type LostVoter, lostVoters, type QuorumMember } from '../../../client/quorum.ts';
 import type { Obstacle } from './advice.ts';
 

@@ -1,4 +1,7 @@
-/** What `promote` and `failover` share: both stop topics and open them, and either finishes the other's work. */
+/**
+ * Shared by `promote` and `failover`: both stop mirroring topics and make them writable, and either can finish the
+ * other's work.
+ */
 import type { Command } from 'commander';
 import type { Client } from '../../../client/client.ts';
 import { isTopicStopped, type MirrorDefinition } from '../../../engine/base/mirror.ts';
@@ -72,7 +75,7 @@ export class Cutover {
     const { client, name, kind } = this;
     this.startMs = performance.now();
     const { unconfirmed } = await changeMirror(client, name, async (current) => {
-      // A later failover can still save what an interrupted deletion has left.
+      // A failover can still rescue the topics left by an interrupted deletion.
       if (current.stoppedBy === 'delete' && (kind === 'promote' || this.wasRunning))
         throw new CommandError(`Mirror ${name} is being deleted, so no topic was made writable`);
       if (this.isStopped(current)) return null;

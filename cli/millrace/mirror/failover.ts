@@ -33,7 +33,7 @@ export async function failover(command: Command, context: Context): Promise<void
   });
 }
 
-/** What a failover may lose or repeat. */
+/** Describes the records that a failover may lose or redeliver. */
 function risksOf({ definition, topics, sync }: MirrorStatus): string[] {
   const lines = lagLines(topics);
   if (definition.state === 'PAUSED')

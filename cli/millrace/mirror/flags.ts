@@ -1,4 +1,4 @@
-/** From the flags of `check`, `create` and `alter` to a mirror's options and client properties. */
+/** Converts the flags of `check`, `create` and `alter` into mirror options and client properties. */
 import type { Command } from 'commander';
 import { isError } from '../../../client/ask-leaders.ts';
 import { connect } from '../../../client/client.ts';
@@ -69,8 +69,8 @@ export async function newMirrorOf(command: Command, context: Context): Promise<N
 }
 
 /**
- * `--command-config` is for the cluster that a command changes. Without `--source-config` it is for the source if this
- * cluster accepts clients that have no properties, because then it cannot be meant for this one.
+ * `--command-config` normally applies to the destination cluster. If that cluster accepts unconfigured clients and
+ * there is no `--source-config`, the file must be meant for the source.
  */
 async function claimCommandConfig(command: Command, context: Context): Promise<string | undefined> {
   const { commandConfig, server } = command.optsWithGlobals<CommonOptions>();

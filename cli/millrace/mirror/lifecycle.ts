@@ -99,7 +99,7 @@ export async function remove(command: Command, context: Context): Promise<void> 
       await report.confirm(`Delete ${countText(shown.length, 'topic')} with all records (${namesText(shown)})?`);
     }
     const stop = (current: MirrorDefinition) => {
-      // Only one of a cutover and a deletion can stop a topic, and the other then leaves it alone.
+      // A topic is stopped by either a cutover or a deletion, and the other operation then skips it.
       const opening = shown.filter((topic) => isTopicStopped(current, topic));
       const isCutover =
         current.stoppedBy !== 'delete' && (current.stoppedBy !== undefined || current.state !== 'STOPPED');
@@ -111,7 +111,7 @@ export async function remove(command: Command, context: Context): Promise<void> 
       return current.state === 'STOPPED' ? null : ({ state: 'STOPPED', stoppedBy: 'delete' } as const);
     };
     report.unconfirmed((await changeMirror(client, name, stop)).unconfirmed);
-    // The coordinator may have created more topics until it stopped.
+    // The coordinator may have created more topics before it stopped.
     const topics = await readOnlyTopics(client, name);
     const deletedTopics = topics.map((topic) => topic.name);
     if (!deletesTopics) refuseReadOnly(deletedTopics);

@@ -1,4 +1,4 @@
-/** The options of a mirror, as flags and declaring files give them. Parsers throw InvalidArgumentError. */
+/** Parses mirror options from flags and declaration files. Parsers throw InvalidArgumentError. */
 import { InvalidArgumentError } from 'commander';
 import { addressText, parseAddresses } from '../../../client/addresses.ts';
 import { JavaPattern } from '../../../engine/base/java-pattern/java-pattern.ts';
@@ -48,7 +48,7 @@ export function parseNames(text: string, earlier: readonly string[] = []): strin
   return [...new Set([...earlier, ...names])];
 }
 
-/** Like `parsePatterns`, for commands that would take an empty list for the whole mirror. */
+/** Like `parsePatterns`, but rejects an empty list, which these commands would treat as the whole mirror. */
 export function parseSomePatterns(text: string, earlier: readonly string[] = []): string[] {
   const patterns = parsePatterns(text, earlier);
   if (patterns.length === 0) throw new InvalidArgumentError('A pattern is missing.');

@@ -84,7 +84,7 @@ export async function promote(command: Command, context: Context): Promise<void>
   });
 }
 
-/** What the operator has chosen not to have proven. */
+/** Lists the checks that the operator has waived. */
 function exceptionsOf(definition: MirrorDefinition, topics: readonly string[], waived: Waivers): string[] {
   const named = (what: string, names: readonly string[]) =>
     names.length === 0 ? [] : [`${what}: ${names.join(', ')}`];

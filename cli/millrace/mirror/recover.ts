@@ -20,7 +20,7 @@ export async function recover(command: Command, context: Context): Promise<void>
   await context.withClient(command, async (client) => {
     const isSelected = topicSelection({ topicsInclude: topics, topicsExclude: [] });
     const { recoveries, unlistedCount } = await planRecovery(client, name, isSelected);
-    // Nothing is destroyed that was not shown, so this list is never shortened.
+    // This list is never truncated, because everything to be deleted must be shown first.
     for (const recovery of recoveries) {
       report.tell(`${nameOf(recovery)} (${recovery.reason}): ${recovery.message}`);
       report.tell(`  ${lossText(name, recovery)}`);

@@ -12,7 +12,7 @@ interface ReportFlags extends CommonOptions {
 }
 
 const defaultTimeoutMs = 300_000;
-/** A list for people has at most this many lines. JSON has all entries. */
+/** The line limit for lists in table output. JSON output has all entries. */
 const maxLines = 50;
 const waitNoteIntervalMs = 2000;
 
@@ -28,12 +28,12 @@ export class MirrorOutput {
     this.timeoutMs = this.flags.timeout ?? defaultTimeoutMs;
   }
 
-  /** Only for people. */
+  /** Prints only in table format. */
   say(line: string): void {
     if (this.flags.format === 'table') this.context.say(printable(line));
   }
 
-  /** For what a confirmation refers to, which must be visible in both formats. */
+  /** Prints in both formats, for information that a confirmation prompt refers to. */
   tell(line: string): void {
     if (this.flags.format === 'table') this.say(line);
     else this.note(line);
@@ -47,7 +47,7 @@ export class MirrorOutput {
     if (this.flags.format === 'table' && rows.length > 0) this.context.print(rows, 'table');
   }
 
-  /** Only for programs. */
+  /** Prints only in JSON format. */
   result(value: object): void {
     if (this.flags.format === 'json') this.context.say(JSON.stringify(value, null, 2));
   }

@@ -33,7 +33,7 @@ export async function storedProperties(given: ReadonlyMap<string, string>, origi
   }
 }
 
-/** A definition can be read, so the user and password move to the client properties. Throws CommandError. */
+/** Mirror definitions are readable, so move the URL's credentials to the client properties. Throws CommandError. */
 export function splitRegistryUrl(text: string): { url: string; credentials: ClientProperties } {
   const parsed = URL.parse(text);
   if (parsed === null || !/^https?:$/.test(parsed.protocol)) {
@@ -100,7 +100,10 @@ export function refuseOtherSource(source: SourceCluster, next: MirrorDefinition)
   throw new CommandError(`${found}, but the source of the mirror is cluster ${next.sourceClusterId}`);
 }
 
-/** Throws CommandError if a change of addresses cannot keep the stored client properties. `remedy` says how to give them. */
+/**
+ * Throws CommandError if the stored client properties cannot be kept after an address change. `remedy` explains how to
+ * supply them.
+ */
 export async function checkKeptProperties(
   client: Client,
   name: string,

@@ -44,7 +44,7 @@ export async function decommissionNode(
     work.say(`Node ${id} has no partitions. --remove takes it out of the cluster${again}.`);
     return;
   }
-  // One of two voters has to give its vote up while it runs. Others stop first, or they might take it back.
+  // One of only two voters must be removed while it is running. Other voters are stopped first, or they might rejoin.
   if (isVoter && voters.length === 2) await giveUpOneOfTwo(work, id, isUpIn(survey, id));
   const isSilent = voters.some((each) => each.id === id && each.role === 'silent');
   if (isBroker ? isUpIn(await work.survey(), id) : !isSilent) await stop(work, id, survey, isBroker);
@@ -58,7 +58,7 @@ export async function decommissionNode(
   work.say(`Node ${id} has left the cluster.`);
 }
 
-/** @param votersLeft null if the node has no vote. */
+/** @param votersLeft null if the node is not a voter. */
 function announceRemoval(work: NodeWork, id: number, votersLeft: number | null): void {
   work.say(
     `Node ${id} will be stopped, and will lose its registration${votersLeft === null ? '' : ' and its quorum membership'}.`,
@@ -91,7 +91,7 @@ async function stop(work: NodeWork, id: number, survey: ClusterSurvey, isBroker:
   const { stopWith } = work.flags;
   const daemon = stopWith === undefined ? await localDaemon(work, id, survey.clusterId) : null;
   await untilSafeToStop(work, id);
-  // The config outlives the registration, and only a broker that runs accepts a change to it.
+  // The cordon config outlives the registration, and can only be changed while the broker is running.
   if (isBroker) await uncordon(work, id, `Removing the cordon, so that a later broker ${id} does not inherit it.`);
   if (stopWith !== undefined) await runShell(work, stopWith, id, await hostOf(work, id, survey));
   else if (daemon !== null) await daemon.stop();

@@ -21,8 +21,9 @@ export function readDirectories(config: BrokerConfig): Promise<OwnDirectory[]> {
 }
 
 /**
- * As root, does the work as the owner of the directory, or of its nearest parent that exists. A service that runs as
- * that user could not open files of root. The work must not import modules: that user may be unable to read them.
+ * When run as root, does the work as the owner of the directory or its nearest existing parent, because a service
+ * running as that user could not open root's files. The work must not import modules, which that user may be unable to
+ * read.
  */
 export async function asOwnerOf(path: string, work: () => Promise<void>): Promise<void> {
   if (process.geteuid?.() !== 0) return work();

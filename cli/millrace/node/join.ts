@@ -1,4 +1,4 @@
-/** `millrace node add` and `replace`: a node with empty disks becomes part of the cluster. */
+/** `millrace node add` and `replace`: joins a node with empty disks to the cluster. */
 import { resolve } from 'node:path';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { RunSettings } from '../../../operations/balance/once.ts';
@@ -15,14 +15,14 @@ import { asOwnerOf, type OwnDirectory, readDirectories } from './directories.ts'
 import { runShell, startHere } from './switches.ts';
 import { addVoterFor, mayChangeVoters } from './votes.ts';
 
-/** A node on this machine, and the cluster, before anything was done. */
+/** The initial state of the local node and the cluster. */
 interface Newcomer {
   readonly file: string;
   readonly config: BrokerConfig;
   readonly empty: readonly OwnDirectory[];
   readonly survey: ClusterSurvey;
   readonly isKnown: boolean;
-  /** A process with its id is part of the cluster. */
+  /** Whether a node with this ID is already running in the cluster. */
   readonly runs: boolean;
 }
 
@@ -46,7 +46,7 @@ async function meet(work: NodeWork, file: string): Promise<Newcomer> {
   return { file, config, empty, survey, isKnown: isKnown(id, survey, members), runs };
 }
 
-/** Formats, starts and gives the vote, as far as that is not done yet. */
+/** Formats the node, starts it and adds it as a voter, skipping completed steps. */
 async function bringUp(work: NodeWork, { file, config, empty, survey, runs }: Newcomer): Promise<void> {
   const { nodeId: id } = config;
   const { startWith } = work.flags;

@@ -1,7 +1,4 @@
-/**
- * `millrace node restart`: a rolling restart or rolling upgrade. Nodes stop and start one at a time, each when the
- * cluster can do without it.
- */
+/** `millrace node restart`: a rolling restart or upgrade. Nodes restart one at a time, each once it is safe to stop. */
 
 import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
 import type { NodeWork } from '../../../operations/node/node-work.ts';
@@ -19,7 +16,7 @@ import {
 import { CommandError } from '../../kit/command-error.ts';
 import { localDaemon, type NodeSwitch, runShell } from './switches.ts';
 
-/** @param named null for all that run. */
+/** @param named null for all running nodes. */
 export async function restartNodes(work: NodeWork, named: readonly number[] | null): Promise<void> {
   const [survey, members] = [await work.survey(), await work.members()];
   const running = [
@@ -27,10 +24,10 @@ export async function restartNodes(work: NodeWork, named: readonly number[] | nu
     ...votersIn(members).filter(({ role }) => role !== 'silent'),
   ];
   const active = members.find(({ role }) => role === 'active')?.id;
-  // The active controller is the last, so that only one election is needed.
+  // Restart the active controller last, so that only one election is needed.
   const all = running.map(({ id }) => id).sort((a, b) => Number(a === active) - Number(b === active) || a - b);
   const switches = new Map<number, NodeSwitch>();
-  // What would stop the round half way is found before it begins.
+  // Check all nodes up front, so that the restart does not fail halfway.
   for (const id of new Set(named ?? all)) {
     if (!isKnown(id, survey, members)) throw new CommandError(`The cluster has no node ${id}.`);
     switches.set(id, await switchOf(work, id, survey));
@@ -64,12 +61,12 @@ async function restart(work: NodeWork, id: number, nodeSwitch: NodeSwitch, isBro
   const members = await work.members();
   const isVoter = votersIn(members).some((each) => each.id === id);
   const { brokers } = await work.survey();
-  // With `--force` nobody may be left to tell that the node is down.
+  // With `--force`, no other node may be left to report that this one is down.
   const isObservable = quorumRisks(id, members).length === 0 && brokers.some((each) => each.isUp && each.id !== id);
   await work.uninterruptibly(`Node ${id} will be restarted before the command exits.`, async () => {
     try {
       await nodeSwitch.stop();
-      // Until then the cluster would take the old process for the new one, and its replicas for caught up.
+      // Otherwise the old process would be mistaken for the new one, and its replicas would appear caught up.
       if (isBroker && isObservable) await untilBrokerIs(work, id, 'down');
       await nodeSwitch.start();
     } catch (error) {
@@ -82,7 +79,7 @@ async function restart(work: NodeWork, id: number, nodeSwitch: NodeSwitch, isBro
   work.say(`Node ${id} is back.`);
 }
 
-/** A voter counts as present for some seconds after it stopped, so it has to fetch again first. */
+/** A stopped voter still appears live for a few seconds, so wait until it fetches again. */
 async function untilHeard(work: NodeWork, id: number): Promise<void> {
   let firstSeenMs: number | undefined;
   await work.waitFor(`controller ${id} is back`, async () => {

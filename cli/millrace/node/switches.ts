@@ -1,4 +1,4 @@
-/** Stops and starts the process of a node: by the operator's commands, or as `kafka-server-start.sh -daemon` does. */
+/** Stops and starts a node's process, using the operator's commands or like `kafka-server-start.sh -daemon`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
@@ -33,8 +33,8 @@ export async function startHere(work: NodeWork, id: number, words: readonly stri
 }
 
 /**
- * The node, if `kafka-server-start.sh -daemon` started it on this machine. One that systemd or another supervisor runs
- * has no pid file: started from here, it would be lost to its supervisor.
+ * Finds a local node started by `kafka-server-start.sh -daemon`. Nodes under systemd or another supervisor have no PID
+ * file, and restarting them from here would detach them from it.
  */
 export async function localDaemon(work: NodeWork, id: number, clusterId: string): Promise<NodeSwitch | null> {
   const pidFile = resolve(process.env.LOG_DIR || resolve(workFolder(), 'logs'), `kafkaServer-${id}.pid`);
@@ -43,7 +43,7 @@ export async function localDaemon(work: NodeWork, id: number, clusterId: string)
   const line = (): ProcessLine | undefined => listProcesses().find((each) => each.pid === pid);
   const { words = [], directory = process.cwd() } = line() ?? {};
   if (node?.file === undefined || !words.includes(node.file)) return null;
-  // A mistake in the file shows now, and not when the node is down.
+  // Detect config errors now, before the node is stopped.
   const config = readBrokerConfig(node.file, [...node.properties]);
   const directories = await inDirectory(directory, () => readDirectories(config));
   if (config.nodeId !== id || !directories.some(({ meta }) => meta?.clusterId === clusterId)) return null;
@@ -60,7 +60,7 @@ export async function localDaemon(work: NodeWork, id: number, clusterId: string)
   };
 }
 
-/** Relative paths in a node's configuration start at its working directory. */
+/** Relative paths in a node's config are resolved against its working directory. */
 async function inDirectory<T>(directory: string, work: () => Promise<T>): Promise<T> {
   const own = process.cwd();
   process.chdir(directory);

@@ -1,4 +1,4 @@
-/** Gives controllers their votes and takes them away (KIP-853). */
+/** Adds and removes voters (KIP-853). */
 import { errorCode } from '#engine/protocol/errors.ts';
 import { KafkaError } from '../../../client/errors.ts';
 import { lostVoters, type QuorumMember } from '../../../client/quorum.ts';
@@ -6,14 +6,14 @@ import type { NodeWork } from '../../../operations/node/node-work.ts';
 import { isCaughtUp, votersIn } from '../../../operations/node/safety.ts';
 import { addController, removeController } from '../../kit/change-voters.ts';
 
-/** A controller with `controller.quorum.auto.join.enable` does the same at the same time, and may be first. */
+/** A controller with `controller.quorum.auto.join.enable` may make the same change first. */
 const doneAlready: ReadonlySet<number> = new Set([errorCode.DUPLICATE_VOTER, errorCode.VOTER_NOT_FOUND]);
 
 function unlessDone(error: unknown): void {
   if (!(error instanceof KafkaError && doneAlready.has(error.code))) throw error;
 }
 
-/** False if they are named in `controller.quorum.voters`. */
+/** False for a static quorum (`controller.quorum.voters`). */
 export function mayChangeVoters(members: readonly QuorumMember[]): boolean {
   return votersIn(members).every(({ directoryId }) => directoryId !== null);
 }
@@ -25,7 +25,7 @@ async function removeVote(work: NodeWork, { id, directoryId }: QuorumMember): Pr
   await Array.fromAsync(removeController(work.client, removal)).catch(unlessDone);
 }
 
-/** Until the controller with this configuration votes, in place of any former directory of its node. */
+/** Resolves once the controller is a voter, replacing any earlier directory ID of its node. */
 export function addVoterFor(
   work: NodeWork,
   id: number,
@@ -47,7 +47,7 @@ export function addVoterFor(
   });
 }
 
-/** Until the node has no vote. It waits while the voters that stay have no majority that works. */
+/** Resolves once the node is no longer a voter. Waits while the remaining voters lack a live majority. */
 export function removeVoterOf(work: NodeWork, id: number): Promise<void> {
   return work.waitFor(`node ${id} is no longer a voter`, async () => {
     const members = await work.members();

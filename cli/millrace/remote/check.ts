@@ -18,7 +18,7 @@ export interface CheckOptions extends StoreOptions {
   readonly olderThan: number;
 }
 
-/** A backup keeps its segments under the names that they have in the tier. */
+/** A backup's segments have the same names as tiered segments. */
 async function refuseBackup({ objects, prefix }: SegmentStore): Promise<void> {
   const whole = objects.address + prefix;
   if (!whole.endsWith(`/${folders.segments}`)) return;
@@ -30,7 +30,7 @@ async function refuseBackup({ objects, prefix }: SegmentStore): Promise<void> {
   }
 }
 
-/** Sets the exit status to 1 if something is missing, or if orphans stay. */
+/** Sets the exit status to 1 if objects are missing or orphans remain. */
 export async function check(
   client: Client,
   file: string,
@@ -71,7 +71,7 @@ function printJson(address: string, comparison: Comparison, isRepaired: boolean,
   context.say(JSON.stringify({ address, segmentCount, sizeBytes, busyCount, missing, unlisted, gaps }, null, 2));
 }
 
-/** The text names so many segments with missing objects; JSON has all. */
+/** The number of segments with missing objects listed in text output. JSON output has all of them. */
 const shownLossCount = 20;
 
 function printText(address: string, comparison: Comparison, isRepaired: boolean, context: Context): void {

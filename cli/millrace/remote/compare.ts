@@ -1,4 +1,4 @@
-// Compares the list of tiered segments with the bucket, while the cluster goes on uploading and deleting.
+// Compares remote log metadata with the bucket while the cluster keeps uploading and deleting.
 import { listAll, type ObjectInfo, type UnfinishedUpload } from '../../../engine/base/object-store.ts';
 import { hasSegmentMark } from '../../../engine/base/segment-mark.ts';
 import type { SegmentName, SegmentStore } from '../../../engine/base/segment-store.ts';
@@ -14,9 +14,9 @@ export interface TierView {
 }
 
 export interface CheckRules {
-  /** What was written later may belong to work that still goes on. */
+  /** Objects written after this time may belong to work in progress. */
   readonly quietSinceMs: number;
-  /** The operator says that no other cluster has objects of these topics here. */
+  /** Topics for which the operator asserts that no other cluster has objects here. */
   readonly claimedTopicIds: ReadonlySet<string>;
 }
 
@@ -64,9 +64,9 @@ function stateIn({ catalog }: TierView, segment: RemoteSegment): number | undefi
 }
 
 /**
- * The cluster is viewed before and after the bucket is listed. A broker lists a segment before it writes a byte, and
- * marks it before it deletes one. So an object that neither view knows has no writer that could still finish it, and a
- * segment that is finished in both views had all of its objects in between.
+ * Reads the metadata before and after listing the bucket. A broker registers a segment before uploading it, and marks
+ * it before deleting it. So an object in neither view has no active writer, and a segment that is finished in both
+ * views should have had all its objects in between.
  */
 export async function compare(
   store: SegmentStore,
@@ -83,7 +83,7 @@ export async function compare(
   for (const segment of finished) {
     const keys: string[] = [];
     for (const key of store.keysOf(segment)) {
-      // Borrowed objects, and those of an earlier prefix, lie elsewhere.
+      // Borrowed objects and objects under an earlier prefix are outside the listing.
       if (!listed.has(key) && (await store.objects.head(key)) === null) keys.push(key);
     }
     if (keys.length > 0) lacking.push({ segment, keys });
@@ -108,7 +108,7 @@ function straysOf(
   views: readonly [TierView, TierView],
   rules: CheckRules,
 ): Stray[] {
-  /** Ids in the names of objects that are in use, and of those among them that may still be written. */
+  /** The segment IDs in use, and the subset that may still be uploading. */
   const used = new Set<string>();
   const written = new Set<string>();
   for (const segment of views.flatMap((view) => [...segmentsOf(view)])) {
@@ -135,14 +135,17 @@ function straysOf(
   return strays;
 }
 
-/** The mark alone is no proof for a deleted topic: clusters that are made from one template share their id. */
+/**
+ * For a deleted topic, the cluster's mark alone proves nothing, because clusters created from one template share their
+ * ID.
+ */
 export function isWrittenBy({ clusterId, topics }: TierView, segment: SegmentName): boolean {
   const topic = topics.get(segment.topicId);
   const leaderEpoch = topic?.name === segment.topic ? topic.leaderEpochs[segment.partition] : undefined;
   return leaderEpoch !== undefined && hasSegmentMark(segment.segmentId, clusterId, leaderEpoch);
 }
 
-/** An object that the list lacks is no orphan while the list lacks records of its partition. */
+/** An unlisted object is not an orphan while its partition's metadata has gaps. */
 export function keepNeeded(comparison: Comparison, gaps: readonly Gap[]): Comparison {
   const incomplete = new Set(gaps.map(tieredKey));
   const strays = comparison.strays.map((stray): Stray => {

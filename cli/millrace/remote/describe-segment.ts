@@ -1,4 +1,4 @@
-// Reads from the objects of a tiered segment what `__remote_log_metadata` said about it.
+// Reconstructs a tiered segment's `__remote_log_metadata` entry from its objects.
 import { joinedBytes } from '../../../engine/base/joined-bytes.ts';
 import { readAll, StoreError } from '../../../engine/base/object-store.ts';
 import type { SegmentName, SegmentStore, StoredSegment } from '../../../engine/base/segment-store.ts';
@@ -30,7 +30,7 @@ async function fromManifest(store: SegmentStore, segment: StoredSegment): Promis
 async function fromLog(store: SegmentStore, segment: StoredSegment): Promise<Facts> {
   const header = new StoredHeader();
   let [endOffset, maxTimestampMs, sizeBytes] = [segment.startOffset - 1, -1, 0];
-  // Only the start of a header is kept between pieces; `at` lies beyond them while a batch is skipped.
+  // Only a partial header is carried over between pieces. `at` points past them while a batch is skipped.
   let rest: Uint8Array = new Uint8Array(0);
   let at = 0;
   for await (const piece of store.fetch(segment, { startBytes: 0 })) {

@@ -8,7 +8,7 @@ import { segmentState, type TieredPartition } from '../../../engine/remote/segme
 
 export interface Gap extends TieredPartition, InclusiveRange {}
 
-/** Throws KafkaError if a partition has no leader: then nothing is known about its gaps. */
+/** Throws KafkaError if a partition has no leader, because its gaps cannot be determined. */
 export async function findGaps(client: Client, partitions: readonly TieredPartition[]): Promise<Gap[]> {
   if (partitions.length === 0) return [];
   const offsetsAt = (at: Place) =>

@@ -20,7 +20,7 @@ export interface RebuildOptions extends StoreOptions {
   readonly dryRun?: true;
 }
 
-/** Entering a segment twice changes nothing, so two runs at once do no harm. Sets the exit status to 1 if gaps stay. */
+/** Registering a segment is idempotent, so concurrent runs are harmless. Sets the exit status to 1 if gaps remain. */
 export function rebuild(client: Client, file: string, options: RebuildOptions, context: Context): Promise<void> {
   return withStore(file, options, async (store) => {
     const view = await viewOf(client);
@@ -60,7 +60,7 @@ async function tieredPartitions(client: Client, { topics }: TierView): Promise<T
   return partitions.flat();
 }
 
-/** Segments that have all of their objects, and that the list lacks or has only as begun. */
+/** Complete segments that are missing from the metadata, or recorded only as started. */
 async function unlistedSegments(
   store: SegmentStore,
   view: TierView,

@@ -1,4 +1,4 @@
-// What the cluster says about its tier, and the store that a broker's configuration names.
+// Reads the cluster's remote log metadata, and opens the store named in a broker config.
 import type { Client } from '../../../client/client.ts';
 import { readCatalog, remoteMetadataPartitions } from '../../../client/remote-metadata.ts';
 import { StoreError } from '../../../engine/base/object-store.ts';
@@ -32,7 +32,7 @@ export async function withStore(file: string, options: StoreOptions, use: (store
 }
 
 export async function viewOf(client: Client): Promise<TierView> {
-  // Without the list, every object would look like an orphan.
+  // Without the metadata, every object would look like an orphan.
   if ((await remoteMetadataPartitions(client)) === 0) {
     throw new CommandError('The topic __remote_log_metadata was not found: no topic is tiered, or access is denied.');
   }
@@ -44,7 +44,7 @@ export async function viewOf(client: Client): Promise<TierView> {
   return { clusterId: clusterId ?? '', topics: new Map(topics), catalog };
 }
 
-/** Each partition among `named` that the cluster still has, once. */
+/** The distinct partitions in `named` that still exist. */
 export function livePartitions({ topics }: TierView, named: Iterable<TieredPartition>): TieredPartition[] {
   const live = new Map<string, TieredPartition>();
   for (const { topic, topicId, partition } of named) {

@@ -1,4 +1,4 @@
-/** Users, quotas and permissions. What the cluster has by now is never changed. */
+/** Restores users, quotas and ACLs. Existing entries are never changed. */
 
 import { aclKey, createAcls, describeAcls } from '../../../client/acls.ts';
 import type { Client } from '../../../client/client.ts';
@@ -20,7 +20,7 @@ export const noAccess: PlannedAccess = { acls: [], users: [], quotas: [] };
 
 const entityKey = ({ entity }: EntityLimits): string => JSON.stringify(Object.entries(entity).sort());
 
-/** What the cluster lacks. */
+/** Returns the entries that the cluster lacks. */
 export async function planAccess(client: Client, part: AccessPart, notes: string[]): Promise<PlannedAccess> {
   const [rules, credentials, limits] = await Promise.all([
     describeAcls(client),
@@ -46,7 +46,7 @@ export async function planAccess(client: Client, part: AccessPart, notes: string
   };
 }
 
-/** Permissions come last: they may take away those that the command itself has had. Throws KafkaError. */
+/** ACLs come last, because they may revoke the command's own permissions. Throws KafkaError. */
 export async function restoreAccess(client: Client, { acls, users, quotas }: PlannedAccess): Promise<void> {
   // A request may change only one credential of a user.
   for (const ofMechanism of Map.groupBy(users, ({ mechanism }) => mechanism).values()) {
@@ -61,7 +61,7 @@ async function setCredentials(client: Client, users: readonly UserCredential[]):
   const upsertions = users.map(({ name, mechanism, iterations, salt, storedKey, serverKey }) => ({
     name,
     mechanism,
-    // A controller that does not know the field refuses this number, and does not store an empty password.
+    // A controller that ignores `restoredKeys` rejects zero iterations instead of storing an empty password.
     iterations: 0,
     salt: bytes(salt),
     restoredKeys: { iterations, storedKey: bytes(storedKey), serverKey: bytes(serverKey) },

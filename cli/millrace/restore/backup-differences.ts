@@ -1,4 +1,4 @@
-/** The differences that come from which backups are used. */
+/** Differences caused by the choice of backups. */
 import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import type { ChosenTopic } from './choose.ts';
 import type { RestoreDifference } from './differences.ts';
@@ -21,7 +21,7 @@ export async function hasTransactions(topics: PlannedRecords['topics'], among: r
   return found;
 }
 
-/** What is known only from a backup that is older than the time of the restore. */
+/** Reports state that is known only from a backup older than the restore time. */
 export async function earlierStates(
   topics: PlannedRecords['topics'],
   atMs: number | null,

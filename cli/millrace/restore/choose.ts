@@ -27,9 +27,9 @@ export interface Backups {
   /** Oldest first. */
   readonly ids: readonly string[];
   manifest(id: string): Promise<Manifest>;
-  /** Whether the topic had a record by then. */
+  /** Whether the topic had any records at that time. */
   hadRecords(topic: BackedTopic, timeMs: number): Promise<boolean>;
-  /** Whether records from its beginning were deleted or compacted, so that its age is not known. */
+  /** Whether the topic's first records were deleted or compacted, so that its age is unknown. */
   lacksBeginning(topic: BackedTopic): Promise<boolean>;
 }
 
@@ -67,12 +67,15 @@ function noSuchTopic(name: string, atMs: number | null): CommandError {
   return new CommandError(`No backup has the topic ${name}${when}; \`millrace backup list\` shows what is available`);
 }
 
-/** A topic that was restored into a new cluster keeps its id, but not the records that the lost one wrote last. */
+/** A topic restored into a new cluster keeps its ID, but lacks the lost cluster's last records. */
 function isSameTopic(one: BackedTopic, other: BackedTopic): boolean {
   return one.entry.id === other.entry.id && one.manifest.clusterId === other.manifest.clusterId;
 }
 
-/** The topic was made again between two backups. Only the timestamps of the new one tell when, and they may be old. */
+/**
+ * The topic was recreated between two backups. Only the new topic's timestamps indicate when, and they may be
+ * backdated.
+ */
 async function eitherTopic(
   backups: Backups,
   old: BackedTopic,
@@ -90,7 +93,7 @@ async function eitherTopic(
   return isNew ? next : old;
 }
 
-/** A name with `*` stands for the topics that the cluster had then, or else for those of the last backup with a match. */
+/** Expands `*` against the topics that existed at that time, or else against the last backup with a match. */
 async function expand(backups: Backups, wanted: readonly string[], earlierIds: string[], laterIds: string[]) {
   const names: string[] = [];
   for (const each of wanted) {
@@ -111,7 +114,7 @@ async function expand(backups: Backups, wanted: readonly string[], earlierIds: s
   return [...new Set(names)];
 }
 
-/** How many backups were taken until then. */
+/** The number of backups taken up to `timeMs`. */
 async function countUntil({ ids, manifest }: Backups, timeMs: number): Promise<number> {
   let [low, high] = [0, ids.length];
   while (low < high) {
@@ -123,8 +126,8 @@ async function countUntil({ ids, manifest }: Backups, timeMs: number): Promise<n
 }
 
 /**
- * The first backup of each topic in the order of `ids`. A backup of the whole cluster shows that other topics did not
- * exist, so the search ends there, unless it is `forDeleted` topics too.
+ * Finds each topic's first backup in `ids` order. A whole-cluster backup proves that no other topics existed, so the
+ * search stops there unless `forDeleted` is set.
  */
 async function collect(backups: Backups, ids: readonly string[], names: readonly string[] | null, forDeleted: boolean) {
   const topics = new Map<string, BackedTopic>();

@@ -1,4 +1,7 @@
-/** A place may have backups of several clusters: after a total loss, the job goes on to back up the new, empty one. */
+/**
+ * A destination may hold backups of several clusters, because after a total loss the job keeps backing up the new,
+ * empty one.
+ */
 
 import { restoreEpochStep } from '../../../engine/base/restore.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
@@ -39,7 +42,7 @@ export async function backupIdsOf(place: BackupDestination, clusterId: string | 
   return ids.filter((id) => (clusters.get(id) ?? clusterId) === clusterId);
 }
 
-/** A sentence if the oldest backup and the newest few are not all of one cluster. The others are not read. */
+/** Returns a warning if the oldest backup and the newest few come from different clusters. The others are not read. */
 export async function mixedClusters(place: BackupDestination, ids: readonly string[]): Promise<string | null> {
   const found = await Promise.all([...new Set([ids[0]!, ...ids.slice(-4)])].map((id) => clusterOf(place, id)));
   const clusters = new Set(found.filter((each) => each !== null));
@@ -49,8 +52,8 @@ export async function mixedClusters(place: BackupDestination, ids: readonly stri
 }
 
 /**
- * Finds the last backup of a lost cluster if the chosen one is of its successor, and has less than half as much. A
- * topic that has been restored from there does not count. `wanted`: the names of `--topics`.
+ * Finds a lost cluster's last backup if the chosen backup belongs to its successor and holds less than half as much.
+ * Topics already restored from it are ignored. `wanted` holds the names in `--topics`.
  */
 export async function displacedBackup(
   place: BackupDestination,

@@ -33,9 +33,9 @@ interface Flags extends CommonOptions, StoreFlags {
   readonly keepRetention?: true;
 }
 
-/** Partitions that are filled at a time. Each holds some 20 MB. */
+/** The number of partitions restored concurrently. Each buffers about 20 MB. */
 const copyLanes = 4;
-/** If they only wait for their logs to begin. */
+/** The concurrency of an instant restore, where partitions only wait for their logs to be initialized. */
 const instantLanes = 16;
 
 export async function restore(command: Command, context: Context): Promise<void> {
@@ -59,7 +59,7 @@ export async function restore(command: Command, context: Context): Promise<void>
     keepRetention: flags.keepRetention === true,
   };
   await withBackups(flags, context, async (place) => {
-    // A lock would create a directory whose name was mistyped.
+    // Check first, because taking the lock would create a mistyped directory.
     const ids = await place.backupIds();
     if (ids.length === 0) throw new CommandError(`${place.objects.address} has no backup`);
     const warning = options.clusterId === null && options.backupId === null ? await mixedClusters(place, ids) : null;
@@ -84,7 +84,7 @@ export async function restore(command: Command, context: Context): Promise<void>
   });
 }
 
-/** Null if the place can only be read, as a snapshot or with the keys of a reader. */
+/** Returns null if the destination is read-only, such as a snapshot or with read-only credentials. */
 async function lockOf({ objects }: BackupDestination, report: RestoreReport): Promise<Lock | null> {
   try {
     return await Lock.take(objects, 'use', undefined, { onWait: (text) => report.say(text) });

@@ -1,4 +1,4 @@
-/** Where the groups were at a point in time, by the commits that the backups on both sides of it know. Pure. */
+/** Computes the groups' offsets at a point in time from the commits in the surrounding backups. Pure. */
 import type { Commit, CommitTransaction, GroupOffset, GroupsPart } from '../../../operations/backup/manifest.ts';
 import type { Evidence, Outcomes, Pending } from './transactions.ts';
 
@@ -21,7 +21,7 @@ export interface Position extends Pick<Timeline, 'group' | 'isShare' | 'topic' |
   readonly commit: Pick<GroupOffset, 'offset' | 'leaderEpoch' | 'metadata'> | null;
   /** False: the group may have committed again by then, or lost its offset. */
   readonly isExact: boolean;
-  /** It commits in transactions, so an earlier offset repeats their output. */
+  /** The group commits transactionally, so an earlier offset duplicates its output. */
   readonly isTransactional: boolean;
 }
 
@@ -65,7 +65,9 @@ export function* evidenceIn(part: GroupsPart, atMs: number): Generator<Evidence>
   }
 }
 
-/** `earlier` is of the last backup before `atMs`, if `part` is of one after it. `atMs` is infinite for the newest state. */
+/**
+ * If `part` is from after `atMs`, `earlier` is from the last backup before it. `atMs` is Infinity for the latest state.
+ */
 export function positionsAt(
   part: GroupsPart,
   earlier: GroupsPart | null,

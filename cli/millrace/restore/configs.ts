@@ -1,4 +1,4 @@
-/** The configuration of a restored topic: the backup's, fitted to the cluster. Pure. */
+/** Adapts a backed-up topic's config to the target cluster. Pure. */
 import { mirrorNameKey, mirrorStartKey, sourceEpochKey, sourceTopicIdKey } from '../../../engine/base/mirror.ts';
 import { restoreKey } from '../../../engine/base/restore.ts';
 import { isTrue } from '../../../engine/metadata/config/types.ts';
@@ -17,7 +17,7 @@ export interface Fitted {
 
 const isOfTier = (key: string): boolean => key.startsWith('remote.') || key.startsWith('local.retention.');
 
-/** `wantedFactor`: what `--replication-factor` says. */
+/** `wantedFactor` is the value of `--replication-factor`. */
 export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean, wantedFactor?: number): Fitted {
   const configs = new Map(Object.entries(entry.configs));
   const notes: string[] = [];
@@ -34,30 +34,31 @@ export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean,
     notes.push('the cluster has no tiered storage, so all records go to its disks');
   }
   for (const key of configs.keys()) {
-    // Throttles name the brokers of a move that is over.
+    // Throttles refer to the brokers of a past reassignment.
     if (key.endsWith('.throttled.replicas') || key === restoreKey || (!hasTier && isOfTier(key))) configs.delete(key);
   }
   configs.delete(sourceEpochKey);
   if (configs.delete(mirrorNameKey)) {
-    // With it, a later mirror of the same source would take the topic for a promoted one, which lacks nothing.
+    // With this key, a later mirror of the same source would mistake the topic for a complete, promoted one.
     configs.delete(sourceTopicIdKey);
     configs.delete(mirrorStartKey);
     notes.push('it was mirrored, and is restored as a writable topic');
   }
-  // Without copying, local limits must equal the topic's, and those change during a restore. By default they do.
+  // With copying disabled, local retention must equal total retention, which changes during a restore. The defaults
+  // track it.
   if (isTrue(configs.get('remote.log.copy.disable'))) {
     for (const key of ['local.retention.ms', 'local.retention.bytes']) configs.delete(key);
   }
   return { replicationFactor, configs, notes };
 }
 
-/** The subjects that a topic of this name needs before it takes records. */
+/** The subjects that must exist before a topic of this name accepts records. */
 export function checkedSubjects(name: string, configs: ReadonlyMap<string, string>): string[] {
   const parts = ['key', 'value'].filter((part) => isTrue(configs.get(`confluent.${part}.schema.validation`)));
   return parts.map((part) => `${name}-${part}`);
 }
 
-/** What is set while the records arrive: nothing is deleted or compacted. */
+/** The configs in effect during the restore, which disable retention and compaction. */
 export function whileRestoring(configs: ReadonlyMap<string, string>, source: string): Map<string, string> {
   return new Map([...configs, ...restoringConfigs(source)]);
 }
@@ -72,7 +73,7 @@ export function restoringConfigs(source: string): Map<string, string> {
 }
 
 export interface Contents {
-  /** The newest record of the oldest segment; infinite without records. */
+  /** The latest timestamp in the oldest segment; Infinity without records. */
   readonly oldestMs: number;
   /** Of the largest partition. */
   readonly sizeBytes: number;
@@ -80,12 +81,15 @@ export interface Contents {
 
 export interface Threat {
   readonly key: string;
-  /** With this value the records stay. */
+  /** A value that would retain the records. */
   readonly value: string;
   readonly text: string;
 }
 
-/** The limits of retention that would delete restored records at once. `effective`: the topic's values with defaults. */
+/**
+ * The retention limits that would immediately delete restored records. `effective` is the topic's config including
+ * defaults.
+ */
 export function threats(effective: ReadonlyMap<string, string>, contents: Contents, nowMs: number): Threat[] {
   if (effective.get('cleanup.policy')?.includes('delete') === false) return [];
   const found: Threat[] = [];

@@ -6,7 +6,7 @@ import type { SegmentEntry } from '../../../operations/backup/manifest.ts';
 import { checkSegment } from '../backup/check-segment.ts';
 import type { BackedPartition } from './source.ts';
 
-/** With more partitions, one listing of the whole place takes fewer requests than one for each. */
+/** With more partitions than this, listing the whole destination takes fewer requests than listing each. */
 const maxSeparateListings = 64;
 const segmentsAtOnce = 4;
 

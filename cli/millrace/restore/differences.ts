@@ -9,10 +9,10 @@ export type DifferenceKind =
   | 'empty'
   | 'configuration'
   | 'partitions'
-  /** Records that may have been deleted by then come back. */
+  /** Records that may have been deleted by then are restored. */
   | 'deleted-records'
   | 'missing-records'
-  /** Records that were written later may come back, because their timestamps are old. */
+  /** Records written later may be restored, because their timestamps are backdated. */
   | 'timestamps'
   | 'compacted'
   | 'replaced-records'
@@ -23,9 +23,9 @@ export type DifferenceKind =
 
 export interface RestoreDifference {
   readonly kind: DifferenceKind;
-  /** By its name in the backup; null if the difference is not about one topic. */
+  /** The topic's name in the backup; null if the difference is not topic-specific. */
   readonly topic: string | null;
-  /** Absent if it may be about any of them. */
+  /** Absent if any partition may be affected. */
   readonly partitions?: readonly number[];
   readonly groups?: readonly string[];
   /**

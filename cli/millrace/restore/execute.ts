@@ -1,4 +1,4 @@
-/** Does what a plan says. Topics open last, so a restore that ends early can go on from wherever it was. */
+/** Executes a restore plan. Topics are opened last, so an interrupted restore can resume at any point. */
 import type { Client } from '../../../client/client.ts';
 import { withRetries } from '../../../client/with-retries.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
@@ -15,19 +15,21 @@ import { createTopic, openTopics } from './target.ts';
 export interface RestoreOutcome {
   readonly topicIds: ReadonlyMap<PlannedTopic, string>;
   readonly pins: readonly string[];
-  /** What the cluster has refused although the rest works, in sentences. */
+  /** Messages about non-fatal rejections by the cluster. */
   readonly warnings: readonly string[];
-  /** What does not work although everything was done, in sentences. */
+  /** Messages about problems that remain after all steps completed. */
   readonly problems: readonly string[];
 }
 
 export interface RestoreListener {
   copied(bytes: number): void;
-  /** Whether there are topics that wait for the rest of their restore. */
+  /** Reports whether any topics are still closed, pending the rest of the restore. */
   closed(areClosed: boolean): void;
 }
 
-/** A broker takes one step at a time from a connection, so each of `lanes` fills one partition after the other. */
+/**
+ * A broker handles one step at a time per connection, so each client in `lanes` restores its partitions sequentially.
+ */
 export async function execute(
   lanes: readonly Client[],
   place: BackupDestination,
@@ -51,7 +53,7 @@ export async function execute(
     await fill(lane, topic, partition, listener.copied);
     free.push(lane);
   });
-  // A log may begin within its first batch.
+  // The log start offset may fall inside the first batch.
   const starts = all.flatMap(({ topic, partition: { records, borrowed } }) => {
     const { partition, history } = records;
     return history.startOffset > 0 && borrowed.length === 0

@@ -1,4 +1,4 @@
-/** Brings one partition from wherever its log ends to the end that the plan has for it. */
+/** Restores one partition from its current log end offset to the planned one. */
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { backOff, defaultRetryTimeoutMs } from '../../../client/with-retries.ts';
@@ -15,7 +15,7 @@ function targetOf({ name, source }: PlannedTopic, { records }: PlannedPartition)
   return { topic: name, partition: records.partition, source };
 }
 
-/** Lets the leader's log begin after the borrowed segments, unless it has come that far. Returns its end. */
+/** Starts the leader's log after the borrowed segments, unless it is already past them. Returns the log end offset. */
 async function begin(client: Client, topic: PlannedTopic, partition: PlannedPartition): Promise<number> {
   const target = targetOf(topic, partition);
   const { records, borrowed } = partition;
@@ -27,13 +27,13 @@ async function begin(client: Client, topic: PlannedTopic, partition: PlannedPart
   for (;;) {
     const { endOffset } = await askLeader(client, { ...target, afterOffset, beginOffset: last.endOffset + 1, tiered });
     if (endOffset > last.endOffset) return endOffset;
-    // A follower that had not begun yet may have become leader with the log start alone.
+    // A follower that had only received the log start offset may have become leader.
     if (endOffset === afterOffset) throw new CommandError(`${partitionName(target)} does not begin where it should`);
     afterOffset = endOffset;
   }
 }
 
-/** Resolves when all replicas in sync have everything. `copied` is told the bytes of each step. */
+/** Resolves when the whole ISR has all records. `copied` receives the byte count of each step. */
 export async function fill(
   client: Client,
   topic: PlannedTopic,
@@ -59,7 +59,7 @@ export async function fill(
   }
 }
 
-/** Ends early if the leader's log is not where it was expected, as after an election. */
+/** Returns early if the leader's log end offset is unexpected, as after an election. */
 async function copy(
   client: Client,
   target: StepTarget,
@@ -78,7 +78,7 @@ async function copy(
     copied(batches.length);
     return endOffset === afterOffset;
   };
-  // The next run is read while one is on its way.
+  // The next run is read while the current one is in flight.
   const iterator = runs[Symbol.asyncIterator]();
   try {
     for (let next = await iterator.next(); next.done !== true; ) {

@@ -1,4 +1,4 @@
-/** Which offsets and configurations the groups get, and which of those offsets may not be the ones of that time. */
+/** Plans the groups' offsets and configs, and flags offsets that may differ from those at the restore time. */
 import type { GroupsPart, Manifest } from '../../../operations/backup/manifest.ts';
 import type { ChosenTopic } from './choose.ts';
 import { type Position, positionsAt } from './commits.ts';
@@ -9,7 +9,7 @@ import type { PlannedTopic } from './plan.ts';
 import { timeText } from './time.ts';
 import type { Outcomes } from './transactions.ts';
 
-/** Older backups do not say which transaction a commit belongs to. One this close to the time may be split. */
+/** Older backups do not record a commit's transaction, which may be split if it is this close to the restore time. */
 const markerSpreadMs = 100;
 
 export interface GroupFacts {
@@ -54,7 +54,7 @@ function inexact(topic: string, positions: readonly Position[]): RestoreDifferen
   });
 }
 
-/** What cannot be told for each group. */
+/** Reports uncertainties that cannot be attributed to individual groups. */
 async function unknownCommits(part: GroupsPart, topics: ReadonlySet<string>, atMs: number, facts: GroupFacts) {
   const found: RestoreDifference[] = [];
   const fromMs = Math.max(part.historyFromMs, part.incompleteUntilMs ?? 0);

@@ -39,7 +39,7 @@ export function groupIn(planned: Map<string, PlannedGroup>, name: string): Plann
   return group;
 }
 
-/** The names of those with offsets to set that have members now. */
+/** The groups that have offsets to restore but currently have members. */
 export async function activeGroups(client: Client, groups: readonly PlannedGroup[]): Promise<string[]> {
   const wanted = new Set(groups.filter(({ offsets }) => offsets.length > 0).map(({ name }) => name));
   if (wanted.size === 0) return [];
@@ -58,7 +58,7 @@ export async function restoreGroup(client: Client, group: PlannedGroup): Promise
   return warning;
 }
 
-/** Keys that the group has by now stay as they are. */
+/** Existing group configs are left unchanged. */
 async function restoreConfigs(client: Client, { name, configs }: PlannedGroup): Promise<string | null> {
   const set = new Map(Object.entries(configs));
   if (set.size === 0) return null;

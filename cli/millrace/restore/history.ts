@@ -7,13 +7,13 @@ export interface History {
   readonly startOffset: number;
   /** Exclusive. */
   readonly endOffset: number;
-  /** The records below were written before the time of the restore, whatever their timestamps say. */
+  /** Records below this offset were written before the restore time, regardless of their timestamps. */
   readonly certainOffset: number;
-  /** By rising end. Where two backups meet, a segment may begin within the one before, or after a gap. */
+  /** Sorted by end offset. Where two backups meet, segments may overlap or leave a gap. */
   readonly segments: readonly SegmentEntry[];
   /**
-   * Segments below have all earlier leader epochs in their index. A follower that begins after another one would not
-   * know the first segments as its own, and give them up when it leads.
+   * Segments below this offset have all earlier leader epochs in their index. A follower starting after a later segment
+   * would not recognize the first segments, and would discard them as leader.
    */
   readonly indexedOffset: number;
   readonly openTransactions: readonly OpenTransaction[];
@@ -28,8 +28,8 @@ export function historyOf(entry: PartitionEntry, isCertain: boolean): History {
 }
 
 /**
- * For a time between two backups. The later one alone would lack what compaction, retention or a deletion of records
- * took away after that time.
+ * Joins the backups around the restore time. The later one alone would lack records removed since by compaction,
+ * retention or DeleteRecords.
  */
 export function joined(before: PartitionEntry, after: PartitionEntry, atMs: number): History {
   const later = historyOf(after, false);
@@ -71,7 +71,7 @@ export function epochsOf(segments: readonly SegmentEntry[]): SegmentEpoch[] {
   return epochs;
 }
 
-/** 0 if the segments do not tell. */
+/** Returns 0 if the segments record no epoch for the offset. */
 export function epochAt(segments: readonly SegmentEntry[], offset: number): number {
   return epochsOf(segments).findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? 0;
 }

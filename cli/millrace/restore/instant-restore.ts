@@ -1,4 +1,4 @@
-/** A restore at once: the segments of a backup become tiered segments of the new topic, and stay where they are. */
+/** Instant restore: a backup's segments become tiered segments of the new topic without being copied. */
 
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
@@ -39,7 +39,7 @@ export function whyNotInstant(
   return hasDelays ? 'it has delayed records' : null;
 }
 
-/** The first segments, as far as they are whole below `endOffset` and follow each other. */
+/** The leading contiguous segments that lie entirely below `endOffset`. */
 export function borrowable({ segments, startOffset, indexedOffset }: History, endOffset: number): SegmentEntry[] {
   const found: SegmentEntry[] = [];
   for (const segment of segments) {
@@ -47,7 +47,7 @@ export function borrowable({ segments, startOffset, indexedOffset }: History, en
     const last = found.at(-1);
     const follows =
       last === undefined ? segment.startOffset <= startOffset : segment.startOffset === last.endOffset + 1;
-    // Brokers tell by the epochs whether a segment belongs to their log.
+    // Brokers use leader epochs to decide whether a segment belongs to their log.
     const hasEpochs = (segment.leaderEpochs[0]?.epoch ?? -1) >= 0;
     if (!follows || !hasEpochs || segment.sizeBytes === 0 || segment.endOffset >= Math.min(endOffset, indexedOffset))
       break;
@@ -56,7 +56,7 @@ export function borrowable({ segments, startOffset, indexedOffset }: History, en
   return found;
 }
 
-/** Keeps prune away from the backups that the cluster will read. Returns the names of the pins. */
+/** Pins the backups that the cluster will read, to protect them from prune. Returns the pin names. */
 export async function pin(place: BackupDestination, { topics, target: { clusterId } }: RestorePlan): Promise<string[]> {
   const uses = topics.flatMap(({ name, isAtOnce, chosen: { manifest, before } }) =>
     isAtOnce ? [manifest.id, ...(before === null ? [] : [before.manifest.id])].map((id) => ({ id, name })) : [],
@@ -79,7 +79,7 @@ function explainReadOnly(error: unknown): never {
   throw new CommandError(`An instant restore must write a pin to the backup, which --copy avoids: ${error.message}`);
 }
 
-/** Enters the borrowed segments that `__remote_log_metadata` lacks. `ids`: those of the new topics. */
+/** Registers the borrowed segments missing from `__remote_log_metadata`. `ids` holds the new topics' IDs. */
 export async function publish(
   client: Client,
   place: BackupDestination,
@@ -110,7 +110,9 @@ export async function publish(
   );
 }
 
-/** Reads the first borrowed record through a broker, whose keys may not reach the backup. Returns what went wrong. */
+/**
+ * Reads the first borrowed record through a broker, whose credentials may not cover the backup. Returns any problems.
+ */
 export async function tryReading(client: Client, { topics }: RestorePlan): Promise<string[]> {
   const topic = topics.find(({ isAtOnce }) => isAtOnce);
   const records = topic?.partitions.find(({ borrowed }) => borrowed.length > 0)?.records;
@@ -122,7 +124,7 @@ export async function tryReading(client: Client, { topics }: RestorePlan): Promi
   for (let round = 0; performance.now() < untilMs; round++) {
     try {
       const read = await fetchStored(client, from, startOffset);
-      // Retention may have moved the start already.
+      // Retention may already have advanced the log start offset.
       if (read === null || read.nextOffset > startOffset) return [];
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;

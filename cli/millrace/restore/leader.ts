@@ -12,10 +12,10 @@ import { CommandError } from '../../kit/command-error.ts';
 
 export type StepTarget = Pick<RestoreBatchesRequest, 'topic' | 'partition' | 'source'>;
 
-/** Only asks where the log ends. */
+/** With these defaults, a step only queries the log end offset. */
 const request = { afterOffset: -1, beginOffset: 0, tiered: null, timeoutMs: 10_000, batches: emptyBytes };
 
-/** Other brokers see a request without markers, and do nothing. Throws CommandError for those. */
+/** Throws CommandError for brokers without restore support, which see a request without markers and ignore it. */
 export async function sendStep(client: Client, step: StepTarget & Partial<RestoreBatchesRequest>, to: CallOptions) {
   const restoreBatches = { ...request, ...step };
   const response = await client.call(apiKey.WriteTxnMarkers, { restoreBatches }, { ...to, isRepeatable: true });
@@ -24,7 +24,7 @@ export async function sendStep(client: Client, step: StepTarget & Partial<Restor
   throw new CommandError(`${broker} cannot restore records: it is Apache Kafka, or an older release of Millrace`);
 }
 
-/** Throws CommandError unless all these brokers would take a restore from this client. Nothing is written. */
+/** Throws CommandError unless all these brokers would accept a restore from this client. Nothing is written. */
 export async function checkBrokers(client: Client, nodes: readonly number[]): Promise<void> {
   for (const node of nodes) {
     const response = await sendStep(client, { topic: '', partition: 0, source: '' }, { node });
@@ -34,7 +34,7 @@ export async function checkBrokers(client: Client, nodes: readonly number[]): Pr
   }
 }
 
-/** Tries again while the leader changes. A step that was carried out before changes nothing. Throws KafkaError. */
+/** Retries across leader changes, which is safe because steps are idempotent. Throws KafkaError. */
 export function askLeader(
   client: Client,
   step: StepTarget & Partial<RestoreBatchesRequest>,

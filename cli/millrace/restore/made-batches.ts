@@ -1,4 +1,4 @@
-/** The only batches that a restore makes itself. They are the same each time, because a restore may be run again. */
+/** The only batches that a restore synthesizes. They are deterministic, because a restore may be rerun. */
 import { batchHeaderBytes, batchLayout, logOverheadBytes } from '../../../engine/protocol/batch-layout.ts';
 import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
 import * as view from '../../../engine/protocol/records/batch-view.ts';
@@ -14,7 +14,7 @@ export function markerBatch({ isCommit, ...producer }: Closing, offset: number, 
     .build(checksum);
 }
 
-/** A batch without records, as compaction leaves them. It takes the end of a log to `offset + 1` on all replicas. */
+/** An empty batch, like those left by compaction. It advances the log end offset to `offset + 1` on all replicas. */
 export function emptyBatch(offset: number, epoch: number, timeMs: number): Uint8Array {
   const whole = new BatchBuilder({ baseOffset: offset, partitionLeaderEpoch: epoch }).append(timeMs, null, null);
   const bytes = whole.build(checksum).slice(0, batchHeaderBytes);

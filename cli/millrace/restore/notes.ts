@@ -1,11 +1,11 @@
-/** The sentences of a plan. */
+/** Formats the notes of a restore plan. */
 
-/** At most so many names in a sentence. */
+/** Lists up to ten names. */
 export function some(names: readonly string[]): string {
   return names.slice(0, 10).join(', ') + (names.length > 10 ? ` and ${names.length - 10} more` : '');
 }
 
-/** Notes that differ only in their topic become one. */
+/** Merges notes that differ only in their topic. */
 export function grouped(notes: readonly string[]): string[] {
   const parts = notes.map((note) => /^Topic (\S+): (.*)$/s.exec(note) ?? [note, '', note]);
   return [...Map.groupBy(parts, ([, , text]) => text)].map(([text, same]) => {

@@ -1,4 +1,4 @@
-/** Finds out everything that a restore will do. It writes nothing. */
+/** Plans a restore without writing anything. */
 import type { Client } from '../../../client/client.ts';
 import { zeroUuid } from '../../../engine/base/brands.ts';
 import { restoreEpochStep } from '../../../engine/base/restore.ts';
@@ -33,9 +33,9 @@ export interface RestoreOptions {
   /** Null: the whole cluster. */
   readonly topics: readonly string[] | null;
   readonly as: string | null;
-  /** The cluster whose backups count; null for any. */
+  /** Restricts the restore to this cluster's backups; null for any. */
   readonly clusterId: string | null;
-  /** The only backup that counts; null for all. */
+  /** Restricts the restore to one backup; null for all. */
   readonly backupId: string | null;
   readonly atMs: number | null;
   readonly replicationFactor: number | undefined;
@@ -58,13 +58,13 @@ export interface PlannedTopic {
   readonly chosen: ChosenTopic;
   /** The value of its `restoreKey`. */
   readonly source: string;
-  /** An interrupted restore has created it. */
+  /** Whether an interrupted restore already created the topic. */
   readonly isBegun: boolean;
   readonly isAtOnce: boolean;
-  /** The time whose state it gets. */
+  /** The point in time that the topic is restored to. */
   readonly timeMs: number;
   readonly replicationFactor: number;
-  /** As they are in the end. */
+  /** The final configs. */
   readonly configs: Map<string, string>;
   readonly inherited: RestoredTopic;
   readonly partitions: readonly PlannedPartition[];
@@ -75,11 +75,11 @@ export interface RestorePlan {
   readonly topics: readonly PlannedTopic[];
   readonly groups: readonly PlannedGroup[];
   readonly access: PlannedAccess;
-  /** The lowest producer id from now on, if the whole cluster is restored and no topic brings that id; else null. */
+  /** The next producer ID, if the whole cluster is restored and no created topic carries it; otherwise null. */
   readonly nextProducerId: bigint | null;
-  /** What the user should know, in sentences. */
+  /** Messages for the user. */
   readonly notes: readonly string[];
-  /** Those that need no flag are also among the notes. */
+  /** Differences that need no flag also appear in `notes`. */
   readonly differences: readonly RestoreDifference[];
   /** Why the restore cannot begin; null if it can. */
   readonly obstacle: string | null;
@@ -147,7 +147,7 @@ export async function makePlan(
   };
 }
 
-/** A restore that goes on must choose as it did at its beginning, whatever backups were taken since. */
+/** A resumed restore must choose the same backups as before, ignoring any taken since. */
 async function idsToUse(
   place: BackupDestination,
   { topics }: TargetCluster,
@@ -200,7 +200,7 @@ interface Facts {
   readonly chosen: readonly ChosenTopic[];
   readonly nowMs: number;
   readonly newestId: string;
-  /** Of the backups. */
+  /** The address of the backup destination. */
   readonly address: string;
   readonly isEncrypted: boolean;
 }
@@ -264,7 +264,7 @@ function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], fa
   };
 }
 
-/** Where the topic is as it was, and yet does not fit its new name or cluster. */
+/** Notes on settings that are restored faithfully but do not suit the topic's new name or cluster. */
 function targetNotes(topic: ChosenTopic, replicationFactor: number, configs: Map<string, string>, facts: Facts) {
   const { target, options } = facts;
   const notes: string[] = [];

@@ -1,4 +1,7 @@
-/** The value of a topic's `restoreKey`. It has all that decides which records the topic gets, so a restore can go on. */
+/**
+ * The value of a topic's `restoreKey`. It holds everything that determines the restored records, so that a restore can
+ * resume.
+ */
 import { backupIdPattern } from '../../../operations/backup/manifest-shapes.ts';
 
 export interface ProgressMark {
@@ -6,7 +9,7 @@ export interface ProgressMark {
   /** The topic's name in the backup. */
   readonly topic: string;
   readonly atMs: number | null;
-  /** The newest backup when the restore began. Later ones are not looked at. */
+  /** The newest backup when the restore started. Later ones are ignored. */
   readonly newestId: string;
   readonly isAtOnce: boolean;
 }
@@ -15,7 +18,7 @@ export function markText({ backupId, topic, atMs, newestId, isAtOnce }: Progress
   return [backupId, topic, atMs ?? 'end', newestId, isAtOnce ? 'at-once' : 'copy'].join(' ');
 }
 
-/** Null for a text that no restore has written. */
+/** Returns null if the text is not a valid mark. */
 export function readMark(text: string): ProgressMark | null {
   const match = /^(\S+) (\S+) (end|-?\d{1,15}) (\S+) (at-once|copy)$/.exec(text);
   if (match === null) return null;

@@ -12,7 +12,10 @@ import type { RestorePoint } from './restore-point.ts';
 import { BackedPartition, type Scan } from './source.ts';
 import { type Evidence, Outcomes } from './transactions.ts';
 
-/** A restore at once reads so much to check it, which takes about a second. Beyond that it only lists the objects. */
+/**
+ * An instant restore verifies up to this many bytes, which takes about a second. Beyond that, it only lists the
+ * objects.
+ */
 const maxVerifiedBytes = 64 * 1024 * 1024;
 /** A producer may hold a record this long before it is written. */
 const usualDelayMs = 1000;
@@ -21,15 +24,15 @@ export interface PartitionRecords {
   /** Without the damaged segments. */
   readonly records: BackedPartition;
   readonly restorePoint: RestorePoint;
-  /** In the chosen backup, and in the one before the time. */
+  /** The partition in the chosen backup, and in the backup before the restore time. */
   readonly entry: PartitionEntry;
   readonly before: PartitionEntry | undefined;
   readonly damaged: readonly (readonly [SegmentEntry, string])[];
   /** The first offset after the earlier backup that compaction has removed; infinite if none was seen. */
   readonly firstGapOffset: number;
-  /** As in a Scan. */
+  /** See `Scan.oldestMs`. */
   readonly oldestMs: number;
-  /** The producers whose transaction in this partition is committed or aborted by a guess. */
+  /** The producers whose transaction outcome in this partition had to be guessed. */
   readonly doubtful: readonly bigint[];
 }
 
@@ -167,7 +170,9 @@ function wholeOf({ history: { endOffset, openTransactions } }: BackedPartition):
   return { endOffset, closings };
 }
 
-/** Partitions that were added between the two backups are taken for later ones, unless one may have had records. */
+/**
+ * Partitions added between the two backups are assumed to postdate the restore time, unless one may have had records.
+ */
 function withoutLaterPartitions({ before }: ChosenTopic, partitions: PartitionRecords[]): PartitionRecords[] {
   const count = before?.entry.partitionCount ?? partitions.length;
   const isUnused = ({ restorePoint, firstGapOffset, damaged }: PartitionRecords): boolean =>

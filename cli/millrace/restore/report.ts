@@ -20,7 +20,7 @@ export class RestoreReport {
     this.isJson = format === 'json';
   }
 
-  /** With JSON, standard output has that alone. */
+  /** In JSON format, text goes to standard error. */
   say(text: string): void {
     this.context.streams[this.isJson ? 'stderr' : 'stdout'].write(`${printable(text)}\n`);
   }

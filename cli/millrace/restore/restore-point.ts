@@ -1,11 +1,11 @@
-/** Where the partitions end at a point in time, and how the transactions end that are open there. Pure. */
+/** Computes the partitions' end offsets at a point in time, and the outcomes of the transactions open there. Pure. */
 
 import type { Evidence, Outcomes, Pending, Stamp } from './transactions.ts';
 
-/** What the restore point needs to know of a batch. */
+/** The batch fields needed to find the restore point. */
 export interface BatchFacts {
   readonly nextOffset: number;
-  /** Its greatest timestamp. That of a marker is from the broker's clock. */
+  /** The batch's max timestamp. A marker's comes from the broker's clock. */
   readonly timeMs: number;
   /** `plain`: not part of a transaction. */
   readonly kind: 'plain' | 'data' | 'commit' | 'abort';
@@ -36,16 +36,16 @@ export interface ProducerFacts {
 
 interface PendingHere extends Pending {
   readonly marker: BatchFacts;
-  /** The restore point must move here to have all its records. */
+  /** The restore point must advance to this offset to include all of the transaction's records. */
   readonly endOffset: number;
 }
 
-/** A transaction that hangs has no marker, so the search for one must end somewhere. */
+/** A hanging transaction has no marker, so the search must be bounded. */
 const maxTailBatches = 100_000;
 
 const isMarker = ({ kind }: BatchFacts): boolean => kind === 'commit' || kind === 'abort';
 
-/** Takes the batches of a partition in order, from a place that is known to lie before the time. */
+/** Consumes a partition's batches in order, starting at an offset known to precede the restore time. */
 export class RestorePointFinder {
   /** A batch with a later timestamp has been seen. */
   isPast = false;
@@ -58,7 +58,7 @@ export class RestorePointFinder {
   private tail: BatchFacts[] = [];
   /** Producers with an open transaction at the last batch. */
   private readonly open = new Set<bigint>();
-  /** Those of them that were open at the first marker after the time; null before that marker. */
+  /** The producers that were open at the first marker after the restore time; null before that marker. */
   private awaited: Set<bigint> | null = null;
 
   /** `hasTransactions` false: no transactional producer is known in the rest of the partition. */
@@ -81,14 +81,14 @@ export class RestorePointFinder {
       this.awaited?.delete(producerId);
       if (timeMs > this.atMs) this.awaited ??= new Set(this.open);
     }
-    // A marker in time shows that everything before it was in time, also a record with a timestamp from the future.
+    // A marker within the restore time proves that all earlier records are too, even those with future timestamps.
     if (!this.isPast || (isMarker(batch) && timeMs <= this.atMs)) this.moveTo(batch.nextOffset);
     if (!this.isPast) return true;
     if (this.tail.length >= maxTailBatches) return false;
     return this.awaited === null ? this.hasTransactions || this.open.size > 0 : this.awaited.size > 0;
   }
 
-  /** What this partition knows of its transactional producers. */
+  /** This partition's evidence about its transactional producers. */
   evidence(): Evidence[] {
     const pending = this.pending();
     return [...new Set([...this.producers.keys(), ...pending.keys()])].map((producerId) => ({

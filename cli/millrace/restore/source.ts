@@ -16,7 +16,7 @@ import { epochAt, type History } from './history.ts';
 import { markerBatch } from './made-batches.ts';
 import { type BatchFacts, type ProducerFacts, RestorePointFinder } from './restore-point.ts';
 
-/** One request to a leader has about so much, or one larger batch. */
+/** The approximate size of a request to the leader, unless a single batch is larger. */
 const chunkBytes = 4 * 1024 * 1024;
 /** No request to a broker with the default socket.request.max.bytes could carry a larger batch. */
 const maxBatchBytes = 100 * 1024 * 1024;
@@ -50,7 +50,7 @@ export class BackedPartition {
     return storedSegment(this.topic, this.partition, segment);
   }
 
-  /** Runs of whole batches, whose last offsets lie from `fromOffset` to before `toOffset`. Throws DamagedBackup. */
+  /** Yields runs of whole batches whose last offsets are in [`fromOffset`, `toOffset`). Throws DamagedBackup. */
   async *batches(fromOffset: number, toOffset: number): AsyncGenerator<Uint8Array> {
     let nextOffset = fromOffset;
     const { segments, endOffset } = this.history;
@@ -76,7 +76,9 @@ export class BackedPartition {
     }
   }
 
-  /** The transactions that are open before a hole may have ended within it, and must not take a later marker for theirs. */
+  /**
+   * Aborts transactions that are open before a hole. They may have ended inside it, and must not match a later marker.
+   */
   private async abortsIn({ startOffset, endOffset }: OffsetInterval, last: SegmentEntry): Promise<Uint8Array> {
     const epoch = epochAt(this.history.segments, last.endOffset);
     const aborts = [...(await this.producersAfter(last))].flatMap(([producerId, { open }]) =>
@@ -93,7 +95,7 @@ export class BackedPartition {
     return (await this.store.fetchIndex(this.stored(segment), 'producerSnapshot'))!;
   }
 
-  /** Whether the first batch was written by then, as far as its timestamp tells. */
+  /** Whether the first batch was written by that time, according to its timestamp. */
   async beginsBy(timeMs: number): Promise<boolean> {
     const first = this.history.segments.find(({ sizeBytes }) => sizeBytes > 0);
     if (first === undefined || first.maxTimestampMs <= timeMs) return first !== undefined;
@@ -108,8 +110,8 @@ export class BackedPartition {
   }
 
   /**
-   * Reads from the segment before the one in which the time falls, or that has the first gap, to the markers of the transactions
-   * that are open then. `isCompacted` stands in where a segment does not say whether it has gaps.
+   * Scans from the segment before the restore time or the first gap, up to the markers of the transactions open then.
+   * `isCompacted` is the fallback for segments that do not record whether they have gaps.
    */
   async scan(atMs: number, isCompacted: boolean): Promise<Scan> {
     const { segments, certainOffset, startOffset, endOffset } = this.history;
@@ -142,7 +144,7 @@ export class BackedPartition {
     return { finder, firstGapOffset: gaps.firstOffset, oldestMs };
   }
 
-  /** The transactional ones. */
+  /** Returns only transactional producers. */
   private async producersAfter(segment: SegmentEntry | undefined): Promise<Map<bigint, ProducerFacts>> {
     const producers = new Map<bigint, ProducerFacts>();
     if (segment === undefined) return producers;

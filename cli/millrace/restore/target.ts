@@ -1,4 +1,4 @@
-/** What a restore reads from the cluster that it goes into, and what it asks of its controller. */
+/** A restore's queries and controller requests against the target cluster. */
 
 import { randomUUID } from 'node:crypto';
 import type { Client } from '../../../client/client.ts';
@@ -18,7 +18,7 @@ import { restoreMarks } from './unfinished.ts';
 export interface TargetCluster {
   readonly clusterId: string;
   readonly brokerCount: number;
-  /** What new topics get; 1 if the controller does not tell. */
+  /** 1 if the controller does not report it. */
   readonly defaultReplicationFactor: number;
   /** The bucket or directory of its tiered storage; null if it has none. */
   readonly tierAddress: string | null;
@@ -29,7 +29,7 @@ export interface TargetCluster {
 const requestWaitMs = 30_000;
 const operation = { set: 0, remove: 1 } as const;
 
-/** Throws CommandError if the cluster cannot take a restore from this client. */
+/** Throws CommandError if the cluster cannot accept a restore from this client. */
 export async function survey(client: Client): Promise<TargetCluster> {
   const nodes = await client.admin.nodes();
   await checkBrokers(client, nodes);
@@ -45,7 +45,7 @@ export async function survey(client: Client): Promise<TargetCluster> {
   };
 }
 
-/** The value is only for a note, so a user who may create no topic of this name can still restore. */
+/** The value is only informational, so a user who may not create the probe topic can still restore. */
 async function defaultReplicationFactor(client: Client): Promise<number> {
   const topics = [{ name: randomUUID(), numPartitions: 1, replicationFactor: -1 }];
   const request = { topics, timeoutMs: requestWaitMs, validateOnly: true };
@@ -65,11 +65,11 @@ async function create(client: Client, topic: PlannedTopic, configs: ReadonlyMap<
 }
 
 /**
- * The values that the topic will have in the end, with the cluster's defaults. Nothing is written. Throws KafkaError if
- * the controller would not create the topic.
+ * The topic's final config including cluster defaults. Nothing is written. Throws KafkaError if the controller would
+ * reject the topic.
  */
 export async function effectiveConfigs(client: Client, topic: PlannedTopic): Promise<Map<string, string>> {
-  // The controller refuses a name that exists, even for a trial.
+  // The controller rejects an existing name, even in a validate-only request.
   const trial = topic.isBegun ? { ...topic, name: `${topic.name.slice(0, 200)}-${randomUUID()}` } : topic;
   await create(client, trial, whileRestoring(topic.configs, topic.source), true);
   const { configs } = await create(client, trial, topic.configs, true);
@@ -82,7 +82,7 @@ export async function createTopic(client: Client, topic: PlannedTopic): Promise<
   return (await create(client, topic, whileRestoring(topic.configs, topic.source), false)).topicId;
 }
 
-/** Gives the topics their final configuration, and with that to their clients. */
+/** Applies the topics' final configs, which opens them to clients. */
 export async function openTopics(client: Client, topics: readonly PlannedTopic[]): Promise<void> {
   for (const some of inPieces(topics)) {
     const resources = some.map(({ name: resourceName, configs: final }) => ({

@@ -3,17 +3,17 @@ import { CommandError } from '../../kit/command-error.ts';
 const form =
   /^(\d{4})-(\d\d)-(\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?)? ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?$/i;
 
-/** Milliseconds since 1970, as Kafka's tools print them. A number of ten digits is rather one of seconds. */
+/** Epoch milliseconds, as Kafka's tools print them. Ten digits would more likely be seconds. */
 const millisecondsForm = /^\d{12,13}$/;
 const dayMs = 86_400_000;
 
 export interface ReadTime {
   readonly timeMs: number;
-  /** Tells the user how the text was understood. */
+  /** Shows the user how the text was interpreted. */
   readonly explanation: string;
 }
 
-/** A date, or a date and a time, of ISO 8601, or milliseconds. Without a zone it is local time. Throws CommandError. */
+/** Parses an ISO 8601 date or date-time, or epoch milliseconds. The default zone is local. Throws CommandError. */
 export function readTime(text: string, flag = '--at'): ReadTime {
   if (millisecondsForm.test(text.trim())) return withZone(flag, text, Number(text));
   const match = form.exec(text.trim());
@@ -25,7 +25,7 @@ export function readTime(text: string, flag = '--at'): ReadTime {
   const numeric = `${zone.slice(0, 3)}:${zone.length > 3 ? zone.slice(-2) : '00'}`;
   const offset = /^[+-]/.test(zone) ? numeric : zone && 'Z';
   const date = new Date(plain + offset);
-  // Date takes February 30 for a day in March.
+  // Date rolls February 30 over into March.
   if (Number.isNaN(date.getTime()) || new Date(`${plain}Z`).toISOString() !== `${plain}Z`) {
     throw new CommandError(`${flag} ${text}: the calendar has no such time`);
   }

@@ -125,7 +125,9 @@ function recordRules(topic: ChosenTopic): Rule[] {
   ];
 }
 
-/** A mistyped year must not pass for an empty topic. The time is plausible if another topic has records by then. */
+/**
+ * A mistyped year must not silently restore an empty topic. The time is plausible if another topic has records by then.
+ */
 function emptiness(
   { entry, before }: ChosenTopic,
   partitions: readonly PartitionRecords[],
@@ -136,7 +138,7 @@ function emptiness(
   return [{ kind: 'empty', topic: entry.name, needsFlag, text }];
 }
 
-/** Backups know the configuration and the number of partitions only at their own times. */
+/** Configs and partition counts are known only as of each backup. */
 function settingChanges({ entry, manifest, before }: ChosenTopic, partitionCount: number): RestoreDifference[] {
   const note = (kind: DifferenceKind, text: string) => ({ kind, topic: entry.name, needsFlag: false, text });
   if (before === null) {

@@ -26,7 +26,10 @@ function safeValue(topic: string, key: string): string {
   return neverCompacted.includes(topic) ? 'delete' : 'compact';
 }
 
-/** The declared configs without any retention. A new topic gets the safe values, or the brokers' defaults would apply. */
+/**
+ * The declared configs without retention limits. A new topic gets the safe values, because the broker defaults would
+ * otherwise apply.
+ */
 export function withoutRetention(
   topic: string,
   configs: GivenSettings,

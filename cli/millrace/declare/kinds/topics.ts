@@ -44,7 +44,7 @@ export async function planTopics(planning: Planning): Promise<Step[]> {
       planning,
       topics.filter(([name]) => !names.has(name)),
     ),
-    // New partitions get as many replicas as the old ones are going to have.
+    // Change the replication factor first, so that new partitions inherit it.
     ...(await replicationSteps(planning, kept, settings)),
     ...growthSteps(planning, kept),
     ...configSteps('topic', wanted, settings, planning),
@@ -52,7 +52,10 @@ export async function planTopics(planning: Planning): Promise<Step[]> {
   ];
 }
 
-/** Their configs are temporary. Changing them would open a partial topic to clients, or delete restored records. */
+/**
+ * Topics being restored have temporary configs. Changing them would expose a partial topic to clients, or delete
+ * restored records.
+ */
 function beingRestored(settings: SettingsByName): string[] {
   return withConfig(settings, restoreKey);
 }
@@ -62,7 +65,7 @@ function withConfig(settings: SettingsByName, key: string): string[] {
   return [...settings].filter(([, own]) => own.some(isMark)).map(([name]) => name);
 }
 
-/** A declared mirror also stands for its topics after their promotion, until the files list them instead. */
+/** A declared mirror also covers its topics after promotion, until the files list them instead. */
 async function withoutMirrored({ client, declared, noteKept }: Planning, topics: readonly KnownTopic[]) {
   const names = topics.map(({ name }) => name);
   const readOnly = await mirrorsOfTopics(client, names);
@@ -162,7 +165,7 @@ function deletionSteps(client: Client, topics: readonly KnownTopic[]): Step[] {
       isIrreversible: true,
     }),
     send: async (some) => {
-      // By id: a topic that got the name while the user thought about the question was not shown.
+      // Delete by ID, in case the topic was recreated during the prompt.
       const request = { topics: some.map(({ id }) => ({ name: null, topicId: id })), timeoutMs };
       const { responses } = await client.call(apiKey.DeleteTopics, request, { controller: true });
       for (const each of responses)
@@ -187,14 +190,14 @@ export async function exportTopics({ client, note }: Sources): Promise<object> {
   if (restoring.length > 0) {
     throw new CommandError(`the configs of ${namesText(restoring)} are temporary until their restore has finished`);
   }
-  // In another cluster, `apply` would create them before the mirror can.
+  // Mirrored topics are omitted, because `apply` would create them in another cluster before the mirror could.
   const mirrored = new Set(withConfig(settings, mirrorNameKey));
   if (mirrored.size > 0) note(`mirrored topics are left out until they are promoted (${namesText([...mirrored])})`);
   const writable = topics.filter(({ name }) => !mirrored.has(name));
   return byName(
     writable.map(({ name, partitions }) => {
       const counts = new Set(partitions.map(({ replicas }) => replicas.length));
-      // One number for partitions that differ would make `apply` change them.
+      // Omit the replication factor if partitions differ, or `apply` would change them.
       const replication = counts.size === 1 ? [...counts][0] : undefined;
       return [name, { partitions: partitions.length, replication, ...exportedSettings(settings.get(name)!) }] as const;
     }),

@@ -41,7 +41,7 @@ export async function planUsers(planning: Planning): Promise<Step[]> {
     const details = others.map((each) => `${each.name}: with its password`);
     steps.push({
       changes: [{ action: 'remove', kind: 'user', name, details, isIrreversible: true }],
-      // Brokers take one change of a user in a request.
+      // Brokers accept only one change per user in a request.
       execute: async () => {
         for (const each of others) await alterCredentials(client, name, { remove: [each] });
       },
@@ -82,7 +82,7 @@ async function settingSteps(
   return [{ changes: [{ action: present ? 'change' : 'add', kind: 'user', name, details }], execute }];
 }
 
-/** A cluster never tells a password, so only authenticating shows whether it is the declared one. */
+/** Passwords cannot be read back, so the declared one is checked by authenticating. */
 async function withOtherPassword(name: string, known: readonly ScramMechanism[], password: string, planning: Planning) {
   if (known.length === 0 || planning.setsSecrets) return known;
   const results = await Promise.all(known.map((each) => planning.authenticates(name, each, password)));

@@ -11,7 +11,7 @@ import { CommandError } from '../../../kit/command-error.ts';
 import { maxVersionOf } from '../source.ts';
 import { about, type DryRun, factorOf, finding } from './findings.ts';
 
-/** Only brokers with ZooKeeper serve it. */
+/** Only ZooKeeper-mode brokers support LeaderAndIsr. */
 const leaderAndIsrKey = 4;
 
 /** Brokers do not report their release, so it is recognized by a request version that it added. Newest first. */

@@ -62,7 +62,7 @@ export async function check(command: Command, context: Context): Promise<void> {
   });
 }
 
-/** What cannot be read is unknown, and never taken for absent. */
+/** Anything that cannot be read is reported as unknown, never as absent. */
 async function* findingsOf(subject: string, dryRun: DryRun): AsyncIterable<CheckFinding> {
   try {
     yield* checks[subject]!(dryRun);

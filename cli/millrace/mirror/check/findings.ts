@@ -1,17 +1,17 @@
-/** What the parts of `millrace mirror check` work with. */
+/** Types and helpers shared by the checks of `millrace mirror check`. */
 import type { Client } from '../../../../client/client.ts';
 import type { KnownTopic } from '../../../../client/cluster.ts';
 import type { ClientProperties } from '../../../../engine/base/mirror.ts';
 import type { MirrorOptions } from '../../../../operations/mirror/definitions.ts';
 import type { SourceCluster } from '../source.ts';
 
-/** `warning`: somebody must act or decide. `blocker`: the mirror would not do what was asked for. */
+/** A `warning` needs the operator's attention. A `blocker` keeps the mirror from working as requested. */
 export type Level = 'ok' | 'warning' | 'blocker' | 'unknown';
 
 export interface CheckFinding {
   readonly level: Level;
   readonly text: string;
-  /** All that the finding is about. */
+  /** The names of all affected resources. */
   readonly names: readonly string[];
 }
 
@@ -41,7 +41,7 @@ export function sourceFactorOf({ partitions }: KnownTopic): number {
   return partitions[0]?.replicas.length ?? 1;
 }
 
-/** The replication factor that a topic gets here. */
+/** The topic's replication factor in the destination cluster. */
 export function factorOf(topic: KnownTopic, { options, ownBrokers }: DryRun): number {
   return options.replicationFactor ?? Math.min(sourceFactorOf(topic), ownBrokers.length);
 }

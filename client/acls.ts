@@ -6,7 +6,7 @@ import type { AclContent } from '../engine/security/acl-filter.ts';
 import type { Client } from './client.ts';
 import { throwIfError } from './errors.ts';
 
-/** Equal for equal ACLs. */
+/** A key that identifies an ACL by its content. */
 export function aclKey(acl: AclContent): string {
   const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;
   return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permissionType]);

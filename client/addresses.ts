@@ -7,7 +7,7 @@ export function addressText({ host, port }: Address): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
-/** Reads `host:port,host:port`; an IPv6 address stands in brackets. Throws RangeError. */
+/** Parses `host:port,host:port`, with IPv6 addresses in brackets. Throws RangeError. */
 export function parseAddresses(text: string): Address[] {
   const parts = text
     .split(',')

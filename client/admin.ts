@@ -13,7 +13,7 @@ import { type Listing, listingOf } from './listing.ts';
 
 export interface NewTopic {
   readonly name: string;
-  /** Otherwise as the brokers' defaults say. */
+  /** Omitted fields use the broker defaults. */
   readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly configs?: Readonly<Record<string, string>>;
@@ -21,7 +21,7 @@ export interface NewTopic {
 
 const requestWaitMs = 30_000;
 
-/** What needs several requests, or would be much to write out. Everything else is a `call` of the client. */
+/** Admin operations that need several requests or much boilerplate. Use `Client.call` for everything else. */
 export class Admin {
   private readonly client: Client;
   private readonly cluster: KnownCluster;
@@ -48,12 +48,12 @@ export class Admin {
     this.cluster.forgetTopic(name);
   }
 
-  /** Ids of the brokers that are up, or of the controllers where only these were named. */
+  /** The IDs of the live brokers, or of the controllers if the client bootstraps from controllers. */
   async nodes(): Promise<number[]> {
     return [...(await this.cluster.readNodes())];
   }
 
-  /** Topics with their partitions, by name; internal ones too. */
+  /** All topics with their partitions, including internal topics, sorted by name. */
   async listTopics(): Promise<Listing<KnownTopic>> {
     return listingOf(this.client, 'Topic', await this.allTopics());
   }
@@ -62,25 +62,25 @@ export class Admin {
     return listingOf(this.client, 'Group', await this.groups());
   }
 
-  /** The names of `listTopics`, without its gaps. */
+  /** The topic names from `listTopics`, without checking for hidden topics. */
   async topics(): Promise<string[]> {
     const { topics } = await this.cluster.readMetadata(null);
     return topics.flatMap(({ name }) => name ?? []).sort();
   }
 
-  /** `listTopics` without its gaps. */
+  /** Like `listTopics`, without checking for hidden topics. */
   async allTopics(): Promise<KnownTopic[]> {
     const names = await this.topics();
     return names.flatMap((name) => this.cluster.lastKnown(name) ?? []);
   }
 
-  /** As a broker says now. Throws KafkaError. */
+  /** Fetches fresh metadata for a topic. Throws KafkaError. */
   async topic(name: string): Promise<KnownTopic> {
     this.cluster.forgetTopic(name);
     return this.cluster.topic(name);
   }
 
-  /** The same, but null if there is no such topic. */
+  /** Like `topic`, but returns null if the topic does not exist. */
   async findTopic(name: string): Promise<KnownTopic | null> {
     try {
       return await this.topic(name);
@@ -90,12 +90,12 @@ export class Admin {
     }
   }
 
-  /** Offsets of places in partitions, in the order of the queries. Throws KafkaError. */
+  /** Looks up offsets, and returns them in request order. Throws KafkaError. */
   offsets(requests: readonly OffsetRequest[], isolation: IsolationLevel = 'read_uncommitted'): Promise<FoundOffset[]> {
     return allOrError(listOffsets(this.cluster, requests, isolation, true));
   }
 
-  /** As `offsets`; a partition without a response has its error instead. */
+  /** Like `offsets`, but returns per-partition errors instead of throwing. */
   tryOffsets(
     requests: readonly OffsetRequest[],
     isolation: IsolationLevel = 'read_uncommitted',
@@ -108,18 +108,18 @@ export class Admin {
     return allOrError(deleteRecords(this.cluster, before, true));
   }
 
-  /** As `deleteRecords`; a partition where that failed has its error instead. */
+  /** Like `deleteRecords`, but returns per-partition errors instead of throwing. */
   tryDeleteRecords(before: readonly PartitionOffset[]): Promise<Outcome<DeletedRecords>[]> {
     return deleteRecords(this.cluster, before, false);
   }
 
-  /** The producers that the leaders of partitions know, or the replicas on the node that is given. Throws KafkaError. */
+  /** Describes the active producers on the partition leaders, or on the replicas of `node`. Throws KafkaError. */
   producers(partitions: readonly TopicPartition[], node?: number): Promise<DescribedProducers[]> {
     if (node !== undefined) return describeProducersOn(this.client, node, partitions);
     return allOrError(describeProducers(this.cluster, partitions));
   }
 
-  /** `listGroups` without its gaps. It waits for coordinators that are loading. */
+  /** Like `listGroups`, without checking for hidden groups. Waits for coordinators that are loading. */
   async groups(): Promise<ListedGroup[]> {
     const nodes = await this.cluster.readNodes();
     const groupsOf = async (node: number): Promise<readonly ListedGroup[]> => {

@@ -6,7 +6,7 @@ import { throwIfError } from './errors.ts';
 export interface ConfigChanges {
   readonly set?: ReadonlyMap<string, string>;
   readonly remove?: readonly string[];
-  /** Only checks whether the broker would accept them. */
+  /** Validates the changes without applying them. */
   readonly validateOnly?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Groups whose type the caller does not know: of consumers, share groups and streams groups. */
+/** Operations on a group of unknown type: consumer, share or streams. */
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { DescribedGroup, TaskIds } from '../engine/protocol/generated/streams-group-describe-response.js';
 import type { Client } from './client.ts';
@@ -23,7 +23,7 @@ export interface MemberTasks {
 }
 
 export interface AnyMember extends GroupMemberDescription {
-  /** Only in streams groups. The member's assignment is what its active tasks read. */
+  /** Only in streams groups, where the assignment is the input of the member's active tasks. */
   readonly tasks?: MemberTasks;
 }
 
@@ -32,7 +32,7 @@ export interface AnyGroup extends GroupDescription {
   readonly members: readonly AnyMember[];
 }
 
-/** A coordinator has no such group of the type that was asked for, or does not know the type. */
+/** Whether the coordinator has no such group of the requested type, or does not support the type. */
 function isOtherType(error: unknown): boolean {
   if (!(error instanceof KafkaError)) return false;
   return error.code === errorCode.GROUP_ID_NOT_FOUND || error.code === errorCode.UNSUPPORTED_VERSION;
@@ -95,7 +95,7 @@ async function isShareGroup(client: Client, group: string): Promise<boolean> {
   return (await orNull(describeShareGroup(client, group))) !== null;
 }
 
-/** What a group has committed; for a share group its start offsets. Throws KafkaError. */
+/** A group's committed offsets, or a share group's start offsets. Throws KafkaError. */
 export async function anyGroupOffsets(client: Client, group: string): Promise<readonly PartitionOffset[]> {
   if (!(await isShareGroup(client, group))) return groupOffsets(client, group);
   return (await shareGroupOffsets(client, group)).flatMap(({ topic, partition, startOffset: offset }) =>
@@ -103,7 +103,7 @@ export async function anyGroupOffsets(client: Client, group: string): Promise<re
   );
 }
 
-/** A group that does not exist becomes one of consumers. Throws KafkaError. */
+/** A nonexistent group is created as a consumer group. Throws KafkaError. */
 export async function setAnyGroupOffsets(
   client: Client,
   group: string,

@@ -2,7 +2,7 @@ import { apiRow } from '../engine/protocol/api-table.ts';
 import type { ApiMessages } from '../engine/protocol/generated/api-messages.d.ts';
 import type { Init, MessageCodec } from '../engine/protocol/types.ts';
 
-/** A number of `apiKey` in engine/protocol/api-table.ts. */
+/** A value of `apiKey` in engine/protocol/api-table.ts. */
 export type ApiKey = keyof ApiMessages;
 /** An API's request as callers write it: a field left out has its default. */
 export type RequestOf<Key extends ApiKey> = Init<ApiMessages[Key]['request']>;
@@ -15,7 +15,7 @@ export interface ApiCodecs {
 
 const loaded = new Map<number, ApiCodecs>();
 
-/** Codecs that were loaded before are returned at once, so that requests keep the order of their calls. */
+/** Loaded codecs are returned synchronously, so that requests are sent in call order. */
 export function codecsOf(key: number): ApiCodecs | Promise<ApiCodecs> {
   return loaded.get(key) ?? load(key);
 }

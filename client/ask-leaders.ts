@@ -7,7 +7,7 @@ export interface PartitionResult extends TopicPartition {
   readonly errorCode: number;
 }
 
-/** What a broker says of a partition, or why there is no such response. */
+/** A partition's response or error. */
 export type Outcome<Response> = Response | KafkaError | NoResponse;
 
 type Ask<Item, Response> = (
@@ -20,7 +20,7 @@ export function partitionName({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`;
 }
 
-/** By topic, as requests have them. */
+/** Groups items by topic, as requests require. */
 export function byTopic<Item extends TopicPartition>(items: readonly Item[]): Map<string, Item[]> {
   return Map.groupBy(items, ({ topic }) => topic);
 }
@@ -38,10 +38,10 @@ export async function allOrError<Response>(outcomes: Promise<readonly Outcome<Re
 }
 
 /**
- * Asks each leader once for all of its partitions, and again for those whose leader has moved. Returns results in the
- * order of `items`.
+ * Sends one request per leader, and retries the partitions whose leader has changed. Returns results in the order of
+ * `items`.
  *
- * @param endsWithError whether the first error that does not pass is thrown; otherwise the others are seen to first.
+ * @param endsWithError whether to throw the first permanent error, instead of finishing the other partitions.
  */
 export async function askLeaders<Item extends TopicPartition, Response extends PartitionResult>(
   cluster: KnownCluster,

@@ -2,7 +2,7 @@ import type { TopicPartition } from './cluster.ts';
 
 export interface Subscriber {
   readonly memberId: string;
-  /** Of a static member: it keeps its place in the order when it comes back with another member id. */
+  /** Set for a static member, which keeps its sort position when it rejoins with a new member ID. */
   readonly instanceId: string | null;
   readonly topics: readonly string[];
 }
@@ -12,7 +12,7 @@ export type PartitionsByMember = ReadonlyMap<string, readonly TopicPartition[]>;
 /** Partition counts by topic; topics that do not exist are absent. */
 export type PartitionCounts = ReadonlyMap<string, number>;
 
-/** Named as by Apache Kafka's consumers, which deal partitions out in the same way. */
+/** The names and results match Apache Kafka's assignors. */
 export const assignors = { range, roundrobin } as const;
 export type AssignorName = keyof typeof assignors;
 
@@ -25,7 +25,9 @@ function inOrder(subscribers: readonly Subscriber[]): Subscriber[] {
   });
 }
 
-/** Each topic's partitions in rows as long as each other, or one longer for the first members. */
+/**
+ * Splits each topic into equal consecutive ranges. The first members get one extra partition if there is a remainder.
+ */
 function range(subscribers: readonly Subscriber[], counts: PartitionCounts): PartitionsByMember {
   const members = inOrder(subscribers);
   const assignment = new Map(members.map(({ memberId }) => [memberId, [] as TopicPartition[]]));
@@ -41,7 +43,7 @@ function range(subscribers: readonly Subscriber[], counts: PartitionCounts): Par
   return assignment;
 }
 
-/** All partitions of all topics to one member after the other; those that did not subscribe to the topic are passed over. */
+/** Assigns all partitions round-robin, skipping members that do not subscribe to the topic. */
 function roundrobin(subscribers: readonly Subscriber[], counts: PartitionCounts): PartitionsByMember {
   const members = inOrder(subscribers);
   const assignment = new Map(members.map(({ memberId }) => [memberId, [] as TopicPartition[]]));

@@ -3,10 +3,10 @@ import { KafkaError, NoResponse } from './errors.ts';
 import type { ClientSettings } from './settings.ts';
 import { monotonicMs, sleep } from './timers.ts';
 
-/** A fifth more or less, so that many clients do not come back at the same moment. */
+/** Keeps many clients from retrying at the same moment. */
 const jitter = 0.2;
 
-/** A broker that has not heard of a new topic or node yet says that there is none. So does one that never will. */
+/** Errors that may mean either stale metadata, or that the topic or node really does not exist. */
 const perhapsNotYetKnown: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
   errorCode.UNKNOWN_TOPIC_ID,
@@ -14,7 +14,7 @@ const perhapsNotYetKnown: ReadonlySet<number> = new Set([
 ]);
 const unknownForMs = 5000;
 
-/** The attempts at one thing: how long is left for them, and the growing wait between two. */
+/** The retry state of one operation: its deadline and exponential backoff. */
 export class Attempts {
   private readonly settings: ClientSettings;
   private readonly signal: AbortSignal;
@@ -36,12 +36,14 @@ export class Attempts {
     return Math.max(0, this.endMs - monotonicMs());
   }
 
-  /** For one request: what is left, but no more than one request may take. */
+  /** The remaining time, capped at the request timeout. */
   get requestTimeoutMs(): number {
     return Math.max(1, Math.min(this.leftMs, this.settings.requestTimeoutMs));
   }
 
-  /** Waits before another attempt. False: there is no time for one. Throws NoResponse (`closed`) once the client is closed. */
+  /**
+   * Backs off before a retry. Returns false if no time is left. Throws NoResponse (`closed`) once the client is closed.
+   */
   async another(): Promise<boolean> {
     const { retryBackoffMs, retryBackoffMaxMs } = this.settings;
     const plainMs = Math.min(retryBackoffMaxMs, retryBackoffMs * 2 ** Math.min(this.failures++, 20));
@@ -54,15 +56,15 @@ export class Attempts {
   }
 
   /**
-   * Waits before another attempt, or throws `error` where none is of use.
+   * Backs off before a retry, or throws `error` if retrying is pointless.
    *
-   * @param isRepeatable whether the request may be carried out twice.
+   * @param isRepeatable whether the request is safe to execute twice.
    */
   async anotherAfter(error: unknown, isRepeatable: boolean): Promise<void> {
     if (!this.areOfUse(error, isRepeatable) || !(await this.another())) throw error;
   }
 
-  /** Whether `error` may pass: another attempt may succeed. */
+  /** Whether `error` is retriable. */
   areOfUse(error: unknown, isRepeatable: boolean): boolean {
     if (!(error instanceof KafkaError && perhapsNotYetKnown.has(error.code)))
       return isWorthAnother(error, isRepeatable);

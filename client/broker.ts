@@ -21,12 +21,12 @@ interface VersionRange {
 }
 
 export interface BrokerCallOptions {
-  /** The newest version that the request is written for; otherwise the newest that both sides know. */
+  /** The highest version that the request is written for. Defaults to the highest that both sides support. */
   readonly newestVersion?: number | undefined;
   readonly timeoutMs?: number | undefined;
 }
 
-/** A connection whose peer has said which versions of each API it serves, so that callers need not name one. */
+/** A connection with negotiated API versions, so that callers need not specify one. */
 export class KnownBroker {
   readonly connection: ClientConnection;
   private readonly served: ReadonlyMap<number, VersionRange>;
@@ -41,7 +41,8 @@ export class KnownBroker {
     const connection = await ClientConnection.open(address, options);
     try {
       const { authenticate, forwardedAddress = emptyBytes } = options;
-      // This comes first: the broker must know the address before authentication fails, and SASL has versions too.
+      // ApiVersions comes first: the broker needs the forwarded address before authentication can fail, and SASL is
+      // versioned too.
       const { apiKeys } = await askVersions(connection, forwardedAddress.length > 0 ? forwardedAddress : undefined);
       const broker = new KnownBroker(connection, new Map(apiKeys.map((range) => [range.apiKey, range])));
       const saslVersion = broker.served.get(keys.SaslAuthenticate)?.maxVersion;
@@ -57,7 +58,7 @@ export class KnownBroker {
     return this.served.has(apiKey);
   }
 
-  /** The newest version that both sides know. Throws KafkaError (UNSUPPORTED_VERSION) where there is none. */
+  /** The highest version that both sides support. Throws KafkaError (UNSUPPORTED_VERSION) if there is none. */
   versionOf(apiKey: number, newestVersion = Number.POSITIVE_INFINITY): number {
     const row = apiRow(apiKey)!;
     const served = this.served.get(apiKey);
@@ -69,7 +70,10 @@ export class KnownBroker {
     throw new KafkaError(errorCode.UNSUPPORTED_VERSION, apiName(apiKey), `${this.connection.peer} ${serves}, ${text}`);
   }
 
-  /** Sends a request in the newest version that both sides know. Throws NoResponse or KafkaError (UNSUPPORTED_VERSION). */
+  /**
+   * Sends a request in the highest version that both sides support. Throws NoResponse or KafkaError
+   * (UNSUPPORTED_VERSION).
+   */
   async call<Key extends ApiKey>(
     apiKey: Key,
     request: RequestOf<Key>,
@@ -80,9 +84,7 @@ export class KnownBroker {
   }
 }
 
-/**
- * A broker that does not know the request's version responds with version 0, and names the versions that it does know.
- */
+/** A broker that does not support the request version responds in version 0 with its supported range. */
 async function askVersions(connection: ClientConnection, forwardedAddress?: Uint8Array): Promise<ApiVersionsResponse> {
   const newest = apiRow(keys.ApiVersions)!.stableMaxVersion;
   const first = await askVersionsIn(connection, newest, forwardedAddress);

@@ -15,7 +15,7 @@ import { type SaslClients, saslClients } from '../engine/security/sasl/sasl-clie
 import { tlsSettings } from '../engine/security/tls-settings.ts';
 import type { ConnectSettings } from './settings.ts';
 
-/** Keys of Apache Kafka's clients, and what they set here. */
+/** Maps Apache Kafka's client properties to our settings. */
 export const timeoutKeys: Readonly<Record<string, keyof ConnectSettings>> = {
   'request.timeout.ms': 'requestTimeoutMs',
   'default.api.timeout.ms': 'callTimeoutMs',
@@ -25,7 +25,7 @@ export const timeoutKeys: Readonly<Record<string, keyof ConnectSettings>> = {
   'socket.connection.setup.timeout.ms': 'connectTimeoutMs',
 };
 
-/** A properties file keeps the blanks after a value, and Apache Kafka's clients remove them. */
+/** Properties files preserve trailing whitespace, which Apache Kafka's clients trim. */
 export function trimmed(properties: Iterable<readonly [string, string]>): Map<string, string> {
   return new Map(Array.from(properties, ([key, value]) => [key, value.trim()]));
 }
@@ -92,7 +92,7 @@ function isProtocol(text: string): text is SecurityProtocol {
   return ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'].includes(text);
 }
 
-/** Reads from the `sasl.` keys how this client authenticates. Throws ConfigError. */
+/** Builds the SASL login from the `sasl.` keys. Throws ConfigError. */
 function loginOf(properties: ReadonlyMap<string, string>, jaas: string | null): SaslClients {
   const foreign = ['sasl.mechanisms', 'sasl.username', 'sasl.password'].filter((key) => properties.has(key));
   if (foreign.length > 0 && jaas === null) {

@@ -10,7 +10,7 @@ import type { ConnectSettings } from './settings.ts';
 import { ShareConsumer, type ShareConsumerSettings } from './share/consumer.ts';
 import { ShareWorker, type ShareWorkerSettings } from './share/worker.ts';
 
-/** The node that a request goes to. Without any of these it is one that responds. */
+/** The destination of a request. Defaults to any available node. */
 export interface Target {
   /** Node id. */
   readonly node?: number;
@@ -20,17 +20,14 @@ export interface Target {
 }
 
 export interface CallOptions extends Target, BrokerCallOptions {
-  /**
-   * Whether the request is sent again where it is not known if the first one was carried out. By default only what
-   * reads is.
-   */
+  /** Whether to retry when it is unknown if the first attempt took effect. By default, only reads are retried. */
   readonly isRepeatable?: boolean;
 }
 
-/** By the API's name: requests that change nothing. */
+/** Matches the names of read-only APIs. */
 const reads = /^(ApiVersions|Metadata|Fetch|Find|List|Describe|OffsetFetch|OffsetForLeaderEpoch|\w+GroupDescribe)/;
 
-/** Codes by which a node says that it is not, or not yet, the one that the request is for. */
+/** Errors that mean that the request reached the wrong node, or one that is not ready yet. */
 const misdirected: Readonly<Record<keyof Target, ReadonlySet<number>>> = {
   node: new Set(),
   leaderOf: new Set([
@@ -49,12 +46,12 @@ const misdirected: Readonly<Record<keyof Target, ReadonlySet<number>>> = {
   controller: new Set([errorCode.NOT_CONTROLLER, errorCode.NOT_LEADER_OR_FOLLOWER]),
 };
 
-/** Connects to one of the nodes that are named. Throws NoResponse where none responds. */
+/** Connects to one of the bootstrap nodes. Throws NoResponse if none responds. */
 export function connect(settings: ConnectSettings): Promise<Client> {
   return Client.connect(settings);
 }
 
-/** A client of one cluster. Producers and readers are closed before it. */
+/** A client for one cluster. Close its producers and readers first. */
 export class Client implements AsyncDisposable {
   readonly admin: Admin;
   private readonly cluster: KnownCluster;
@@ -82,9 +79,9 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Sends a request in the newest version that both sides know, and returns the response: the error codes within are
-   * for the caller to look at. Only those that say that another node is meant, or that this one is not ready, lead to
-   * another attempt. Throws NoResponse where no node responds, KafkaError where it is not known whom to ask.
+   * Sends a request in the highest version that both sides support. The caller must check the response's error codes:
+   * only wrong-node and not-ready errors are retried. Throws NoResponse if no node responds, or KafkaError if the
+   * target node cannot be determined.
    */
   async call<Key extends ApiKey>(
     apiKey: Key,
@@ -124,7 +121,7 @@ export class Client implements AsyncDisposable {
     return new ShareConsumer(this.cluster, settings);
   }
 
-  /** Ends all connections. What is under way is rejected. */
+  /** Closes all connections, and rejects in-flight requests. */
   close(): Promise<void> {
     return this.cluster.close();
   }
@@ -158,7 +155,7 @@ function isMisdirected(target: Target, response: object): boolean {
   return kinds.some((kind) => target[kind] !== undefined && refusedWith(response, misdirected[kind]));
 }
 
-/** Whether a response has one of the error codes anywhere within. */
+/** Whether a response contains one of the error codes at any depth. */
 function refusedWith(response: unknown, codes: ReadonlySet<number>): boolean {
   if (codes.size === 0 || typeof response !== 'object' || response === null || response instanceof Uint8Array)
     return false;

@@ -30,36 +30,36 @@ export interface KnownPartition {
 
 export interface KnownTopic {
   readonly name: string;
-  /** A zero uuid where brokers are so old that topics have none. */
+  /** The zero UUID if the brokers predate topic IDs. */
   readonly id: string;
   readonly isInternal: boolean;
-  /** By rising number. */
+  /** Sorted by partition number. */
   readonly partitions: readonly KnownPartition[];
 }
 
 export type CoordinatorKind = 'group' | 'transaction';
 const coordinatorKeyType = { group: 0, transaction: 1 } as const;
-/** DescribeCluster (KIP-919): which nodes the response is about. */
+/** The DescribeCluster endpoint type for controllers (KIP-919). */
 const controllerEndpoints = 2;
 
 interface CachedTopic {
   readonly topic: KnownTopic;
-  /** On the clock of `monotonicMs`; -Infinity once something contradicted. */
+  /** A `monotonicMs` time, or -Infinity once the entry is invalidated. */
   readAtMs: number;
 }
 
-/** A request of Metadata that is about to be sent, and the error codes by topic of its response. */
+/** A pending Metadata request, and its response's error codes by topic. */
 interface LookUp {
   readonly names: Set<string>;
   readonly errors: Promise<ReadonlyMap<string, number>>;
 }
 
-/** What this client knows of the cluster: addresses of nodes, leaders of partitions, coordinators. */
+/** The client's metadata cache: node addresses, partition leaders and coordinators. */
 export class KnownCluster implements AsyncDisposable {
   readonly settings: ClientSettings;
   /** For metadata and calls. */
   readonly connections: ClientConnections;
-  /** Whether only controllers were named: they know no topics. */
+  /** Whether the client bootstraps from controllers, which serve no topic metadata. */
   readonly isOfControllers: boolean;
   private readonly bootstrap: readonly Address[];
   private readonly tls: (() => Promise<TlsClient>) | undefined;
@@ -73,7 +73,7 @@ export class KnownCluster implements AsyncDisposable {
   private canonicalBootstrap: readonly Address[] | undefined;
   private turn = 0;
 
-  /** Throws RangeError for settings that make no sense. */
+  /** Throws RangeError for invalid settings. */
   constructor({ bootstrap, bootstrapControllers, tls, authenticate, ...settings }: ConnectSettings) {
     if ((bootstrap === undefined) === (bootstrapControllers === undefined)) {
       throw new RangeError('either bootstrap or bootstrapControllers is needed');
@@ -92,7 +92,7 @@ export class KnownCluster implements AsyncDisposable {
     return this.abort.signal;
   }
 
-  /** Connections beside those for calls. They are the caller's to close. */
+  /** Opens a separate connection pool, which the caller must close. */
   openConnections({ reusesMemory = false } = {}): ClientConnections {
     return new ClientConnections({ ...this.settings, reusesMemory, tls: this.tls, authenticate: this.authenticate });
   }
@@ -110,7 +110,7 @@ export class KnownCluster implements AsyncDisposable {
     return this.close();
   }
 
-  /** A node that responds: another one each time of those that are known, or else one of the bootstrap list. */
+  /** Connects to any available node, rotating through the known nodes and falling back to the bootstrap list. */
   async anyNode(): Promise<KnownBroker> {
     const known = [...this.nodes.values()];
     if (this.settings.canonicalizesBootstrap) this.canonicalBootstrap ??= await canonicalized(this.bootstrap);
@@ -133,7 +133,7 @@ export class KnownCluster implements AsyncDisposable {
     throw failure;
   }
 
-  /** Throws KafkaError (BROKER_NOT_AVAILABLE) for a node that is not there. */
+  /** Throws KafkaError (BROKER_NOT_AVAILABLE) for an unknown node. */
   async addressOf(nodeId: number): Promise<Address> {
     if (!this.nodes.has(nodeId)) await this.readNodes();
     const address = this.nodes.get(nodeId);
@@ -143,14 +143,14 @@ export class KnownCluster implements AsyncDisposable {
     return address;
   }
 
-  /** Ids of the brokers, or of the controllers where only these were named. */
+  /** The broker IDs, or the controller IDs if the client bootstraps from controllers. */
   async readNodes(): Promise<readonly number[]> {
     if (this.isOfControllers) this.takeControllers(await this.describeControllers());
     else this.takeBrokers(await this.readMetadata([]));
     return [...this.nodes.keys()];
   }
 
-  /** The node that carries out what only a controller can: brokers pass such requests on to it. */
+  /** The node to send controller requests to. Brokers forward them to the active controller. */
   async controller(): Promise<number> {
     if (!this.nodes.has(this.controllerId)) await this.readNodes();
     if (this.controllerId >= 0) return this.controllerId;
@@ -162,8 +162,8 @@ export class KnownCluster implements AsyncDisposable {
   }
 
   /**
-   * One request of Metadata to any broker; null asks for all topics. What it says is kept. With `creates` a broker makes
-   * topics that do not exist, if it is configured to do so.
+   * Sends a Metadata request to any broker and caches the response. Null requests all topics. `creates` allows topic
+   * auto-creation.
    */
   async readMetadata(names: readonly string[] | null, creates = false): Promise<MetadataResponse> {
     const broker = await this.anyNode();
@@ -175,7 +175,7 @@ export class KnownCluster implements AsyncDisposable {
     return response;
   }
 
-  /** A topic as it is known, or else as a broker says; see `readMetadata`. Throws KafkaError. */
+  /** Returns a topic's cached metadata, or fetches it (see `readMetadata`). Throws KafkaError. */
   async topic(name: string, creates = false): Promise<KnownTopic> {
     const isFresh = (cached: CachedTopic | undefined): cached is CachedTopic =>
       cached !== undefined && monotonicMs() - cached.readAtMs < this.settings.metadataMaxAgeMs;
@@ -187,22 +187,22 @@ export class KnownCluster implements AsyncDisposable {
     throw new KafkaError(errors.get(name) ?? errorCode.UNKNOWN_TOPIC_OR_PARTITION, `topic ${name}`);
   }
 
-  /** What was last known of a topic, however old; null for nothing. */
+  /** A topic's cached metadata, however stale, or null. */
   lastKnown(name: string): KnownTopic | null {
     return this.topics.get(name)?.topic ?? null;
   }
 
-  /** The next request for the topic asks a broker again. */
+  /** Invalidates the topic's cached metadata. */
   forgetTopic(name: string): void {
     const cached = this.topics.get(name);
     if (cached !== undefined) cached.readAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Node id. Throws KafkaError, also where the partition has no leader at present. */
+  /** Returns the leader's node ID. Throws KafkaError, including if the partition has no leader. */
   async leaderOf({ topic, partition }: TopicPartition): Promise<number> {
     const { partitions } = await this.topic(topic);
     const isWanted = (each?: KnownPartition): boolean => each?.partition === partition;
-    // A search for each of 100,000 partitions would take minutes.
+    // Try the index first, because a linear search for each of 100,000 partitions would take minutes.
     const known = isWanted(partitions[partition]) ? partitions[partition] : partitions.find(isWanted);
     const about = `partition ${topic}-${partition}`;
     if (known === undefined) throw new KafkaError(errorCode.UNKNOWN_TOPIC_OR_PARTITION, about);
@@ -229,7 +229,7 @@ export class KnownCluster implements AsyncDisposable {
     this.coordinators.delete(`${kind} ${key}`);
   }
 
-  /** Topics that are asked for at one moment go into one request. */
+  /** Batches concurrent topic lookups into one request. */
   private gather(name: string, creates: boolean): Promise<ReadonlyMap<string, number>> {
     let lookUp = this.lookUps.get(creates);
     if (lookUp === undefined) {
@@ -265,7 +265,7 @@ export class KnownCluster implements AsyncDisposable {
     return response;
   }
 
-  /** A broker that lags behind may name a leader of the past: the newer epoch counts. */
+  /** A lagging broker may report a stale leader, so the higher leader epoch wins. */
   private takeTopic({ errorCode: code, name, topicId, isInternal, partitions }: MetadataResponseTopic): void {
     if (name === null) return;
     if (code !== errorCode.NONE) {
@@ -295,7 +295,7 @@ async function canonicalized(addresses: readonly Address[]): Promise<Address[]> 
   return (await Promise.all(resolved)).flat();
 }
 
-/** Makes an object at the first call and keeps it. A failure is not kept. */
+/** Memoizes an asynchronous factory. Failures are not cached. */
 function madeOnce<T>(make: () => Promise<T>): () => Promise<T> {
   let made: Promise<T> | undefined;
   return () => {

@@ -18,27 +18,29 @@ export interface ConnectionOptions {
   readonly clientId: string;
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
-  /** A larger response ends the connection. */
+  /** A larger response closes the connection. */
   readonly maxResponseBytes: number;
   /** Absent: the connection is not encrypted. */
   readonly tls?: (() => Promise<TlsClient>) | undefined;
-  /** Absent: the broker asks for no authentication with SASL. */
+  /** Absent if the listener does not use SASL. */
   readonly authenticate?: SaslClients | undefined;
   /** See `ConnectSettings`. */
   readonly forwardedAddress?: Uint8Array;
   /** Responses share one buffer, so each is only valid until the next request. This saves a copy and an allocation. */
   readonly reusesMemory?: boolean;
-  /** Ends the connection, even while it is being established. */
+  /** Closes the connection, even while it is being established. */
   readonly signal?: AbortSignal;
 }
 
-/** An encoded request body. One in parts is written without joining them, so they must not change until it is sent. */
+/** An encoded request body. Parts are written without copying, so they must not change until they are sent. */
 export type RequestBody = Uint8Array | readonly Uint8Array[];
 
 /** With `reusesMemory`, all connections of a thread read into this buffer, except in the middle of a long response. */
 const sharedReadBuffer = new Uint8Array(64 * 1024);
 
-/** Brokers close a connection that was idle for ten minutes. This side does so first: no request meets that moment. */
+/**
+ * Brokers close idle connections after ten minutes. The client closes them earlier, so that no request races with that.
+ */
 const idleMs = 540_000;
 /** Longer sessions outlast their connections, so they need no renewal. */
 const longestTimerMs = 2 ** 31 - 1;
@@ -53,13 +55,13 @@ interface Waiting {
 }
 
 /**
- * One connection to a broker. Requests may be sent before earlier responses arrive; responses come in the order of
- * the requests. A request that gets no response in time ends the connection, and with it those behind it.
+ * A connection to a broker. Requests can be pipelined, and responses arrive in request order. A request timeout closes
+ * the connection and fails all later requests.
  */
 export class ClientConnection implements AsyncDisposable {
   /** `host:port` of the broker. */
   readonly peer: string;
-  /** Resolves when the connection is gone, for whatever reason. */
+  /** Resolves when the connection closes for any reason. */
   readonly closed: Promise<void>;
   private readonly host: string;
   private readonly socket: Socket;
@@ -68,12 +70,12 @@ export class ClientConnection implements AsyncDisposable {
   private readonly frames: FrameAssembler;
   private correlationId = 0;
   private end: NoResponse | null = null;
-  /** Set while the session is being renewed; other requests wait for it. */
+  /** Set during re-authentication, which other requests wait for. */
   private renewed: Promise<void> | null = null;
   private renewal: NodeJS.Timeout | undefined;
   private drain: Promise<void> | null = null;
 
-  /** Over a socket that is connected to `address`. */
+  /** Wraps a socket that is already connected to `address`. */
   constructor(socket: Socket, address: Address, options: ConnectionOptions) {
     this.host = address.host;
     this.socket = socket;
@@ -143,8 +145,8 @@ export class ClientConnection implements AsyncDisposable {
   }
 
   /**
-   * Authenticates with SASL, and again before the session ends. `maxVersion` is the broker's, of SaslAuthenticate.
-   * Throws KafkaError or NoResponse.
+   * Authenticates with SASL, and re-authenticates before the session expires. `maxVersion` is the broker's highest
+   * SaslAuthenticate version. Throws KafkaError or NoResponse.
    */
   async authenticate(clients: SaslClients, maxVersion?: number): Promise<void> {
     const { requestTimeoutMs } = this.options;
@@ -169,7 +171,7 @@ export class ClientConnection implements AsyncDisposable {
     );
   }
 
-  /** Sends a request and decodes its response. Error codes are for the caller to look at. Throws NoResponse. */
+  /** Sends a request and decodes its response. The caller must check the error codes. Throws NoResponse. */
   async call<Key extends ApiKey>(
     apiKey: Key,
     version: number,
@@ -214,7 +216,7 @@ export class ClientConnection implements AsyncDisposable {
     await this.postEncoded(apiKey, version, encoded(codecs, request, version).toBytes());
   }
 
-  /** The same for a body that is encoded already. */
+  /** Like `post`, for an encoded body. */
   async postEncoded(apiKey: number, version: number, body: RequestBody): Promise<void> {
     if (this.renewed !== null) await this.renewed;
     if (this.end !== null) throw this.end;
@@ -236,7 +238,7 @@ export class ClientConnection implements AsyncDisposable {
     await this.drain;
   }
 
-  /** Requests that get no response are rejected. */
+  /** Rejects all in-flight requests. */
   async close(): Promise<void> {
     this.fail('closed', 'the connection was closed by this client');
     await this.closed;
@@ -288,7 +290,7 @@ export class ClientConnection implements AsyncDisposable {
     }
   }
 
-  /** The first reason counts: every waiting call fails with it. */
+  /** Fails all pending calls. Only the first failure takes effect. */
   private fail(reason: NoResponse['reason'], what: string, cause?: Error): void {
     if (this.end !== null) return;
     clearTimeout(this.renewal);
@@ -307,7 +309,7 @@ function encoded({ request: codec }: ApiCodecs, request: object, version: number
   return writer;
 }
 
-/** A lost connection may work the next time, but a certificate that is not trusted stays so. */
+/** Distinguishes network errors, which are retriable, from untrusted certificates, which are not. */
 function noConnection(address: Address, cause: NodeJS.ErrnoException): NoResponse {
   const where = addressText(address);
   if (cause.syscall !== undefined || cause.code === 'ECONNRESET') {

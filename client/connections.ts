@@ -4,8 +4,8 @@ import type { ConnectionOptions } from './connection.ts';
 import { NoResponse } from './errors.ts';
 
 /**
- * One connection to each broker, made when first needed and again after it was lost. Responses on a connection come in
- * order, so requests that wait at the broker (Fetch, JoinGroup) need connections of their own.
+ * A pool with one connection per broker, opened on demand and reopened after a disconnect. Responses arrive in order,
+ * so requests that block at the broker (Fetch, JoinGroup) need their own pool.
  */
 export class ClientConnections implements AsyncDisposable {
   private readonly options: ConnectionOptions;

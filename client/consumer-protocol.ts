@@ -1,4 +1,4 @@
-/** What consumers of the classic group protocol write into JoinGroup and SyncGroup: a version, then the message. */
+/** The consumer protocol payloads of JoinGroup and SyncGroup: a version followed by the message. */
 import {
   decodeConsumerProtocolAssignment,
   encodeConsumerProtocolAssignment,
@@ -12,7 +12,7 @@ import { Writer } from '../engine/protocol/writer.ts';
 import { byTopic } from './ask-leaders.ts';
 import type { TopicPartition } from './cluster.ts';
 
-/** It holds all that eager members say. Later versions begin like this one, so it reads theirs too. */
+/** Version 0 suffices for eager rebalancing. Later versions only append fields, so it can decode them too. */
 const version = 0;
 
 export function subscriptionBytes(topics: readonly string[]): Uint8Array {

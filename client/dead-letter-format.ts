@@ -1,4 +1,7 @@
-/** What a dead letter (KIP-1191) says. Any producer with Write on the dead-letter topic can make one say anything. */
+/**
+ * Parses dead letters (KIP-1191). Their content is untrusted: any producer with Write on the dead-letter topic can
+ * forge one.
+ */
 import { createHash } from 'node:crypto';
 import { deadLetterHeader } from '../engine/protocol/dead-letter-headers.ts';
 import { delayHeader } from '../engine/protocol/delay-headers.ts';
@@ -8,7 +11,7 @@ import type { PartitionOffset } from './delete-records.ts';
 import type { NamedHeader, ReadRecord } from './read-records.ts';
 import { readStored } from './read-stored.ts';
 
-/** A place in a dead-letter topic. */
+/** A position in a dead-letter topic. */
 export interface LetterPlace {
   readonly partition: number;
   readonly offset: number;
@@ -21,12 +24,12 @@ export interface FailedRecord {
   readonly headers: readonly NamedHeader[];
 }
 
-/** Null stands for what the letter's headers do not say. */
+/** Fields missing from the letter's headers are null. */
 export interface StoredLetter extends LetterPlace, FailedRecord {
   /** The dead-letter topic. */
   readonly topic: string;
   readonly timestampMs: number;
-  /** Where the group first got the record. */
+  /** The record's original position. */
   readonly source: PartitionOffset | null;
   readonly group: string | null;
   readonly deliveryCount: number | null;
@@ -37,9 +40,9 @@ export interface StoredLetter extends LetterPlace, FailedRecord {
   readonly retrySource: PartitionOffset | null;
   /** The topic that a replay would write to. */
   readonly target: string | null;
-  /** False: the letter only says where the record is. */
+  /** False if the letter only references the record. */
   readonly hasRecord: boolean;
-  /** Group and offsets as text. A recreated topic uses its offsets again, so this does not identify a record. */
+  /** The group and offsets as text. A recreated topic reuses offsets, so this does not identify a record. */
   readonly origin: string;
   /** A hash of origin and content. Only letters with the same fingerprint can be duplicates. */
   readonly fingerprint: string;

@@ -1,10 +1,10 @@
 /**
- * The notes in `_millrace_replays`, which say which dead letters were replayed. The timestamp of a note is the time of
- * the replay, and its value is the target. TOPIC-ID in a key is the id of the dead-letter topic.
+ * The notes in `_millrace_replays` record which dead letters were replayed. A note's timestamp is the replay time, and
+ * its value is the target topic. TOPIC-ID in a key is the dead-letter topic's ID.
  *
- * - `letter TOPIC-ID FINGERPRINT TIMESTAMP` is the note of one letter.
- * - `TOPIC-ID ORIGIN` is the only note that older releases read and write. It is written for them too, with a header.
- *   One without the header stands for the first letter of that origin, since they took all others for duplicates.
+ * - `letter TOPIC-ID FINGERPRINT TIMESTAMP` is the note for one letter.
+ * - `TOPIC-ID ORIGIN` is the only note that older releases use. It is still written for them, with a header. Without
+ *   the header it covers the first letter of that origin, since those releases treated the rest as duplicates.
  */
 import type { Client } from './client.ts';
 import type { KnownTopic } from './cluster.ts';
@@ -32,7 +32,7 @@ const maxOriginLength = 4000;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** The notes of one dead-letter topic, as they were when they were read. Throws KafkaError, NoResponse. */
+/** A snapshot of one dead-letter topic's replay notes. Throws KafkaError or NoResponse. */
 export class ReplayNotes {
   /** The keys of all notes under the topic's present id. */
   readonly keys = new Set<string>();
@@ -81,7 +81,8 @@ export class ReplayNotes {
       const isLater = letter.timestampMs > Math.max(note.replayedMs, note.letterMs);
       // A restored letter is older than its note; one in a recreated dead-letter topic is not.
       if (note.isInherited && isLater) continue;
-      // An equal letter after the replay may be about the replayed record, at the same offset of a recreated topic.
+      // An identical letter written after the replay may refer to the replayed record, at the same offset in a
+      // recreated topic.
       if ((await this.sources.isSameRecord(letter, note.letterMs)) ?? (letter.hasRecord && !isLater)) found.push(note);
     }
     return found.sort((a, b) => b.replayedMs - a.replayedMs);
@@ -97,7 +98,7 @@ export class ReplayNotes {
     return origin.length > maxOriginLength ? [own] : [own, `${this.topic.id} ${origin}`];
   }
 
-  /** What a replay writes. The note of an older release stays, because it may be the only one of another letter. */
+  /** The notes that a replay writes. An older release's note is kept, because it may be another letter's only note. */
   recordsOf(letter: StoredLetter, target: string): PlacedRecord[] {
     const old = this.byOrigin.get(letter.origin);
     return this.keysOf(letter).flatMap((key) => (key === old?.key ? [] : noteRecord(key, target)));
@@ -127,7 +128,7 @@ export class ReplayNotes {
   }
 }
 
-/** Without a target it deletes the note. */
+/** A null target produces a tombstone. */
 export function noteRecord(key: string, target: string | null): PlacedRecord {
   const value = target === null ? null : encoder.encode(target);
   return { topic: replaysTopic, partition: 0, key: encoder.encode(key), value, headers: [hasLetterNote] };

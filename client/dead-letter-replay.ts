@@ -1,4 +1,4 @@
-/** Sends dead letters back, once, and deletes them. Everything here throws KafkaError, NoResponse and RangeError. */
+/** Replays dead letters exactly once, and purges them. All functions throw KafkaError, NoResponse or RangeError. */
 import { errorCode } from '../engine/protocol/errors.ts';
 import { partitionName } from './ask-leaders.ts';
 import type { Client } from './client.ts';
@@ -11,16 +11,16 @@ import { KafkaError } from './errors.ts';
 import { type PlacedRecord, TransactionWriter } from './transaction-writer.ts';
 
 export interface ReplayOptions {
-  /** These letters; otherwise all. */
+  /** The letters to replay. Defaults to all. */
   readonly only?: readonly LetterPlace[] | undefined;
   readonly group?: string | undefined;
-  /** The topic that gets the records, in place of the one that they came from. */
+  /** Overrides the destination topic. */
   readonly to?: string | undefined;
-  /** Letters that were sent back before are sent again. */
+  /** Also replays letters that were already replayed. */
   readonly again?: boolean | undefined;
   /** The record at a letter's source counts as the one that failed, even if it is newer than the letter. */
   readonly ignoreTimestamps?: boolean | undefined;
-  /** Nothing is written, so the outcome lacks what only brokers would refuse. */
+  /** Writes nothing, so the outcome does not include broker-side rejections. */
   readonly dryRun?: boolean | undefined;
 }
 
@@ -31,11 +31,11 @@ export interface SkippedLetter extends LetterPlace {
 export interface ReplayOutcome {
   replayed: number;
   alreadyReplayed: number;
-  /** Letters without a record whose source has lost it, and letters that do not say where they came from. */
+  /** Letters whose record is neither embedded nor still at the source, and letters without a source. */
   readonly gone: SkippedLetter[];
-  /** Letters whose target is not confirmed, or did not take the record. */
+  /** Letters whose target is unconfirmed or rejected the record. */
   readonly skipped: SkippedLetter[];
-  /** How many records each topic got. */
+  /** The number of records written to each topic. */
   readonly targets: { readonly topic: string; count: number }[];
 }
 
@@ -47,9 +47,9 @@ interface Pending {
 
 type Routed = PlacedRecord | { readonly list: 'gone' | 'skipped'; readonly reason: string };
 
-/** The same for all replays, so that one that begins stops one that is in progress: no letter is sent by both. */
+/** Shared by all replays, so that a new replay fences one in progress and no letter is sent twice. */
 const transactionalId = 'millrace-dlq-replay';
-/** So many letters and bytes are collected before they are written, or one larger record. */
+/** The limits of a write batch. A single larger record is still written. */
 const lettersAtOnce = 500;
 const bytesAtOnce = 256 * 1024;
 /** One record of a batch, or its size, may be the cause of these errors. */
@@ -60,8 +60,8 @@ const recordErrors: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * A letter of a retry topic goes back to that topic, so only its group gets it again. A letter of a share group goes to
- * the partition that it came from. Record and note are written in one transaction.
+ * A retry topic's letter returns to that topic, so only its group receives it again. A share group's letter returns to
+ * its source partition. The record and its note are written in one transaction.
  */
 export async function replayDeadLetters(
   client: Client,
@@ -74,7 +74,7 @@ export async function replayDeadLetters(
   const unusable = to === undefined ? null : await targets.topicError(to);
   if (unusable !== null) throw new RangeError(`nothing was replayed: ${unusable}`);
   const writer = dryRun ? null : await beginWriting(client);
-  // Only now are the notes complete.
+  // The notes are complete only after other replays have been fenced.
   const notes = await readReplays(client, topic, sources);
   const chosen: StoredLetter[] = [];
   const places = new Map(only?.map((place) => [`${place.partition}:${place.offset}`, place]));
@@ -109,7 +109,7 @@ export async function replayDeadLetters(
     bytes += size;
   }
   await flush();
-  // Readers see a transaction when its markers are written, which is certain when the next one may begin.
+  // Beginning another transaction guarantees that the last one's markers are written, which makes it visible.
   if (outcome.replayed > 0) await writer?.begin();
   return outcome;
 }
@@ -125,7 +125,7 @@ async function route(
   if (topic === null) return { list: 'gone', reason: 'the dead letter names no topic; specify one with --to' };
   const found = await sources.recordOf(letter, ignoreTimestamps);
   if (found.record === null) return missing(found.problem, target);
-  // With --to, a forged letter without a copy could still have a record of any topic copied there.
+  // Even with --to, a forged letter without an embedded record could copy a record from any topic.
   if (to === undefined || (!hasRecord && to !== target)) {
     let error = await targets.replayError(letter);
     if (error === null && retryTopic === null && !found.isFromSource) error = await targets.copyError(topic);
@@ -149,8 +149,8 @@ function missing(problem: 'gone' | 'newer' | 'denied', source: string | null): R
 }
 
 /**
- * One transaction for one partition. If that refuses its batch, the transaction has no records yet, so consumers
- * without read_committed get nothing twice when the letters are tried in halves.
+ * Uses one transaction per partition. A rejected batch then leaves no records behind, so read_uncommitted consumers see
+ * no duplicates when it is split and retried.
  */
 async function write(
   writer: TransactionWriter | null,
@@ -176,8 +176,8 @@ async function write(
 }
 
 /**
- * Deletes all letters, or with `onlyReplayed` those of each partition before its first letter that was not sent back.
- * Returns how many.
+ * Deletes all letters or, with `onlyReplayed`, those before each partition's first unreplayed letter. Returns the
+ * count.
  */
 export async function purgeDeadLetters(
   client: Client,
@@ -206,7 +206,8 @@ export async function purgeDeadLetters(
     const keys = notes.keysOf(letter);
     for (const key of [...keys, ...covering.map((note) => note.key)]) unneeded.add(key);
     if (isKept) for (const key of keys) needed.add(key);
-    // A letter gets its own note first: that of a duplicate goes, and one of an older release would pass to the next letter.
+    // Give the letter its own note first: a duplicate's note will be deleted, and an older release's would shift to the
+    // next letter.
     if (covering.length === 1 && covering[0]!.key === keys[0]) continue;
     const timestampMs = covering[0]!.replayedMs;
     for (const key of keys) added.push({ ...noteRecord(key, letter.target ?? ''), timestampMs });

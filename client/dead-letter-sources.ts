@@ -1,6 +1,6 @@
 /**
- * Compares dead letters with the partitions that they came from. A letter names its source by topic name and offset,
- * and a recreated topic uses both again. Timestamps tell the two apart: all its records are newer than the letter.
+ * Checks dead letters against their source partitions. A letter references its source by topic name and offset, which a
+ * recreated topic reuses. Timestamps detect that case, because all the new topic's records are newer than the letter.
  */
 import { errorCode } from '../engine/protocol/errors.ts';
 import { partitionName } from './ask-leaders.ts';
@@ -13,7 +13,7 @@ import type { Place } from './list-offsets.ts';
 import type { ReadRecord } from './read-records.ts';
 import { fetchStored } from './read-stored.ts';
 
-/** `isFromSource` is false for the letter's own copy, which nothing confirms. */
+/** `isFromSource` is false for the letter's embedded copy, which is unverified. */
 export type FoundRecord =
   | { readonly record: FailedRecord; readonly isFromSource: boolean }
   | { readonly record: null; readonly problem: 'gone' | 'newer' | 'denied' };
@@ -27,7 +27,7 @@ interface LogRange {
 /** How far a producer's clock may be ahead of the broker's, in a partition that is older than the letter. */
 const maxClockSkewMs = 60_000;
 
-/** For one command or request: it remembers what brokers said. Throws KafkaError, NoResponse. */
+/** Caches broker responses, so use one instance per command or request. Throws KafkaError or NoResponse. */
 export class LetterSources {
   private readonly client: Client;
   private readonly ranges = new Map<string, LogRange | 'gone' | 'denied'>();
@@ -37,7 +37,7 @@ export class LetterSources {
     this.client = client;
   }
 
-  /** The record of a share group is read from its source while that has it. Neighbours cost one Fetch together. */
+  /** Reads a share group's record from its source if it is still there. Adjacent records share one Fetch. */
   async recordOf(letter: StoredLetter, ignoresTimestamps = false): Promise<FoundRecord> {
     const { key, value, headers, source, hasRecord, timestampMs } = letter;
     const copyOr = (problem: 'gone' | 'newer' | 'denied'): FoundRecord =>
@@ -54,8 +54,8 @@ export class LetterSources {
   }
 
   /**
-   * Whether the letter with the same fingerprint that was written at `otherMs` is about the same record. Null: the
-   * source no longer tells.
+   * Whether the letter written at `otherMs` with the same fingerprint refers to the same record. Null if the source can
+   * no longer establish that.
    */
   async isSameRecord(letter: StoredLetter, otherMs: number): Promise<boolean | null> {
     const [earlierMs, laterMs] = [Math.min(letter.timestampMs, otherMs), Math.max(letter.timestampMs, otherMs)];
@@ -97,10 +97,10 @@ export class LetterSources {
   }
 }
 
-/** Recognizes the letters that a broker wrote twice, because its leader changed in between. */
+/** Detects letters that were written twice because of a leader change. */
 export class Duplicates {
   private readonly sources: LetterSources;
-  /** By fingerprint: the timestamp of the last letter that was no duplicate. */
+  /** The timestamp of the last non-duplicate letter, by fingerprint. */
   private readonly seen = new Map<string, number>();
 
   constructor(sources: LetterSources) {
@@ -108,8 +108,8 @@ export class Duplicates {
   }
 
   /**
-   * Whether this was asked before for a letter about the same record. If the source cannot tell, equal copies count as
-   * one record. A letter that was replayed never hides one that was not.
+   * Whether a letter for the same record was already seen. If the source is inconclusive, identical copies count as one
+   * record. A replayed letter never hides an unreplayed one.
    */
   async isRepeated(letter: StoredLetter, isReplayed: boolean): Promise<boolean> {
     const key = `${letter.fingerprint} ${isReplayed}`;

@@ -16,14 +16,17 @@ import { shareGroupOffsets } from './share-groups.ts';
 import type { PlacedRecord } from './transaction-writer.ts';
 
 const nameKey = 'errors.deadletterqueue.topic.name';
-/** Of a share group's id. */
+/** The maximum length of a share group ID. */
 const maxGroupLength = 500;
 const encoder = new TextEncoder();
 
 /** Brokers, the schema registry and Millrace's commands keep their state in these. */
 export const isInternalName = (topic: string): boolean => /^(__|_millrace_|_schemas$)/.test(topic);
 
-/** For one command or request: it remembers what brokers said. A rejection is a reason for people; null is none. */
+/**
+ * Caches broker responses, so use one instance per command or request. Checks return a human-readable reason, or null
+ * if they pass.
+ */
 export class ReplayTargets {
   private readonly client: Client;
   private readonly deadLetterTopic: string;
@@ -35,7 +38,7 @@ export class ReplayTargets {
     this.deadLetterTopic = deadLetterTopic;
   }
 
-  /** Why no replay can write to the topic, whoever names it. */
+  /** Why the topic can never be a replay target. */
   async topicError(topic: string): Promise<string | null> {
     if (!isTopicName(topic)) return 'the target is not a valid topic name';
     if (isInternalName(topic)) return `${topic} is an internal topic`;
@@ -47,7 +50,7 @@ export class ReplayTargets {
     });
   }
 
-  /** Why the letter does not go to the topic that it names. */
+  /** Why the letter cannot be replayed to the topic that it names. */
   async replayError({ target, retryTopic, group }: StoredLetter): Promise<string | null> {
     if (target === null) return 'the dead letter names no topic';
     const unusable = await this.topicError(target);
@@ -60,8 +63,8 @@ export class ReplayTargets {
   }
 
   /**
-   * Why a copy that its source does not confirm is not written there. A retry topic's owner chose the dead-letter
-   * topic, but any reader of a topic can choose one for its own share group.
+   * Why an unverified copy may not be written to the topic. A retry topic's owner chose its dead-letter topic, but any
+   * consumer can choose one for its own share group.
    */
   copyError(topic: string): Promise<string | null> {
     return this.once(['copy', topic], async () => {
@@ -78,7 +81,7 @@ export class ReplayTargets {
     if (topic === source?.topic && source.partition < count) partition = source.partition;
     if (topic !== retryTopic) return { topic, partition, key, value, headers };
     const added: Record<string, string> = { [delayHeader.retryNow]: 'true' };
-    // If the record fails again, its next letter still says where it first was.
+    // If the record fails again, its next letter still shows the original source.
     for (const part of ['topic', 'partition', 'offset'] as const) {
       if (source !== null) added[deadLetterHeader[part]] = String(source[part]);
     }

@@ -1,4 +1,4 @@
-/** Whether ACLs let someone write dead letters who may not write to the topic that a replay would copy them to. */
+/** Detects principals that may write dead letters, but not to the topic that a replay would copy them to. */
 import { errorCode } from '../engine/protocol/errors.ts';
 import {
   aclOperation,

@@ -1,6 +1,6 @@
 /**
- * Reads dead letters (KIP-1191): those of share groups, and those of retry topics. Everything here throws KafkaError and
- * NoResponse. dead-letter-replay.ts sends them back and deletes them.
+ * Reads the dead letters (KIP-1191) of share groups and retry topics. All functions throw KafkaError or NoResponse.
+ * dead-letter-replay.ts replays and purges them.
  */
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
@@ -21,7 +21,7 @@ import { describeConfigs, resourceType } from './describe-configs.ts';
 import { throwIfError } from './errors.ts';
 
 export interface DeadLetter extends StoredLetter {
-  /** When it was last sent back. */
+  /** The time of the last replay. */
   readonly replayedMs: number | null;
   /** Why a replay does not write to the letter's target; null if the target is confirmed. */
   readonly refusal: string | null;
@@ -30,7 +30,7 @@ export interface DeadLetter extends StoredLetter {
 export interface LetterSearch {
   readonly group?: string | undefined;
   readonly limit?: number | undefined;
-  /** The `next` of the page before. */
+  /** The previous page's `next`. */
   readonly from?: LetterPlace | undefined;
 }
 
@@ -40,15 +40,15 @@ export interface LetterPage {
 }
 
 export interface DeadLetterTopics {
-  /** With the number of records that they hold. */
+  /** The dead-letter topics and their record counts. */
   readonly topics: { topic: string; count: number }[];
-  /** Topics that may take dead letters too: the caller lacks DescribeConfigs on them. */
+  /** Topics that could not be checked, because the caller lacks DescribeConfigs on them. */
   readonly denied: string[];
 }
 
 export const enableKey = 'errors.deadletterqueue.group.enable';
 const defaultLimit = 1000;
-/** A page ends early when its keys and values are so large. */
+/** A page ends early once its keys and values reach this size. */
 const pageBytes = 64 * 1024 * 1024;
 
 export async function takesDeadLetters(client: Client, topic: string): Promise<boolean> {
@@ -58,7 +58,6 @@ export async function takesDeadLetters(client: Client, topic: string): Promise<b
 
 const isEnabling = ({ name, value }: { name: string; value: string | null }) => name === enableKey && value === 'true';
 
-/** The topics that take dead letters. */
 export async function deadLetterTopics(client: Client): Promise<DeadLetterTopics> {
   const all = (await client.admin.listTopics()).visible.filter(({ isInternal }) => !isInternal);
   const resources = all.map(({ name }) => {
@@ -85,7 +84,7 @@ export async function deadLetterTopics(client: Client): Promise<DeadLetterTopics
   return { topics, denied: denied.sort() };
 }
 
-/** By partition, then by offset. A letter that was written twice is on a page once. */
+/** Sorted by partition and offset. Duplicates appear only once per page. */
 export async function listDeadLetters(client: Client, name: string, search: LetterSearch = {}): Promise<LetterPage> {
   const { group, limit = defaultLimit, from } = search;
   const topic = await client.admin.topic(name);
@@ -107,7 +106,9 @@ export async function listDeadLetters(client: Client, name: string, search: Lett
   return { letters, next: null };
 }
 
-/** `record` is null if the letter has none and its source has lost it. Throws RangeError if there is no such letter. */
+/**
+ * `record` is null if it is neither embedded nor still at the source. Throws RangeError if the letter does not exist.
+ */
 export async function readDeadLetter(
   client: Client,
   name: string,

@@ -8,11 +8,11 @@ export interface PartitionOffset extends TopicPartition {
 }
 
 export interface DeletedRecords extends TopicPartition {
-  /** Where the partition begins now on all replicas that are in sync. */
+  /** The new log start offset across the ISR. */
   readonly lowWatermark: number;
 }
 
-/** Deletes records before the offsets that are given; -1 is the high watermark. */
+/** Deletes the records before the given offsets; -1 means the high watermark. */
 export function deleteRecords(
   cluster: KnownCluster,
   before: readonly PartitionOffset[],

@@ -3,7 +3,7 @@ import type { DescribeConfigsResourceResult } from '../engine/protocol/generated
 import type { Client, Target } from './client.ts';
 import { throwIfError } from './errors.ts';
 
-/** Types of resources that have configs, as requests number them. */
+/** The protocol's config resource types. */
 export const resourceType = { topic: 2, broker: 4, brokerLogger: 8, clientMetrics: 16, group: 32 } as const;
 /** Where a value comes from (`configSource`). */
 export const configSource = {
@@ -19,14 +19,14 @@ export const configSource = {
 
 export interface ConfigResource {
   readonly type: (typeof resourceType)[keyof typeof resourceType];
-  /** Empty for the configs of all brokers together. */
+  /** Empty for the cluster-wide broker defaults. */
   readonly name: string;
 }
 
 interface DescribeConfigsOptions {
   readonly includeSynonyms?: boolean;
   readonly includeDocumentation?: boolean;
-  /** For what one particular broker knows. */
+  /** Queries a specific broker. */
   readonly target?: Target;
 }
 
@@ -37,8 +37,8 @@ export function placeOf({ type, name }: ConfigResource): Target {
 }
 
 /**
- * Returns results in the order of the resources. Configs of a broker are asked for alone. Throws KafkaError for a
- * resource that does not exist.
+ * Returns results in resource order. A broker's configs must be requested on their own. Throws KafkaError for an
+ * unknown resource.
  */
 export async function describeConfigs(
   client: Client,

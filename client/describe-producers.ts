@@ -13,7 +13,7 @@ export interface DescribedProducers extends TopicPartition {
   readonly producers: readonly ProducerState[];
 }
 
-/** The producers that the leaders of these partitions know. */
+/** Describes the active producers on the partition leaders. */
 export function describeProducers(
   cluster: KnownCluster,
   partitions: readonly TopicPartition[],
@@ -23,7 +23,7 @@ export function describeProducers(
   return askLeaders(cluster, partitions, ask, true);
 }
 
-/** The producers that the replicas on one node know. Throws KafkaError. */
+/** Describes the active producers on one node's replicas. Throws KafkaError. */
 export async function describeProducersOn(
   client: Client,
   node: number,

@@ -16,7 +16,7 @@ export interface DescribedPartition {
   readonly leader: number;
   readonly replicas: readonly number[];
   readonly inSyncReplicas: readonly number[];
-  /** KIP-966: replicas out of sync that hold all committed records. Null where the broker does not tell. */
+  /** Replicas outside the ISR that hold all committed records (KIP-966). Null if the broker does not report them. */
   readonly eligibleLeaders: readonly number[] | null;
   readonly lastEligibleLeaders: readonly number[] | null;
 }
@@ -25,19 +25,18 @@ export interface DescribedTopic {
   readonly name: string;
   readonly id: string;
   readonly isInternal: boolean;
-  /** By rising number. */
+  /** Sorted by partition number. */
   readonly partitions: readonly DescribedPartition[];
 }
 
-/** Names in one request: all of them are sent again with each page of its response. */
+/** Limited because all names are resent for each page. */
 const namesPerRequest = 1000;
 const defaultPageSize = 2000;
 
 /**
- * Describes topics, as they come: by name within each thousand. Topics that do not exist are left out. Throws
- * KafkaError.
+ * Streams topic descriptions, sorted by name within each batch of 1,000. Unknown topics are omitted. Throws KafkaError.
  *
- * @param pageSize partitions that one response holds.
+ * @param pageSize the number of partitions per response.
  */
 export async function* describeTopics(
   client: Client,
@@ -65,7 +64,7 @@ export async function* describeAllTopics(client: Client): AsyncGenerator<Describ
   }
 }
 
-/** Null for an id that no topic has. Throws KafkaError. */
+/** Returns null for an unknown topic ID. Throws KafkaError. */
 export async function describeTopicById(client: Client, topicId: string): Promise<DescribedTopic | null> {
   const { topics } = await client.call(apiKey.Metadata, { topics: [{ topicId, name: null }] });
   const [found] = topics;
@@ -85,7 +84,7 @@ async function readTopics(client: Client, names: readonly string[] | null): Prom
 async function* inPages(client: Client, names: readonly string[], pageSize: number): AsyncGenerator<DescribedTopic> {
   const topics = names.map((name) => ({ name }));
   let cursor: Cursor | null = null;
-  /** The last topic of a page may go on in the next one. */
+  /** A page's last topic may continue on the next page. */
   let last: readonly DescribedTopic[] = [];
   do {
     const request = { topics, cursor, responsePartitionLimit: pageSize };
@@ -122,7 +121,7 @@ function ofMetadata({ name, topicId, isInternal, partitions }: MetadataResponseT
   return { name: name ?? '', id: topicId, isInternal, partitions: all };
 }
 
-/** What both responses tell of a partition. */
+/** Converts the partition fields common to Metadata and DescribeTopicPartitions. */
 function partitionOf(told: MetadataResponseTopic['partitions'][number]): DescribedPartition {
   const { partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: inSyncReplicas } = told;
   return { partition, leader, replicas, inSyncReplicas, eligibleLeaders: null, lastEligibleLeaders: null };

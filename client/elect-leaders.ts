@@ -17,7 +17,7 @@ interface ElectionOutcome extends TopicPartition {
   readonly text: string | null;
 }
 
-/** Null elects in all partitions. The outcomes are sorted by name. Throws KafkaError. */
+/** Null selects all partitions. The outcomes are sorted by name. Throws KafkaError. */
 export async function electLeaders(
   client: Client,
   type: ElectionType,

@@ -4,9 +4,9 @@ import { errorMessage, errorName, isRetriable } from '../engine/protocol/errors.
 /** A broker responded with an error code. */
 export class KafkaError extends Error {
   override readonly name = 'KafkaError';
-  /** A number of `errorCode` in engine/protocol/errors.ts. */
+  /** A value of `errorCode` in engine/protocol/errors.ts. */
   readonly code: number;
-  /** What the broker or the client has to say; otherwise the code's own text. */
+  /** The broker's or client's message, or else the error code's default message. */
   readonly text: string;
 
   constructor(code: number, about: string, text?: string | null) {
@@ -24,19 +24,18 @@ export class KafkaError extends Error {
 }
 
 /**
- * `unreachable`: there was no connection, so the request was not sent. `insecure`: it was not sent either, because the
- * broker's certificate is not trusted, or both sides found no common encryption. The next three come after the request
- * was sent, and the broker may have carried it out: `disconnected`, `timeout`, and `malformed` for bytes that are no
- * response to it. `closed`: the caller closed the client.
+ * With `unreachable` (no connection) and `insecure` (an untrusted certificate or failed TLS negotiation), the request
+ * was not sent. With `disconnected`, `timeout` and `malformed` (an invalid response), it was sent and may have taken
+ * effect. `closed` means that the caller closed the client.
  */
 export type NoResponseReason = 'unreachable' | 'insecure' | 'disconnected' | 'timeout' | 'malformed' | 'closed';
 
-/** No usable response came. */
+/** No usable response was received. */
 export class NoResponse extends ReasonedError<NoResponseReason> {
   /** Users of `millrace/queue` can match on this released name. */
   override readonly name = 'NoAnswer';
 
-  /** The broker is away or slow, so a request that may be repeated can succeed later. */
+  /** The broker is down or slow, so an idempotent request may succeed on retry. */
   get isDisconnected(): boolean {
     return this.reason === 'unreachable' || this.reason === 'disconnected' || this.reason === 'timeout';
   }

@@ -13,44 +13,44 @@ import { clearTimeout, setTimeout } from './timers.ts';
 
 export interface FetchSettings {
   readonly isolation: IsolationLevel;
-  /** Where to go on when the log does not reach back, or not so far, any more; null: reading fails. */
+  /** Where to reset an out-of-range offset. With null, the read fails instead. */
   readonly outOfRange: Place | null;
-  /** A broker responds when it has so many bytes, or after this time. */
+  /** The broker responds once it has `minBytes`, or after `fetchWaitMs`. */
   readonly minBytes: number;
   readonly fetchWaitMs: number;
-  /** Of one response, and of one partition in it. A single batch may be larger. */
+  /** The limits per response and per partition. A single batch may exceed them. */
   readonly maxBytes: number;
   readonly partitionMaxBytes: number;
 }
 
 interface Source extends TopicPartition {
-  /** Where the next fetch begins; a number once that is known. */
+  /** The next fetch position, which is an offset once resolved. */
   from: number | Place;
-  /** Records that came and were not taken yet, and how many of them were. */
+  /** The buffered records, and how many of them have been consumed. */
   records: readonly ReadRecord[];
   taken: number;
-  /** Null until it is looked up, and after it refused. */
+  /** Null before the lookup and after an error. */
   leader: number | null;
-  /** With it, a former leader that has not learned of its successor refuses the fetch (KIP-320). */
+  /** Makes a stale leader reject the fetch (KIP-320). */
   leaderEpoch: number;
   topicId: string | null;
-  /** Something is under way for it, or is waited for after a failure. */
+  /** Whether the partition has a request in flight or is backing off. */
   isBusy: boolean;
-  /** Since the last success. */
+  /** The retry state since the last success. */
   attempts: Attempts | null;
 }
 
-/** What went wrong, by partition. */
+/** Errors by partition. */
 type Rejections = ReadonlyMap<Source, unknown>;
 const noErrors: Rejections = new Map();
 
-/** From here on topics are named by their ids. */
+/** The first Fetch version that uses topic IDs. */
 const firstVersionWithIds = 13;
 const noRecords: readonly ReadRecord[] = Object.freeze([]);
 
 /**
- * Reads partitions from their leaders. Each leader has one request at a time, which is for all of its partitions: it is
- * sent when everything was taken that came with the one before.
+ * Fetches partitions from their leaders. Each leader has one request in flight for all its partitions, sent once the
+ * previous response has been consumed.
  */
 export class RecordFetcher implements AsyncDisposable {
   private readonly cluster: KnownCluster;
@@ -70,13 +70,13 @@ export class RecordFetcher implements AsyncDisposable {
     return [...this.sources.values()].map(({ topic, partition }) => ({ topic, partition }));
   }
 
-  /** Reads these partitions from now on, and no others. */
+  /** Replaces the assignment. */
   assign(partitions: readonly (TopicPartition & { readonly from: number | Place })[]): void {
     this.sources.clear();
     for (const { topic, partition, from } of partitions) this.seek({ topic, partition }, from);
   }
 
-  /** Goes on elsewhere in a partition. */
+  /** Moves a partition's fetch position. */
   seek({ topic, partition }: TopicPartition, from: number | Place): void {
     const place = { from, records: noRecords, taken: 0 };
     const source = {
@@ -93,7 +93,7 @@ export class RecordFetcher implements AsyncDisposable {
     this.wake();
   }
 
-  /** Offsets of the records that would be taken next, of partitions for which these are known. */
+  /** The next offset to consume, for each partition whose position is known. */
   positions(): (TopicPartition & { readonly offset: number })[] {
     return [...this.sources.values()].flatMap(({ topic, partition, from, records, taken }) => {
       const offset = records[taken]?.offset ?? from;
@@ -101,7 +101,7 @@ export class RecordFetcher implements AsyncDisposable {
     });
   }
 
-  /** Takes records that have come, of one partition after the other. */
+  /** Returns buffered records, partition by partition. */
   take(max: number): ReadRecord[] {
     const taken: ReadRecord[] = [];
     for (const source of this.sources.values()) {
@@ -116,10 +116,7 @@ export class RecordFetcher implements AsyncDisposable {
     return taken;
   }
 
-  /**
-   * Asks for more, and waits until something has changed or the time is over. Throws what has made reading impossible:
-   * KafkaError or NoResponse.
-   */
+  /** Starts fetches, and waits for progress or the timeout. Throws KafkaError or NoResponse after a fatal error. */
   async more(waitMs: number): Promise<void> {
     if (this.failure === null) this.begin();
     if (this.failure === null && waitMs > 0) {
@@ -149,7 +146,7 @@ export class RecordFetcher implements AsyncDisposable {
     return this.close();
   }
 
-  /** Lets those that wait in `more` go on. */
+  /** Wakes the callers waiting in `more`. */
   wake(): void {
     for (const wake of [...this.waiting]) wake();
   }
@@ -168,7 +165,7 @@ export class RecordFetcher implements AsyncDisposable {
     }
   }
 
-  /** Does something for partitions; nothing else is done for them meanwhile. Those that were refused wait a while. */
+  /** Runs `work` with the partitions marked busy. Partitions that fail then back off. */
   private async work(sources: readonly Source[], work: () => Promise<Rejections>): Promise<void> {
     for (const source of sources) source.isBusy = true;
     const refused = await work().catch((error): Rejections => new Map(sources.map((source) => [source, error])));
@@ -182,7 +179,7 @@ export class RecordFetcher implements AsyncDisposable {
     }
   }
 
-  /** Waits before another attempt at a partition. */
+  /** Backs off before retrying a partition. */
   private async recover(source: Source, error: unknown): Promise<void> {
     source.leader = null;
     this.cluster.forgetTopic(source.topic);
@@ -194,7 +191,7 @@ export class RecordFetcher implements AsyncDisposable {
     }
   }
 
-  /** Whether it was neither given up nor sought elsewhere. */
+  /** False if the partition has since been unassigned or repositioned. */
   private isCurrent(source: Source): boolean {
     return this.sources.get(partitionName(source)) === source;
   }
@@ -202,7 +199,7 @@ export class RecordFetcher implements AsyncDisposable {
   private async place(sources: readonly Source[]): Promise<Rejections> {
     const requests = sources.map(({ topic, partition, from }) => ({ topic, partition, at: from as Place }));
     const found = await allOrError(listOffsets(this.cluster, requests, this.settings.isolation, true));
-    // Where no record is so young, the next one is.
+    // Fall back to the end offset if no record is that recent.
     for (const [index, { offset }] of found.entries()) sources[index]!.from = offset < 0 ? 'latest' : offset;
     return noErrors;
   }
@@ -210,7 +207,7 @@ export class RecordFetcher implements AsyncDisposable {
   private async locate(source: Source): Promise<Rejections> {
     const leader = await this.cluster.leaderOf(source);
     const { id, partitions } = await this.cluster.topic(source.topic);
-    // Another topic of the same name: all that it holds is new.
+    // The topic was recreated, so all its records are new.
     if (source.topicId !== null && source.topicId !== id) source.from = 'earliest';
     source.topicId = id;
     source.leader = leader;
@@ -266,7 +263,7 @@ export class RecordFetcher implements AsyncDisposable {
   }
 }
 
-/** Topics are named by id or by name, as the version has it. */
+/** Matches topics by ID or by name, depending on the version. */
 function* responsesTo(sources: readonly Source[], { responses }: FetchResponse): Generator<[Source, PartitionData]> {
   const byName = new Map(sources.map((source) => [partitionName(source), source]));
   const names = new Map(sources.map(({ topic, topicId }) => [topicId, topic]));

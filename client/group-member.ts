@@ -12,33 +12,33 @@ import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
 export interface GroupSettings {
   readonly group: string;
-  /** Makes the member a static one (KIP-345): it keeps its partitions while it is away for less than the session. */
+  /** Enables static membership (KIP-345): the member keeps its partitions if it returns within the session timeout. */
   readonly instanceId: string | null;
-  /** The coordinator removes a member that it has not heard of for so long. */
+  /** The coordinator removes a member that sends no heartbeat for this long. */
   readonly sessionTimeoutMs: number;
   readonly heartbeatMs: number;
-  /** How long the others wait for a member to join again; also how long it may stay without reading. */
+  /** How long a rebalance waits for the member to rejoin, and also the maximum poll interval. */
   readonly rebalanceTimeoutMs: number;
-  /** In order of preference. All members must know one of them. */
+  /** In order of preference. All members must support a common assignor. */
   readonly assignors: readonly AssignorName[];
 }
 
 export interface CommittedOffset extends TopicPartition {
   readonly offset: number;
-  /** A note of the consumer, which the group keeps beside the offset. */
+  /** Consumer-defined text stored with the offset. */
   readonly metadata?: string | undefined;
 }
 
-/** The member has lost its place, and joins as a new one. */
+/** After these errors, the member rejoins as a new member. */
 const memberIsGone: ReadonlySet<number> = new Set([errorCode.UNKNOWN_MEMBER_ID, errorCode.ILLEGAL_GENERATION]);
-/** In this version topics are still named, not numbered. */
+/** The last version that uses topic names instead of IDs. */
 const offsetsByName = 9;
 const noGeneration = -1;
 
-/** One member of a group under the classic protocol. Every rebalance takes all partitions back first. */
+/** A group member that uses the classic protocol with eager rebalancing. */
 export class GroupMember implements AsyncDisposable {
   private readonly cluster: KnownCluster;
-  /** JoinGroup waits at the coordinator for the other members. */
+  /** A separate pool, because JoinGroup blocks until the other members join. */
   private readonly connections: ClientConnections;
   private readonly settings: GroupSettings;
   private memberId = '';
@@ -46,9 +46,9 @@ export class GroupMember implements AsyncDisposable {
   private isToJoin = true;
   private usedAtMs = 0;
   private beat: NodeJS.Timeout | null = null;
-  /** What this member assigned by, as the leader; null for any other. */
+  /** The partition counts behind the current assignment. Null unless this member is the group leader. */
   private counts: PartitionCounts | null = null;
-  /** Called when the assignment has ended: `join` gives the next one. */
+  /** Called when the assignment is revoked. `join` obtains the next one. */
   onEnded: () => void = () => {};
 
   constructor(cluster: KnownCluster, settings: GroupSettings) {
@@ -61,17 +61,17 @@ export class GroupMember implements AsyncDisposable {
     return this.isToJoin;
   }
 
-  /** Tells that the member's owner is alive: without this for `rebalanceTimeoutMs` the member leaves the group. */
+  /** Records a poll. The member leaves the group after `rebalanceTimeoutMs` without one. */
   use(): void {
     this.usedAtMs = monotonicMs();
   }
 
-  /** Joins the group and returns the partitions that the member has now. Throws KafkaError, NoResponse. */
+  /** Joins the group and returns the assignment. Throws KafkaError or NoResponse. */
   async join(topics: readonly string[]): Promise<TopicPartition[]> {
     this.stopBeats();
     const attempts = this.cluster.attempts(Number.POSITIVE_INFINITY);
     for (let restarts = 0; ; restarts++) {
-      // The first two are usual: one brings the member's id, and another rebalance may have begun.
+      // Two restarts are normal: one to obtain the member ID, and one for a concurrent rebalance.
       if (restarts > 2) await attempts.another();
       try {
         const assignment = await this.joinOnce(topics);
@@ -87,14 +87,14 @@ export class GroupMember implements AsyncDisposable {
     }
   }
 
-  /** Whether the assignment that this member made as the leader lacks partitions that there are now. */
+  /** Whether partitions were added since this member, as leader, computed the assignment. */
   async isOutdated(): Promise<boolean> {
     if (this.counts === null) return false;
     const now = await this.countPartitions([...this.counts.keys()]);
     return [...this.counts].some(([topic, count]) => now.get(topic) !== count);
   }
 
-  /** Ends the assignment, so that the member joins again: its topics are others now, or they have other partitions. */
+  /** Revokes the assignment to trigger a rejoin, after the subscription or partition counts have changed. */
   endAssignment(): void {
     if (this.isToJoin) return;
     this.isToJoin = true;
@@ -102,7 +102,10 @@ export class GroupMember implements AsyncDisposable {
     this.onEnded();
   }
 
-  /** Throws KafkaError, where the partitions may be another member's too: ILLEGAL_GENERATION, UNKNOWN_MEMBER_ID, REBALANCE_IN_PROGRESS. */
+  /**
+   * Throws KafkaError. ILLEGAL_GENERATION, UNKNOWN_MEMBER_ID and REBALANCE_IN_PROGRESS mean that the partitions may
+   * have been reassigned.
+   */
   async commit(offsets: readonly CommittedOffset[]): Promise<void> {
     if (offsets.length === 0) return;
     const topics = [...byTopic(offsets)].map(([name, partitions]) => ({
@@ -142,7 +145,10 @@ export class GroupMember implements AsyncDisposable {
     });
   }
 
-  /** Leaves the group, so that others have the partitions at once. Static members stay: they may be back soon. */
+  /**
+   * Leaves the group, so that its partitions are reassigned immediately. Static members do not leave, as they may
+   * return soon.
+   */
   async close(): Promise<void> {
     this.stopBeats();
     try {
@@ -161,7 +167,7 @@ export class GroupMember implements AsyncDisposable {
     return this.connections.to(await this.cluster.addressOf(node));
   }
 
-  /** Finds the coordinator again while it moves. */
+  /** Sends a request to the coordinator, rediscovering it if it moves. */
   private async ask<T>(request: (coordinator: KnownBroker) => Promise<T>): Promise<T> {
     const attempts = this.cluster.attempts();
     for (;;) {
@@ -179,7 +185,7 @@ export class GroupMember implements AsyncDisposable {
     return { groupId: this.settings.group, memberId: this.memberId, groupInstanceId: this.settings.instanceId };
   }
 
-  /** Null: to be tried again at once. */
+  /** Returns null if the join should be retried immediately. */
   private async joinOnce(topics: readonly string[]): Promise<TopicPartition[] | null> {
     const { group, sessionTimeoutMs, rebalanceTimeoutMs } = this.settings;
     const metadata = subscriptionBytes(topics);
@@ -220,7 +226,7 @@ export class GroupMember implements AsyncDisposable {
     this.generation = noGeneration;
   }
 
-  /** As the leader: who gets what. */
+  /** Computes the assignment as group leader. */
   private async assign({ members, protocolName }: JoinGroupResponse) {
     const subscribers = members.map(({ memberId, groupInstanceId: instanceId, metadata }) => {
       return { memberId, instanceId, topics: subscribedTopics(metadata) };
@@ -244,7 +250,7 @@ export class GroupMember implements AsyncDisposable {
   private scheduleBeat(): void {
     const beat: NodeJS.Timeout = setTimeout(async () => {
       const goesOn = await this.heartbeat();
-      // Otherwise the member has joined again or was closed meanwhile.
+      // The member may have rejoined or closed during the heartbeat.
       if (this.beat !== beat) return;
       if (goesOn) this.scheduleBeat();
       else this.endAssignment();
@@ -252,7 +258,7 @@ export class GroupMember implements AsyncDisposable {
     this.beat = beat;
   }
 
-  /** Whether the assignment still holds. A coordinator that does not respond is asked again with the next beat. */
+  /** Returns whether the assignment is still valid. An unresponsive coordinator is retried at the next heartbeat. */
   private async heartbeat(): Promise<boolean> {
     const { rebalanceTimeoutMs, group } = this.settings;
     try {
@@ -267,7 +273,7 @@ export class GroupMember implements AsyncDisposable {
       return true;
     } catch (error) {
       this.cluster.forgetCoordinator('group', group);
-      // What does not pass is told by the next `join`.
+      // The next `join` reports permanent errors.
       return !(error instanceof KafkaError) || error.isRetriable;
     }
   }

@@ -1,4 +1,4 @@
-/** What consumer groups are, have committed, and can be made to forget. */
+/** Describes and deletes consumer groups, and manages their offsets. */
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { PastRebalance } from '../engine/protocol/group-calls.ts';
@@ -18,7 +18,7 @@ export interface GroupMemberDescription {
   /** The rest is null or empty under the classic protocol. */
   readonly epoch: number | null;
   readonly targetAssignment: readonly TopicPartition[];
-  /** Whether the member uses the newer protocol of its group. */
+  /** Whether the member uses the consumer protocol (KIP-848). */
   readonly isUpgraded: boolean | null;
 }
 
@@ -33,13 +33,15 @@ export interface GroupDescription {
   readonly members: readonly GroupMemberDescription[];
 }
 
-/** In these versions topics are still named, not numbered. */
+/** The last version that uses topic names instead of IDs. */
 const offsetsByName = 9;
 const memberTypes: Readonly<Record<number, boolean>> = { 0: false, 1: true };
-/** Codes of a coordinator that knows no such group under the newer protocol (KIP-848), or not the protocol. */
+/**
+ * Errors that mean that the group does not use the consumer protocol (KIP-848), or the coordinator does not support it.
+ */
 const isClassic: ReadonlySet<number> = new Set([errorCode.GROUP_ID_NOT_FOUND, errorCode.UNSUPPORTED_VERSION]);
 
-/** A group of consumers, of either protocol. Throws KafkaError. */
+/** Describes a consumer group of either protocol. Throws KafkaError. */
 export async function describeGroup(client: Client, group: string): Promise<GroupDescription> {
   const coordinator = await findCoordinator(client, group);
   try {
@@ -59,7 +61,7 @@ export async function describeGroup(client: Client, group: string): Promise<Grou
   } catch (error) {
     if (!(error instanceof KafkaError) || !isClassic.has(error.code)) throw error;
     return describeClassicGroup(client, group, coordinator).catch((second: unknown) => {
-      // For a share or streams group the first rejection says more: that it is no consumer group.
+      // For a share or streams group, the first error is more informative: it is not a consumer group.
       const isSame = second instanceof KafkaError && second.code === error.code && error.text.includes(' is not a ');
       throw isSame ? error : second;
     });
@@ -128,11 +130,11 @@ export function partitionsOf({
 }
 
 export interface GroupOffset extends CommittedOffset {
-  /** Null where the consumer did not say. */
+  /** Null if the consumer committed no epoch. */
   readonly leaderEpoch: number | null;
 }
 
-/** All that a group has committed, by topic and partition. Nothing for a group that does not exist. Throws KafkaError. */
+/** A group's committed offsets, sorted by topic and partition. Empty for an unknown group. Throws KafkaError. */
 export async function groupOffsets(client: Client, group: string): Promise<GroupOffset[]> {
   const request = { groups: [{ groupId: group, topics: null }] };
   const options = { coordinatorOf: { group }, newestVersion: offsetsByName };
@@ -171,7 +173,7 @@ export async function setGroupOffsets(
   }
 }
 
-/** The same, with leader epochs and metadata. Throws KafkaError. */
+/** Like `setGroupOffsets`, with leader epochs and metadata. Throws KafkaError. */
 export async function commitOffsets(
   client: Client,
   group: string,
@@ -194,7 +196,7 @@ export async function commitOffsets(
   }
 }
 
-/** Null: the group is gone. */
+/** Returns null on success. */
 export async function deleteGroup(client: Client, group: string): Promise<KafkaError | null> {
   const request = { groupsNames: [group] };
   const { results } = await client.call(apiKey.DeleteGroups, request, { coordinatorOf: { group } });
@@ -206,7 +208,7 @@ export interface DeletedOffset extends TopicPartition {
   readonly errorCode: number;
 }
 
-/** Throws KafkaError where the whole request is refused. */
+/** Throws KafkaError for a top-level error. */
 export async function deleteGroupOffsets(
   client: Client,
   group: string,

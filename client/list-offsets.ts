@@ -6,8 +6,8 @@ import type { KnownCluster, TopicPartition } from './cluster.ts';
 import { KafkaError } from './errors.ts';
 
 /**
- * Where in a partition: its first record, its end, the youngest record, the ends of what is in tiered storage, or the
- * first record of that time or later, in milliseconds.
+ * A position in a partition: its start, its end, the record with the highest timestamp, a tiered storage boundary, or
+ * the first record at or after a timestamp in milliseconds.
  */
 export type Place =
   | 'earliest'
@@ -26,13 +26,13 @@ export interface OffsetRequest extends TopicPartition {
 }
 
 export interface FoundOffset extends TopicPartition {
-  /** -1 where no record is so young. */
+  /** -1 if no record is that recent. */
   readonly offset: number;
-  /** Of the record that was looked for by time; otherwise -1. */
+  /** The record's timestamp for a lookup by time; otherwise -1. */
   readonly timestampMs: number;
 }
 
-/** Times of the protocol that stand for places. */
+/** The special timestamps of ListOffsets. */
 const special = {
   earliest: -2,
   latest: -1,
@@ -42,7 +42,7 @@ const special = {
   'earliest-pending-upload': -6,
 } as const;
 
-/** An older broker would take these for times, and respond with the first record. */
+/** An older broker would treat these as ordinary timestamps, and return the first record. */
 const firstVersionWith: Readonly<Partial<Record<keyof typeof special, number>>> = {
   'max-timestamp': 7,
   'earliest-local': 8,
@@ -59,7 +59,7 @@ function refuseUnknownPlaces(leader: KnownBroker, requests: readonly OffsetReque
   }
 }
 
-/** Under `read_committed` the end lies before the first transaction that is open. */
+/** With `read_committed`, the end offset is the last stable offset. */
 export async function listOffsets(
   cluster: KnownCluster,
   requests: readonly OffsetRequest[],

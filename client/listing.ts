@@ -1,6 +1,6 @@
 /**
- * Brokers omit from a list, without an error, whatever the user may not describe and whatever has no coordinator. They
- * do reject a request that names a hidden resource, whether or not it exists, and that is how the gaps are found.
+ * Brokers silently omit resources from listings if the user may not describe them or they have no coordinator. They do
+ * reject a request that names a hidden resource, whether or not it exists, which is how gaps are detected.
  */
 
 import { apiKey } from '../engine/protocol/api-table.ts';
@@ -14,7 +14,7 @@ import { registeredBrokers } from './registered-brokers.ts';
 
 export interface Listing<Item> {
   readonly visible: Item[];
-  /** Why items may be missing, in sentences. Only if there are none does an absent item not exist. */
+  /** The reasons why items may be missing. Absence proves nonexistence only if this is empty. */
   gaps(): Promise<string[]>;
 }
 
@@ -26,7 +26,7 @@ const types = {
   TransactionalId: { plural: 'transactional IDs', stateTopic: '__transaction_state' },
 } as const;
 
-/** These stand for the resources that no ACL names. No prefix matches both. */
+/** Probes for the resources that no ACL names. No prefix matches both. */
 const unusedNames = ['millrace-visibility-probe', 'visibility-probe-of-millrace'];
 const namesPerRequest = 1000;
 
@@ -49,7 +49,7 @@ async function authorizationGap(client: Client, type: ListedType): Promise<strin
   const { plural } = types[type];
   if (!(await mayDescribeCluster(client)))
     return `ACLs may hide ${plural} from you; ruling that out needs Describe on the cluster.`;
-  // That permission lists all groups.
+  // Describe on the cluster lists all groups.
   if (type === 'Group') return null;
   const acls = await describeAcls(client, aclResource[type]);
   if (acls === null) return null;
@@ -73,7 +73,7 @@ async function coordinatorGap(client: Client, type: ListedType): Promise<string 
   return down === undefined ? null : `Some ${plural} may be missing, because broker ${down.brokerId} is down.`;
 }
 
-/** Those that the user may not describe, sorted. */
+/** The sorted names of the topics that the user may not describe. */
 export async function deniedTopics(client: Client, names: readonly string[]): Promise<string[]> {
   const denied: string[] = [];
   for (let from = 0; from < names.length; from += namesPerRequest) {
@@ -85,7 +85,7 @@ export async function deniedTopics(client: Client, names: readonly string[]): Pr
   return denied.sort();
 }
 
-/** Any broker can tell, because it authorizes a request before it looks for the coordinator. */
+/** Any broker will do, because authorization precedes the coordinator check. */
 export async function deniedTransactionalIds(client: Client, transactionalIds: readonly string[]): Promise<string[]> {
   const { transactionStates } = await client.call(apiKey.DescribeTransactions, { transactionalIds });
   return transactionStates

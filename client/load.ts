@@ -1,4 +1,4 @@
-/** The load of brokers, by partition and by client. A broker counts it for 15 minutes after it was last asked. */
+/** Broker load by partition and client. A broker keeps collecting it for 15 minutes after the last query. */
 
 import { apiKey } from '../engine/protocol/api-table.ts';
 import type {
@@ -14,9 +14,9 @@ import type { Client } from './client.ts';
 import { throwIfError } from './errors.ts';
 import { sleep } from './timers.ts';
 
-/** Bytes and requests are for each second. Partitions and clients without traffic are not listed. */
+/** Bytes and requests are per second. Idle partitions and clients are omitted. */
 export interface LoadRates extends Traffic {
-  /** The share of the time in which the shards had work, from 0 to 1. */
+  /** Shard utilization, from 0 to 1. */
   readonly busy: number;
   readonly requests: number;
   readonly connections: number;
@@ -35,7 +35,7 @@ export interface ShardRates {
   readonly connections: number;
 }
 
-/** The counters of one broker. Null: it is Apache Kafka or an older Millrace. Throws KafkaError and NoResponse. */
+/** Reads a broker's counters. Returns null for Apache Kafka or an older Millrace. Throws KafkaError or NoResponse. */
 export async function readLoad(
   client: Client,
   node: number,
@@ -47,7 +47,7 @@ export async function readLoad(
   return response.load ?? null;
 }
 
-/** Reads the load of brokers twice, `overMs` apart. Null for a broker that does not tell it. */
+/** Samples the brokers twice, `overMs` apart. Null for a broker that does not report load. */
 export async function measureLoad(
   client: Client,
   nodes: readonly number[],
@@ -93,7 +93,7 @@ export function clientKey({ user, clientId, host }: ClientTraffic): string {
 
 type Counts = Traffic & { readonly requests?: number };
 
-/** Makes one of the items that have the same key. */
+/** Sums the items that have the same key. */
 export function addUp<Item extends Counts>(items: readonly Item[], keyOf: (item: Item) => string): Item[] {
   return [...Map.groupBy(items, keyOf).values()].map((same) =>
     same.reduce((sum, item) => combine(sum, item, (a, b) => a + b)),
@@ -113,7 +113,7 @@ function combine<Item extends Counts>(
   };
 }
 
-/** A shard that began to count again, after a restart or a pause, has only its own time. */
+/** If a shard's counters were reset by a restart or pause, only the time since the reset is used. */
 function shardRates(earlier: ShardLoad | null | undefined, now: ShardLoad) {
   const before = earlier?.sinceMs === now.sinceMs ? earlier : undefined;
   const seconds = (now.atMs - (before?.atMs ?? now.sinceMs)) / 1000;

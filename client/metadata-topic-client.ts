@@ -13,7 +13,7 @@ import type { ConnectSettings } from './settings.ts';
 const readWaitMs = 5000;
 const recordsAtOnce = 5000;
 
-/** A broker's way to `__remote_log_metadata`. It connects when it is first used. */
+/** A broker's client for `__remote_log_metadata`. It connects on first use. */
 export class MetadataTopicClient implements MetadataTopic {
   private readonly settings: ConnectSettings;
   private connecting: Promise<Client> | undefined;
@@ -42,7 +42,7 @@ export class MetadataTopicClient implements MetadataTopic {
     return partitions.map((partition) => byPartition.get(partition)!);
   }
 
-  /** The reader is kept until it fails: until then the caller's positions are its own. */
+  /** The reader is reused until it fails, since its positions match the caller's until then. */
   async read(positions: readonly number[]): Promise<readonly MetadataTopicRecord[]> {
     const partitions = positions.map((from, partition) => ({ topic, partition, from }));
     const reader = this.reader ?? (await this.client()).reader({ partitions, outOfRange: null, maxBytes: 4 << 20 });

@@ -40,8 +40,8 @@ export async function preparePromotion(
 }
 
 /**
- * `node` leads the partitions. Returns one result for each, whose error code is for the caller to check. The request is
- * not sent again after a timeout. Throws KafkaError or NoResponse.
+ * `node` must lead the partitions. Returns a result per partition, whose error code the caller must check. Timeouts are
+ * not retried. Throws KafkaError or NoResponse.
  */
 export async function alterMirroredLogs(
   client: Client,

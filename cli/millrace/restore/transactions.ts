@@ -1,7 +1,7 @@
 /**
- * Decides which transactions were committed at a point in time. The markers of a transaction are written one after the
- * other, so the time may fall between them. It counts as committed with the first one, and the decision is made once
- * for each producer, for all partitions and for the offsets of groups. Pure.
+ * Decides which transactions were committed at a point in time. A transaction's markers are written one by one, so the
+ * time may fall between them. The first marker commits it, and one decision per producer covers all partitions and
+ * group offsets. Pure.
  */
 
 export interface Stamp {
@@ -9,37 +9,37 @@ export interface Stamp {
   readonly timeMs: number;
 }
 
-/** The first transaction of a producer in one log whose marker lies after the time. */
+/** A producer's first transaction in a log whose marker follows the restore time. */
 export interface Pending {
   readonly marker: Stamp;
   readonly isCommit: boolean;
   readonly lastData: Stamp;
 }
 
-/** What one log knows of a producer. */
+/** One log's evidence about a producer. */
 export interface Evidence {
   readonly producerId: bigint;
-  /** Its last marker in time. `timeMs` is -1 if only the epoch is known. */
+  /** The last marker up to the restore time. `timeMs` is -1 if only the epoch is known. */
   readonly ended: Stamp | null;
   readonly pending: Pending | null;
 }
 
-/** Markers this close are of one transaction: the next one needs several round trips. */
+/** Markers this close belong to one transaction, because the next one needs several round trips. */
 const simultaneousMs = 2;
 /** The markers of one transaction usually lie within this time. */
 const usualSpreadMs = 10;
-/** A pause of this length between two markers is rather the end of a transaction than a slow broker. */
+/** A pause this long between markers more likely separates two transactions than indicates a slow broker. */
 const longPauseMs = 50;
 
 interface Decision {
-  /** The highest epoch that was reached in time. */
+  /** The highest epoch reached by the restore time. */
   readonly producerEpoch: number;
-  /** Before KIP-890: the markers of that epoch up to this time are of a transaction that was committed in time. */
+  /** Before KIP-890: that epoch's markers up to this time belong to a transaction committed by the restore time. */
   readonly untilMs: number;
   readonly isCertain: boolean;
 }
 
-/** Since KIP-890 each transaction ends with an epoch of its own. */
+/** Since KIP-890, ending a transaction bumps the producer epoch. */
 const hasOwnEpoch = ({ marker, lastData }: Pending): boolean => marker.producerEpoch > lastData.producerEpoch;
 
 export class Outcomes {
@@ -68,7 +68,7 @@ function decide(evidence: readonly Evidence[]): Decision {
   const producerEpoch = greatest((ended) => ended.producerEpoch);
   const lastMs = greatest((ended) => (ended.producerEpoch === producerEpoch ? ended.timeMs : -1));
   if (lastMs < 0) return { producerEpoch, untilMs: -1, isCertain: true };
-  // Before KIP-890, only the times tell one transaction of a producer from the next.
+  // Before KIP-890, only timestamps distinguish a producer's consecutive transactions.
   const candidatesMs: number[] = [];
   let nextMs = Number.POSITIVE_INFINITY;
   let hasEarlyStamps = false;
@@ -88,8 +88,9 @@ function decide(evidence: readonly Evidence[]): Decision {
 }
 
 /**
- * `timesMs` has the last marker in time, and then those whose records are stamped before it. They are of the same
- * transaction, unless a busy producer has stamped its next records early. The marker at `nextMs` is of a later one.
+ * `timesMs` holds the last marker up to the restore time, then the markers whose records predate it. They belong to one
+ * transaction, unless a busy producer timestamped its next records early. The marker at `nextMs` belongs to a later
+ * one.
  */
 function lastMarker(timesMs: readonly number[], nextMs: number, hasEarlyStamps: boolean) {
   const last = timesMs.length - 1;

@@ -6,7 +6,7 @@ import type { AlterScrubRequest, PartitionOffsets, ScrubStatus } from '../../../
 /** Accepting a loss rewrites a segment, and may wait for another repair. */
 const acceptTimeoutMs = 600_000;
 
-/** Null: the broker runs Apache Kafka or a release without a scrubber. Throws KafkaError and NoResponse. */
+/** Returns null for Apache Kafka or a release without a scrubber. Throws KafkaError or NoResponse. */
 export async function askScrubber(
   client: Client,
   node: number,

@@ -2,14 +2,14 @@ import type { ReadStream, WriteStream } from 'node:tty';
 import { styleText } from 'node:util';
 import type { ScreenLine } from './screen.ts';
 
-/** The terminal's second screen, without a cursor and without wrapping of long lines. */
+/** Switches to the alternate screen, hides the cursor and disables line wrapping. */
 const enter = '\x1b[?1049h\x1b[?25l\x1b[?7l';
 const leave = '\x1b[?7h\x1b[?25h\x1b[?1049l';
 const [home, clearLine, clearRest] = ['\x1b[H', '\x1b[2K', '\x1b[J'];
-/** In raw mode Ctrl-C and Ctrl-D come as letters. */
+/** In raw mode, Ctrl-C and Ctrl-D arrive as characters. */
 const quitKeys = ['q', 'Q', '\x03', '\x04'];
 
-/** Takes over a terminal, and gives it back as it was. */
+/** Takes over the terminal, and restores it on disposal. */
 export class LiveScreen implements Disposable {
   private readonly output: WriteStream;
   private readonly input: ReadStream | null;
@@ -38,7 +38,7 @@ export class LiveScreen implements Disposable {
   }
 
   private readonly draw = (): void => {
-    // A terminal that does not know its size has 0.
+    // A terminal of unknown size reports 0.
     const [columns, rows] = [this.output.columns || 80, this.output.rows || 24];
     const lines = this.linesFor(rows).slice(0, rows);
     const texts = lines.map(({ text, isHeading }) => {

@@ -15,12 +15,12 @@ import type {
 export interface BrokerOverview {
   readonly node: number;
   readonly address: string;
-  /** Null: `problem` tells why there are no figures. */
+  /** Null if unavailable, with the reason in `problem`. */
   readonly load: Omit<LoadRates, 'partitions' | 'clients' | 'groups'> | null;
   readonly problem: string | null;
 }
 
-/** A cluster at one moment. Bytes and requests are for each second, and lists begin with the busiest. */
+/** A snapshot of a cluster. Bytes and requests are per second, and lists are sorted busiest first. */
 export interface Overview {
   readonly time: string;
   readonly clusterId: string;
@@ -42,7 +42,7 @@ export class ClusterMonitor {
     this.client = client;
   }
 
-  /** Throws KafkaError and NoResponse if the cluster as a whole refuses, or is silent. */
+  /** Throws KafkaError or NoResponse if the cluster itself cannot be described. */
   async next(): Promise<Overview> {
     const cluster = await this.client.call(apiKey.DescribeCluster, { includeFencedBrokers: true }, { timeoutMs });
     throwIfError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
@@ -87,7 +87,7 @@ export function overviewOf(readings: readonly BrokerReading[]): Omit<Overview, '
       const { partitions: _partitions, clients: _clients, groups: _groups, ...load } = rates;
       return { node, address, load, problem: null };
     }),
-    // A partition that consumers also read from followers is shown with the broker that takes its records.
+    // A partition that is also read from followers is shown under the broker that receives its writes.
     partitions: addUp(
       partitions.sort((a, b) => b.bytesIn - a.bytesIn),
       partitionName,

@@ -15,7 +15,7 @@ interface Table {
 
 const figureWidth = 10;
 
-/** The overview as lines: at most `maxRows` for each table but that of brokers, and `height` in all. */
+/** Renders the overview in at most `height` lines, with at most `maxRows` per table except the brokers table. */
 export function screenOf(overview: Overview, maxRows: number, height: number, withShards = false): ScreenLine[] {
   const tables = tablesOf(overview);
   if (withShards) tables.splice(1, 0, shardTable(overview));
@@ -91,7 +91,7 @@ function rowText(cells: readonly string[]): string {
   return `${figures.join(' ')}  ${cellText(cells.at(-1))}`.trimEnd();
 }
 
-/** Deals out lines in turn, so that a long table does not crowd out the others. */
+/** Allocates lines round-robin, so that a long table does not crowd out the others. */
 function share(lines: number, wanted: readonly number[]): number[] {
   const given = wanted.map(() => 0);
   for (

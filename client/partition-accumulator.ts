@@ -4,25 +4,25 @@ import type { Attempts } from './attempts.ts';
 import type { TopicPartition } from './cluster.ts';
 
 export interface Delivery extends TopicPartition {
-  /** -1 where the broker does not say: with acks=0, and for a repetition that it no longer remembers. */
+  /** -1 if unknown: with acks=0, or for a duplicate that the broker no longer remembers. */
   readonly offset: number;
 }
 
-/** A record that was handed to the producer and is not settled. */
+/** A record that has been neither acknowledged nor failed. */
 export interface PendingRecord {
   readonly partition: number | null;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers: readonly RecordHeader[];
   readonly timestampMs: number;
-  /** At least what it takes in a batch. */
+  /** An upper bound for its size in a batch. */
   readonly sizeBytes: number;
   readonly sentAtMs: number;
   resolve(delivery: Delivery, entry: PendingRecord): void;
   reject(error: unknown): void;
 }
 
-/** What brokers recognise repeated batches by (KIP-98). */
+/** Lets brokers detect duplicate batches (KIP-98). */
 export interface ProducerIdentity {
   readonly producerId: bigint;
   readonly producerEpoch: number;
@@ -31,19 +31,19 @@ export interface ProducerIdentity {
 export interface Batch {
   readonly entries: readonly PendingRecord[];
   readonly attempts: Attempts;
-  /** Encoded, for the identity and sequence that it has for good. */
+  /** The encoded batch, with its final producer ID and sequence. */
   bytes: Uint8Array | null;
   /** One attempt got no response, or an ambiguous one: the records may be in the log. */
   isUncertain: boolean;
 }
 
-/** Records on their way to one partition: one batch at a time, so that they arrive in order. */
+/** Accumulates one partition's records. Only one batch is in flight at a time, which preserves their order. */
 export class PartitionAccumulator implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
   private readonly queue = new Fifo<PendingRecord>();
   private bytesInQueue = 0;
-  /** Batches that go first: one that is sent again, or the parts of one that was too large. */
+  /** Batches to send first: a retry, or the parts of a split batch. */
   private readonly again: Batch[] = [];
   isBusy = false;
   identity: ProducerIdentity | null = null;
@@ -67,7 +67,7 @@ export class PartitionAccumulator implements TopicPartition {
     this.bytesInQueue += entry.sizeBytes;
   }
 
-  /** The next batch, of one record at least. The lane must not be empty. */
+  /** Returns the next batch, with at least one record. The accumulator must not be empty. */
   next(maxBytes: number, attemptsFor: (first: PendingRecord) => Attempts): Batch {
     const again = this.again.shift();
     if (again !== undefined) return again;
@@ -83,7 +83,7 @@ export class PartitionAccumulator implements TopicPartition {
     return { entries, attempts: attemptsFor(entries[0]!), bytes: null, isUncertain: false };
   }
 
-  /** Puts batches in front of all others, in their order. */
+  /** Requeues batches at the front, in order. */
   putBack(...batches: readonly Batch[]): void {
     this.again.unshift(...batches);
   }

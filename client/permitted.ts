@@ -1,4 +1,4 @@
-/** Asks brokers what a caller may do, without an attempt that the audit log would show as denied. */
+/** Queries authorized operations, which avoids a denied attempt in the audit log. */
 
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
@@ -13,7 +13,7 @@ export function allows(operations: number, operation: keyof typeof aclOperation)
   return operations === omitted || (operations & (1 << aclOperation[operation])) !== 0;
 }
 
-/** Those of the topics that the client may not read. */
+/** Returns the topics that the client may not read. */
 export async function unreadableTopics(
   client: Client,
   places: readonly { readonly topic: string }[],

@@ -28,26 +28,26 @@ export interface ProducerSettings {
   readonly compressionLevel?: number;
   /** How long a record waits for others to share its batch. */
   readonly lingerMs?: number;
-  /** So many bytes for a partition are sent without waiting longer. */
+  /** A partition's records are sent without further linger once they reach this size. */
   readonly batchBytes?: number;
   /**
-   * A batch holds so many bytes before compression, or one record that is larger: more than `batchBytes` where records
-   * come faster than they are acknowledged. By default as many.
+   * The maximum uncompressed batch size, except for a single larger record. Batches grow beyond `batchBytes` when
+   * records arrive faster than they are acknowledged. Defaults to `batchBytes`.
    */
   readonly maxBatchBytes?: number;
-  /** Whether brokers drop a batch that comes twice after a lost response. Only with acks=all. */
+  /** Whether brokers deduplicate retried batches. Requires acks=all. */
   readonly isIdempotent?: boolean;
-  /** How long a record may be on its way with all attempts. */
+  /** The time limit for delivering a record, including retries. */
   readonly deliveryTimeoutMs?: number;
-  /** `room` waits while more bytes than this are on their way. */
+  /** `room` waits while more than this many bytes are pending. */
   readonly bufferBytes?: number;
-  /** A record is sent to a topic that the client does not know, which the broker may create. */
+  /** Called when a record is sent to an uncached topic, which the broker may auto-create. */
   readonly onUnknownTopic?: (topic: string) => void;
 }
 
 export interface ProducerRecord {
   readonly topic: string;
-  /** Otherwise by the key, as with Apache Kafka's clients, or without one any. */
+  /** Defaults to the key's partition, as in Apache Kafka's clients, or to any partition without a key. */
   readonly partition?: number;
   /** Bytes must not change before the record is settled. */
   readonly key?: Uint8Array | string | null;
@@ -68,18 +68,18 @@ const acksOnWire = { all: -1, 1: 1, 0: 0 } as const;
 
 /** Later versions name topics by their ids. */
 const lastVersionWithNames = 12;
-/** A record's lengths, timestamp and offset take no more than this. */
+/** The maximum size of a record's lengths, timestamp and offset. */
 const recordOverheadBytes = 40;
 /** Batches for one broker go into one request up to this size. */
 const requestBytes = 1024 * 1024;
 
-/** The broker has other ideas of the producer's sequence; nothing was appended. */
+/** The broker rejected the producer's sequence or identity, and appended nothing. */
 const isSequenceRefused: ReadonlySet<number> = new Set([
   errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   errorCode.UNKNOWN_PRODUCER_ID,
   errorCode.INVALID_PRODUCER_EPOCH,
 ]);
-/** The batch may have been appended all the same. */
+/** After these errors, the batch may still have been appended. */
 const isInDoubt: ReadonlySet<number> = new Set([
   errorCode.REQUEST_TIMED_OUT,
   errorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
@@ -90,7 +90,7 @@ interface ReadyBatch {
   readonly batch: Batch;
 }
 
-/** Sends records in batches. Those of one partition arrive in the order in which they were sent. */
+/** A batching producer that preserves the order within each partition. */
 export class Producer implements AsyncDisposable {
   private readonly cluster: KnownCluster;
   private readonly connections: ClientConnections;
@@ -98,12 +98,12 @@ export class Producer implements AsyncDisposable {
   private readonly accumulators = new Map<string, PartitionAccumulator>();
   /** Records for topics that are being looked up. */
   private readonly unplaced = new Map<string, PendingRecord[]>();
-  /** Partition by topic that records without a key go to, until a batch was made of them. */
+  /** Each topic's sticky partition for unkeyed records, kept until a batch is built. */
   private readonly sticky = new Map<string, number>();
   private identity: Promise<ProducerIdentity> | null = null;
   private timer: NodeJS.Timeout | null = null;
   private isFlushing = false;
-  /** The next dispatch comes with this turn of the event loop. */
+  /** Whether a dispatch is scheduled for this event loop iteration. */
   private isDue = false;
   private isClosed = false;
   private count = 0;
@@ -120,12 +120,12 @@ export class Producer implements AsyncDisposable {
     this.settings = { ...defaults, isIdempotent: acks === 'all', maxBatchBytes: batchBytes, ...settings };
   }
 
-  /** Resolves when the broker has the record, as `acks` says. Throws KafkaError, NoResponse. */
+  /** Resolves when the record is acknowledged according to `acks`. Throws KafkaError or NoResponse. */
   send(record: ProducerRecord): Promise<Delivery> {
     return new Promise((resolve, reject) => this.post(record, resolve, reject));
   }
 
-  /** As `send`, for callers with one function for all records: it costs less than a promise for each. */
+  /** Like `send`, but with callbacks that can be shared, which is cheaper than a promise per record. */
   post(record: ProducerRecord, resolve: PendingRecord['resolve'], reject: PendingRecord['reject']): void {
     if (this.isClosed) {
       reject(new NoResponse('closed', 'the producer was closed'));
@@ -140,12 +140,12 @@ export class Producer implements AsyncDisposable {
     else this.lookUp(record.topic, entry);
   }
 
-  /** Resolves when there is room for more: for callers that do not wait for each record. */
+  /** Resolves when the buffer has room. Provides backpressure for callers that do not await each record. */
   async room(): Promise<void> {
     await this.until(() => this.bytes < this.settings.bufferBytes);
   }
 
-  /** Resolves when everything that was sent so far, and meanwhile, is settled. */
+  /** Resolves when no records are pending, including those sent during the flush. */
   async flush(): Promise<void> {
     this.isFlushing = true;
     this.schedule(0);
@@ -153,7 +153,7 @@ export class Producer implements AsyncDisposable {
     this.isFlushing = false;
   }
 
-  /** Waits for what is on its way. */
+  /** Flushes pending records, then closes. */
   async close(): Promise<void> {
     this.isClosed = true;
     await this.flush();
@@ -235,7 +235,7 @@ export class Producer implements AsyncDisposable {
       this.timer ??= setTimeout(() => this.dispatch(), waitMs);
       return;
     }
-    // Records that are sent in one go share batches.
+    // Defer the dispatch, so that records sent in the same tick share batches.
     if (this.isDue) return;
     this.isDue = true;
     setImmediate(() => this.dispatch());
@@ -258,7 +258,7 @@ export class Producer implements AsyncDisposable {
     void this.sendBatches(readyBatches);
   }
 
-  /** By leader, in requests of limited size. */
+  /** Groups batches by leader into requests of bounded size. */
   private async sendBatches(readyBatches: readonly ReadyBatch[]): Promise<void> {
     const byLeader = new Map<number, ReadyBatch[]>();
     await Promise.all(
@@ -360,7 +360,7 @@ export class Producer implements AsyncDisposable {
 
   private delivered({ accumulator, batch }: ReadyBatch, baseOffset: number): void {
     const { topic, partition } = accumulator;
-    // Sequences run from 0 to 2^31 - 1 and start again.
+    // Sequence numbers wrap around to 0 after 2^31 - 1.
     accumulator.sequence = (accumulator.sequence + batch.entries.length) % 2 ** 31;
     this.settle(batch, (entry, index) => {
       entry.resolve({ topic, partition, offset: baseOffset < 0 ? -1 : baseOffset + index }, entry);
@@ -368,7 +368,7 @@ export class Producer implements AsyncDisposable {
     this.free(accumulator);
   }
 
-  /** Sends the batch again later, or gives it up. */
+  /** Retries the batch later, or fails it. */
   private async refused({ accumulator, batch }: ReadyBatch, error: unknown): Promise<void> {
     const code = error instanceof KafkaError ? error.code : errorCode.NONE;
     const isPending = error instanceof NoResponse && error.reason !== 'unreachable';
@@ -383,7 +383,7 @@ export class Producer implements AsyncDisposable {
         accumulator.putBack({ ...batch, isUncertain });
       }
     } catch (failure) {
-      // Brokers would miss its sequence, or take the next batch for a repetition of it.
+      // With the same producer ID, the broker would see a sequence gap or treat the next batch as a duplicate.
       if (isUncertain) this.forgetIdentity(accumulator);
       this.settle(batch, (entry) => entry.reject(failure));
     }

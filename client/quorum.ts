@@ -8,13 +8,13 @@ type Response = ResponseOf<typeof apiKey.DescribeQuorum>;
 
 export interface QuorumMember {
   readonly id: number;
-  /** Null if the voters are configured. */
+  /** Null in a static quorum. */
   readonly directoryId: string | null;
-  /** `silent`: it has a vote, but the active controller does not hear from it. */
+  /** `silent` is a voter that is not fetching from the active controller. */
   readonly role: 'active' | 'standby' | 'silent' | 'observer';
   /** Committed records that it lacks. */
   readonly lag: number;
-  /** When it last asked the active controller for records, on that node's clock; -1: not yet, or not known. */
+  /** The last fetch time, on the active controller's clock; -1 if none or unknown. */
   readonly lastFetchMs: number;
 }
 
@@ -51,17 +51,18 @@ export async function describeMembers(
   ];
 }
 
-/** A voter that does not respond, and still counts when the others need a majority. */
+/** An unresponsive voter, which still counts toward the quorum size. */
 export interface LostVoter {
   readonly id: number;
   readonly directoryId: string | null;
-  /** The node runs, but its directory is another one now, which has no vote. */
+  /** The node is running with a new directory ID, which is not a voter. */
   readonly isReplaced: boolean;
 }
 
 export function lostVoters(members: readonly QuorumMember[]): LostVoter[] {
   const observers = members.filter(({ role }) => role === 'observer');
-  // A voter that was voted out is an observer for some minutes, so the latest of a node's replicas is the present one.
+  // A removed voter is listed as an observer for some minutes, so a node's current replica is the one that fetched
+  // last.
   const isReplaced = (voter: QuorumMember): boolean =>
     voter.directoryId !== null &&
     observers.some(({ id, lastFetchMs }) => id === voter.id && lastFetchMs > voter.lastFetchMs);

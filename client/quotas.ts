@@ -11,7 +11,7 @@ export const quotaNames: readonly string[] = [
 ];
 export const addressQuotaNames: readonly string[] = ['connection_creation_rate'];
 
-/** Such as `{"user": "alice", "client-id": null}`, where null stands for all that have no quota of their own. */
+/** For example `{"user": "alice", "client-id": null}`, where null is the default entity. */
 export type EntityNames = Readonly<Record<string, string | null>>;
 
 export interface EntityLimits<Limit = number> {
@@ -33,7 +33,7 @@ export async function allQuotas(client: Client): Promise<EntityLimits[]> {
   }));
 }
 
-/** Limits that are null are removed, and those that are not named stay. Throws KafkaError. */
+/** Null removes a quota, and omitted quotas are unchanged. Throws KafkaError. */
 export async function changeQuotas(
   client: Client,
   changes: readonly EntityLimits<number | null>[],

@@ -33,7 +33,7 @@ export type TimestampType = 'CreateTime' | 'LogAppendTime';
 export interface ReadRecord extends TopicPartition {
   readonly offset: number;
   readonly timestampMs: number;
-  /** Whose clock the timestamp is of: the producer's, or the broker's when it appended the record. */
+  /** Whether the producer or the broker set the timestamp. */
   readonly timestampType: TimestampType;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
@@ -41,21 +41,21 @@ export interface ReadRecord extends TopicPartition {
   readonly isTransactional?: boolean;
 }
 
-/** What one partition of a Fetch response holds. */
+/** One decoded partition of a Fetch response. */
 export interface DecodedRecords {
   readonly records: readonly ReadRecord[];
-  /** Where to go on. It may lie after the last record: markers of transactions take offsets too. */
+  /** The next fetch offset. It may skip past the last record, because transaction markers use offsets too. */
   readonly nextOffset: number;
 }
 
-/** What one compressed batch may inflate to. Batches are a few megabytes at most unless a topic allows more. */
+/** The decompressed size limit of a batch. Batches are at most a few megabytes unless a topic allows more. */
 const maxInflatedBytes = 256 * 1024 * 1024;
 const noCompression = 0;
 
 /**
- * Decodes the batches of one partition from `fromOffset` on. Records of aborted transactions are left out; `aborted` is
- * null under read_uncommitted. A last batch that did not fit the response is passed over. Keys and values are views of
- * `stored`, or of what a batch inflated to. Throws KafkaError (CORRUPT_MESSAGE).
+ * Decodes a partition's batches from `fromOffset`, skipping aborted records and a truncated last batch. `aborted` is
+ * null with read_uncommitted. Keys and values are views of `stored` or of the decompressed batch. Throws KafkaError
+ * (CORRUPT_MESSAGE).
  */
 export function readRecords(
   from: TopicPartition,
@@ -126,7 +126,7 @@ function takeRecords(
   into: ReadRecord[],
 ): void {
   while (cursor.next()) {
-    // A batch is returned whole, also where it begins before what was asked for.
+    // Brokers return whole batches, which may start before the requested offset.
     if (cursor.offset < fromOffset) continue;
     into.push({
       topic: from.topic,
@@ -160,7 +160,7 @@ function headersOf(cursor: RecordCursor): readonly NamedHeader[] {
   return headers;
 }
 
-/** Knows, batch by batch, which producers are within a transaction that was aborted in the end. */
+/** Tracks, batch by batch, which producers are inside an aborted transaction. */
 class AbortedFilter {
   private readonly toCome: AbortedTransaction[];
   private readonly aborting = new Set<bigint>();

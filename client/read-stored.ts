@@ -1,4 +1,4 @@
-/** Reads what a partition has now, and never waits for more. Aborted records are left out. */
+/** Reads a partition's current contents without waiting for new records. Aborted records are skipped. */
 
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
@@ -14,7 +14,7 @@ import { sleep } from './timers.ts';
 const lastVersionWithNames = 12;
 const fetchBytes = 1024 * 1024;
 
-/** One Fetch. Null: the partition does not have this offset. Throws KafkaError, NoResponse. */
+/** Sends one Fetch. Returns null if the offset is out of range. Throws KafkaError or NoResponse. */
 export async function fetchStored(
   client: Client,
   from: TopicPartition,
@@ -39,7 +39,7 @@ export async function fetchStored(
   return readRecords(from, data.records ?? new Uint8Array(0), offset, data.abortedTransactions ?? []);
 }
 
-/** How often a Fetch may bring nothing below the end: a new leader or a quota holds records back for a moment. */
+/** The limit on empty fetches below the end offset, which a leader change or a quota can cause briefly. */
 const maxEmptyFetches = 300;
 const pauseMs = 100;
 

@@ -16,26 +16,26 @@ export interface NamePattern {
 export interface ReaderSettings extends Partial<FetchSettings>, Partial<GroupSettings> {
   /** All partitions of these topics, or, with `group`, the member's share of them. A pattern leaves out internal topics. */
   readonly topics?: readonly string[] | NamePattern;
-  /** These partitions, in place of `topics`. With `group` they begin where it has committed. */
+  /** A manual assignment, instead of `topics`. With `group`, reading starts at its committed offsets. */
   readonly partitions?: readonly (TopicPartition & { readonly from?: number | Place })[];
-  /** Where to begin in partitions for which nothing else is said. */
+  /** The default start position. */
   readonly from?: Place;
-  /** How often a group's offsets are committed while reading; null: only `commit` does that. */
+  /** The auto-commit interval; null disables auto-commit. */
   readonly autoCommitMs?: number | null;
-  /** Told when the group gives this member partitions, and when it takes them back. */
+  /** Called when partitions are assigned or revoked. */
   readonly onAssigned?: (partitions: readonly TopicPartition[]) => void;
   readonly onRevoked?: (partitions: readonly TopicPartition[]) => void;
 }
 
 export interface PollOptions {
-  /** Returns nothing when nothing has come in so long. */
+  /** The read returns no records if none arrive within this time. */
   readonly maxWaitMs?: number;
   readonly maxRecords?: number;
 }
 
 type ReadPlace = TopicPartition & { readonly from: number | Place };
 
-/** Those of Apache Kafka's consumers. */
+/** The defaults of Apache Kafka's consumer. */
 const defaultFetch: FetchSettings = {
   isolation: 'read_uncommitted',
   outOfRange: 'latest',
@@ -71,9 +71,9 @@ export class RecordReader implements AsyncDisposable {
   private readonly member: GroupMember | null;
   private readonly from: Place;
   private preparing: Promise<void> | null = null;
-  /** Topics that the assignment is of; null before the first. */
+  /** The subscription behind the current assignment; null before the first. */
   private topics: readonly string[] | null = null;
-  /** Places that were sought in the reader's own partitions before the first read. */
+  /** Seeks on manually assigned partitions before the first read. */
   private readonly sought = new Map<string, number | Place>();
   private lookedAtMs = 0;
   private committedAtMs = monotonicMs();
@@ -93,17 +93,17 @@ export class RecordReader implements AsyncDisposable {
     if (this.member !== null) this.member.onEnded = () => this.fetcher.wake();
   }
 
-  /** The partitions that are read at present. */
+  /** The current assignment. */
   get assigned(): TopicPartition[] {
     return this.fetcher.assigned;
   }
 
-  /** Where the next record of each partition is read, as far as that is known. */
+  /** The next offset of each partition whose position is known. */
   get positions(): CommittedOffset[] {
     return this.fetcher.positions();
   }
 
-  /** Records in the order of their partitions; none when none came in time. Throws KafkaError, NoResponse. */
+  /** Returns records in partition order, or none on timeout. Throws KafkaError or NoResponse. */
   async read({
     maxWaitMs = defaultReadWaitMs,
     maxRecords = defaultMaxRecords,
@@ -123,12 +123,12 @@ export class RecordReader implements AsyncDisposable {
     return [];
   }
 
-  /** One record after the other, until the reader is closed. */
+  /** Yields records until the reader is closed. */
   async *[Symbol.asyncIterator](): AsyncGenerator<ReadRecord, void, void> {
     while (!this.isClosed) yield* await this.read({ maxRecords: 1 });
   }
 
-  /** Goes on elsewhere in a partition that is read at present, or will be with the first read. */
+  /** Seeks in a partition that is assigned, or will be at the first read. */
   seek(partition: TopicPartition, from: number | Place): void {
     const name = partitionName(partition);
     const isIn = (partitions: readonly TopicPartition[]): boolean =>
@@ -138,14 +138,14 @@ export class RecordReader implements AsyncDisposable {
     else throw new RangeError(`${name} is not read by this reader`);
   }
 
-  /** Commits offsets for the group: those after the records that were read, unless others are given. Throws KafkaError, NoResponse. */
+  /** Commits offsets for the group, by default the current positions. Throws KafkaError or NoResponse. */
   async commit(offsets: readonly CommittedOffset[] = this.positions): Promise<void> {
     if (this.member === null) throw new RangeError('a reader without a group has nothing to commit to');
     this.committedAtMs = monotonicMs();
     await this.member.commit(offsets);
   }
 
-  /** Commits what was read, if that is not left to the caller, and leaves the group. */
+  /** Commits the positions if auto-commit is enabled, and leaves the group. */
   async close(): Promise<void> {
     if (this.isClosed) return;
     this.isClosed = true;
@@ -172,18 +172,18 @@ export class RecordReader implements AsyncDisposable {
     try {
       await this.commit();
     } catch (error) {
-      // The partitions are another member's now, which begins where this one last committed.
+      // The partitions were reassigned, and their new owner resumes from the last commit.
       if (!(error instanceof KafkaError) || !isOfPast.has(error.code)) throw error;
     }
   }
 
-  /** Whether it is settled by then what is to be read. */
+  /** Waits until `endMs` for the assignment, and returns whether it is ready. */
   private async isPrepared(endMs: number): Promise<boolean> {
     if (this.preparing === null && this.mustPrepare()) {
       this.preparing = this.prepare().finally(() => {
         this.preparing = null;
       });
-      // It may fail when no read waits for it any more. The next one tries again, and is told.
+      // This may fail after the read has timed out. The next read retries and reports the error.
       this.preparing.catch(() => undefined);
     }
     if (this.preparing === null) return true;
@@ -227,7 +227,7 @@ export class RecordReader implements AsyncDisposable {
     );
   }
 
-  /** Partitions that are new since the last look are read from their beginning. */
+  /** Partitions added since the last check are read from the beginning. */
   private async addPartitions(topics: readonly string[]): Promise<void> {
     const known = new Set(this.assigned.map(partitionName));
     const from = this.topics === null ? this.from : 'earliest';
@@ -259,7 +259,7 @@ export class RecordReader implements AsyncDisposable {
     this.settings.onAssigned?.(assigned);
   }
 
-  /** Where nothing else is said a group goes on where it has committed. */
+  /** Partitions without an explicit position resume from the group's committed offsets. */
   private async places(
     partitions: readonly (TopicPartition & { readonly from?: number | Place })[],
   ): Promise<ReadPlace[]> {

@@ -10,13 +10,13 @@ const waitMs = 30_000;
 
 /** The replicas of a partition that is being moved. */
 export interface OngoingReassignment extends TopicPartition {
-  /** All that it has now: the old ones and the new ones. */
+  /** The union of the old and new replicas. */
   readonly replicas: readonly number[];
   readonly adding: readonly number[];
   readonly removing: readonly number[];
 }
 
-/** What is being moved at present, by `topic-partition`. Throws KafkaError. */
+/** Ongoing reassignments by `topic-partition`. Throws KafkaError. */
 export async function listReassignments(
   client: Client,
   options: { readonly timeoutMs?: number } = {},
@@ -36,10 +36,7 @@ export interface RefusedReassignment extends TopicPartition {
   readonly text: string;
 }
 
-/**
- * Begins to move partitions, or ends what moves them where `replicas` is null. Returns those that were refused. Throws
- * KafkaError.
- */
+/** Starts reassignments, or cancels them if `replicas` is null. Returns the rejected ones. Throws KafkaError. */
 export async function alterReassignments(
   client: Client,
   partitions: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],

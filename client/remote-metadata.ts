@@ -23,8 +23,8 @@ export async function remoteMetadataPartitions(client: Client): Promise<number> 
 }
 
 /**
- * All segments as of the call; none if the cluster has never tiered. Throws KafkaError, NoResponse, and ProtocolError for
- * a record that is no event.
+ * Reads all current segments; none if tiering was never used. Throws KafkaError, NoResponse, or ProtocolError for an
+ * invalid record.
  */
 export async function readCatalog(client: Client): Promise<Catalog> {
   const catalog = new Catalog();

@@ -6,13 +6,13 @@ export interface Retry {
   /** The retry topic of the group. */
   readonly topic: string;
   readonly group: string;
-  /** What the application has caught. */
+  /** The error that the application caught. */
   readonly error: unknown;
 }
 
 /**
- * The record to send when `failed` could not be handled. It may have come from the retry topic itself: the broker keeps
- * the first place that the headers name, and the last message.
+ * Builds the retry record for `failed`, which may itself come from the retry topic. The broker keeps the first source
+ * and the last message in the headers.
  */
 export function retryOf(failed: ReadRecord, { topic, group, error }: Retry): ProducerRecord {
   const headers = [

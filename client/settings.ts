@@ -3,9 +3,9 @@ import { emptyBytes } from '../engine/protocol/types.ts';
 import type { SaslClients } from '../engine/security/sasl/sasl-clients.ts';
 
 export interface ConnectSettings {
-  /** `host:port,host:port`: brokers that are asked for the others. Not together with `bootstrapControllers`. */
+  /** The bootstrap brokers, as `host:port,host:port`. Mutually exclusive with `bootstrapControllers`. */
   readonly bootstrap?: string;
-  /** The same for controllers, which serve only the APIs of their own listener. */
+  /** The bootstrap controllers, which serve only the controller listener's APIs. */
   readonly bootstrapControllers?: string;
   /** Replaces each bootstrap host with the canonical names of its addresses, as Kerberos needs for an alias (KIP-235). */
   readonly canonicalizesBootstrap?: boolean;
@@ -13,14 +13,14 @@ export interface ConnectSettings {
   readonly connectTimeoutMs?: number;
   /** How long one request may take. */
   readonly requestTimeoutMs?: number;
-  /** How long a call may take with all its attempts. */
+  /** The time limit for a call, including retries. */
   readonly callTimeoutMs?: number;
-  /** The wait before the second attempt. It doubles with each further one, up to `retryBackoffMaxMs`. */
+  /** The initial backoff, which doubles with each retry up to `retryBackoffMaxMs`. */
   readonly retryBackoffMs?: number;
   readonly retryBackoffMaxMs?: number;
-  /** How long a topic's leaders are taken for known while nothing contradicts. */
+  /** How long topic metadata is cached unless an error invalidates it. */
   readonly metadataMaxAgeMs?: number;
-  /** A larger response ends its connection. */
+  /** A larger response closes its connection. */
   readonly maxResponseBytes?: number;
   /** Connections use TLS, with these certificates. They are read when the first connection is made. */
   readonly tls?: (() => Promise<TlsMaterial>) | undefined;
@@ -34,7 +34,7 @@ export type ClientSettings = Required<
   Omit<ConnectSettings, 'bootstrap' | 'bootstrapControllers' | 'tls' | 'authenticate'>
 >;
 
-/** Those of Apache Kafka's clients, but for the size of responses, which they do not limit. */
+/** The defaults of Apache Kafka's clients, except that they do not limit the response size. */
 export const defaultSettings: ClientSettings = {
   canonicalizesBootstrap: false,
   clientId: 'millrace',

@@ -1,4 +1,4 @@
-/** What share groups are, where they stand in their partitions, and how that is changed. */
+/** Describes share groups and manages their start offsets. */
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { DescribeShareGroupOffsetsResponseGroup } from '../engine/protocol/generated/describe-share-group-offsets-response.js';
@@ -30,14 +30,14 @@ export async function describeShareGroup(client: Client, group: string): Promise
 }
 
 export interface ShareOffset extends TopicPartition {
-  /** All records before it are done. Null, like the others, until the group has begun in the partition. */
+  /** All earlier records are finished. Like the other fields, null until the group has started on the partition. */
   readonly startOffset: number | null;
   readonly leaderEpoch: number | null;
-  /** Records from there on that are not done (KIP-1226). */
+  /** The number of unfinished records from the start offset on (KIP-1226). */
   readonly lag: number | null;
 }
 
-/** By topic and partition; nothing for a group that does not exist. Throws KafkaError. */
+/** Sorted by topic and partition; empty for an unknown group. Throws KafkaError. */
 export async function shareGroupOffsets(client: Client, group: string): Promise<ShareOffset[]> {
   const request = { groups: [{ groupId: group, topics: null }] };
   const [response] = (await client.call(apiKey.DescribeShareGroupOffsets, request, { coordinatorOf: { group } }))
@@ -64,7 +64,7 @@ export function shareOffsetsIn({ topics }: DescribeShareGroupOffsetsResponseGrou
   return offsets.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
 }
 
-/** Sets where a group without members begins, and forgets all deliveries there. Throws KafkaError. */
+/** Sets an empty group's start offsets, and discards its delivery state for those partitions. Throws KafkaError. */
 export async function setShareGroupOffsets(
   client: Client,
   group: string,
@@ -83,7 +83,10 @@ export async function setShareGroupOffsets(
   }
 }
 
-/** Makes a group without members forget topics. Returns the rejections by topic; throws KafkaError for one of all. */
+/**
+ * Deletes an empty group's state for these topics. Returns per-topic errors, and throws KafkaError for a top-level
+ * error.
+ */
 export async function deleteShareGroupOffsets(
   client: Client,
   group: string,

@@ -1,4 +1,4 @@
-/** Each partition of a share group as a queue: what waits, what is locked and by which member, and what came back. */
+/** The queue state of each share partition: available records, locks by member, and redeliveries. */
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { ShareProgress } from '../engine/protocol/share-progress.ts';
@@ -7,20 +7,20 @@ import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import { type ShareOffset, shareGroupOffsets } from './share-groups.ts';
 
-/** The counts are null where the leader does not tell them: it is away, or it is Apache Kafka. */
+/** The counts are null if the leader is down or runs Apache Kafka. */
 export interface PartitionQueue extends TopicPartition {
   /** Null, like the lag, until the group has begun in the partition. */
   readonly startOffset: number | null;
-  /** All records that are not done: the sum of the next four. */
+  /** The number of unfinished records, which is the sum of the next four fields. */
   readonly lag: number | null;
-  /** A member can get these now, for the first time or again. */
+  /** Records available for delivery or redelivery. */
   readonly waiting: number | null;
   readonly locked: number | null;
-  /** In the pause before their next delivery. */
+  /** Records in their redelivery backoff. */
   readonly paused: number | null;
-  /** On their way to the dead-letter topic. */
+  /** Records being written to the dead-letter topic. */
   readonly dying: number | null;
-  /** At index n: how many records that are not done were delivered n times, for n from 1 on. */
+  /** Element n, from 1, counts the unfinished records with delivery count n. */
   readonly deliveries: readonly number[];
   readonly members: ShareProgress['members'];
   /** Why dead letters cannot be written at present. */
@@ -33,7 +33,7 @@ interface LeaderReport {
   readonly progress: ShareProgress | null;
 }
 
-/** A page or a command does not wait long for a leader that is away. */
+/** Short, so that an unavailable leader does not stall the console or a command. */
 const leaderTimeoutMs = 3000;
 
 /** By topic and partition. Throws KafkaError. */
@@ -52,7 +52,7 @@ export async function shareQueues(client: Client, group: string): Promise<Partit
   return offsets.map((each) => queueOf(each, reports.get(partitionName(each))));
 }
 
-/** A topic that is gone and a leader that is away leave their counts unknown, and the others are still shown. */
+/** A deleted topic or unavailable leader leaves its counts unknown, without failing the others. */
 async function orNothing<T>(response: Promise<T>): Promise<T | undefined> {
   try {
     return await response;
@@ -74,7 +74,7 @@ async function askLeader(
   const response = await client.call(apiKey.ShareAcknowledge, request, { node, timeoutMs: leaderTimeoutMs });
   const told = response.responses.flatMap(({ partitions }) => partitions).filter((each) => each.errorCode === 0);
   if (response.errorCode !== errorCode.NONE) return [];
-  // The ends are asked for afterwards, so that no record is locked beyond them.
+  // The end offsets are read afterwards, so that no locked record lies beyond them.
   const { topic } = places[0]!;
   const ends = await client.admin.offsets(
     told.map((each) => ({ topic, partition: each.partitionIndex, at: 'latest' })),
@@ -109,7 +109,7 @@ function queueOf(
   };
 }
 
-/** How many records each member has locked, by its id; null if a leader does not tell. */
+/** The number of locked records by member ID, or null if any leader does not report it. */
 export function locksByMember(queues: readonly PartitionQueue[]): ReadonlyMap<string, number> | null {
   if (queues.some(({ locked }) => locked === null)) return null;
   const counts = new Map<string, number>();

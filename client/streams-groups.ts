@@ -1,4 +1,4 @@
-/** What streams groups (KIP-1071) are. Their offsets are read and changed like those of consumer groups. */
+/** Describes streams groups (KIP-1071). Their offsets are managed like those of consumer groups. */
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { DescribedGroup, TaskIds } from '../engine/protocol/generated/streams-group-describe-response.js';
@@ -27,12 +27,12 @@ export function partitionsOfTasks({ topology }: DescribedGroup, tasks: readonly 
   });
 }
 
-/** The topics that the application reads and others write. */
+/** The application's external source topics. */
 export function inputTopicsOf({ topology }: DescribedGroup): Set<string> {
   return new Set(topology?.subtopologies?.flatMap(({ sourceTopics }) => sourceTopics));
 }
 
-/** Its repartition topics and changelogs. An input topic that serves as a changelog is not among them. */
+/** The repartition and changelog topics, excluding input topics that double as changelogs. */
 export function internalTopicsOf(group: DescribedGroup): Set<string> {
   const parts = group.topology?.subtopologies ?? [];
   const topics = parts.flatMap((part) => [...part.repartitionSourceTopics, ...part.stateChangelogTopics]);

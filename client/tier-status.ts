@@ -4,7 +4,7 @@ import type { TierStatus } from '../engine/protocol/tier-report.ts';
 import type { Client } from './client.ts';
 import { KafkaError, throwIfError } from './errors.ts';
 
-/** Null: the broker has tiered storage off, or is Apache Kafka's. Throws KafkaError and NoResponse. */
+/** Returns null if tiered storage is disabled or the broker runs Apache Kafka. Throws KafkaError or NoResponse. */
 export async function readTierStatus(client: Client, node: number, timeoutMs?: number): Promise<TierStatus | null> {
   const request = { topics: [], describeTierStatus: true as const };
   const response = await client.call(apiKey.DescribeLogDirs, request, { node, ...(timeoutMs && { timeoutMs }) });

@@ -17,7 +17,7 @@ export interface PlacedRecord extends TopicPartition {
   readonly headers: readonly NamedHeader[];
 }
 
-/** A topic did not take its records. Nothing of the transaction was committed. */
+/** A topic rejected its records, so nothing in the transaction was committed. */
 export interface TopicRejection {
   readonly topic: string;
   readonly error: KafkaError;
@@ -34,7 +34,7 @@ const errors: ReadonlySet<number> = new Set([
 ]);
 const transactionTimeoutMs = 60_000;
 const requestWaitMs = 30_000;
-/** While the transaction before is being ended, the coordinator asks to try again. */
+/** The retry backoff while the coordinator completes the previous transaction. */
 const pauseMs = 20;
 /** The last versions in which the client adds partitions itself, and keeps its epoch (before KIP-890). */
 const versions = { addPartitions: 3, produce: 11, end: 4 } as const;
@@ -43,8 +43,8 @@ const minCompressedBytes = 256;
 const encoder = new TextEncoder();
 
 /**
- * Writes small sets of records, each wholly or not at all. It is for commands, not for throughput: one request at a
- * time, and one batch for each partition of a set. Throws KafkaError, NoResponse.
+ * Writes small sets of records atomically. Intended for commands rather than throughput: it sends one request at a
+ * time, and one batch per partition. Throws KafkaError or NoResponse.
  */
 export class TransactionWriter {
   private readonly client: Client;
@@ -62,7 +62,7 @@ export class TransactionWriter {
     this.toCoordinator = { coordinatorOf: { transaction: transactionalId }, isRepeatable: true };
   }
 
-  /** Ends what an earlier writer with this id has left open; that writer can commit nothing more. */
+  /** Fences any earlier writer with this transactional ID, and ends its open transaction. */
   begin(): Promise<void> {
     const request = { transactionalId: this.transactionalId, transactionTimeoutMs };
     return this.whenFree(async () => {
@@ -80,7 +80,7 @@ export class TransactionWriter {
     if (error !== null) throw error.error;
   }
 
-  /** As `commit`, but after a rejection the writer goes on without `begin`, which would stop a later writer. */
+  /** Like `commit`, but after a rejection the writer can continue without `begin`, which would fence a newer writer. */
   async tryCommit(records: readonly PlacedRecord[]): Promise<TopicRejection | null> {
     if (records.length === 0) return null;
     const batches = [...Map.groupBy(records, partitionName).values()];
@@ -90,7 +90,7 @@ export class TransactionWriter {
       try {
         await this.produce(batch);
       } catch (error) {
-        // Readers need not wait for the time-out. If this fails as well, the first error is the one to tell.
+        // Abort, so that consumers need not wait for the timeout. If that fails too, report the original error.
         const [aborted] = await Promise.allSettled([this.end(false)]);
         if (aborted.status === 'rejected' || !(error instanceof KafkaError && errors.has(error.code))) throw error;
         return { topic: batch[0]!.topic, error };

@@ -21,7 +21,7 @@ export class AddedFault implements Fault {
     return Math.max(this.finalCount ?? 0, this.directory.count(this.id));
   }
 
-  /** The wait begins on demand, so that a rule that nobody waits for neither rejects nor keeps the process running. */
+  /** The wait starts lazily, so that an unawaited rule neither rejects nor keeps the process alive. */
   get triggered(): Promise<void> {
     this.waiting ??= this.untilTriggered();
     return this.waiting;

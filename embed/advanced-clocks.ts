@@ -4,7 +4,7 @@ import { wallMs } from '../client/timers.ts';
 type Listener = (byMs: number) => void;
 
 const offsetsMs = new Map<string, number>();
-/** With the id of the cluster that each follows. */
+/** Maps each listener to its cluster ID. */
 const listeners = new Map<Listener, string>();
 
 /** The time of day on the brokers of a cluster. */

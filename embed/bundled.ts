@@ -1,4 +1,4 @@
-/** All that the package exports, for one bundle: two would each hold the client and its codecs. */
+/** All package exports in one bundle, because separate bundles would each contain the client and its codecs. */
 import type { QueueOptions } from './queue-types.ts';
 
 export { startBroker, startCluster } from './index.ts';

@@ -1,4 +1,4 @@
-/** Finds options that mean nothing, for users without TypeScript. */
+/** Validates options at run time, for users without TypeScript. */
 import { didYouMean } from '../engine/base/similar-word.ts';
 import type { BrokerOptions, ClusterOptions, GroupOptions, LogLevel, ReadOptions, TopicOptions } from './types.ts';
 
@@ -52,7 +52,7 @@ export function checkTopics(topics: unknown): void {
   }
 }
 
-/** Null is no value, as for a variable that was not set. Throws RangeError. */
+/** Null counts as unset. Throws RangeError. */
 export function checkOptions(options: ClusterOptions): void {
   const { topics, properties, port, directory, logLevel } = options;
   if (topics !== undefined) checkTopics(topics);

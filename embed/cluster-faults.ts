@@ -15,12 +15,12 @@ import type { BrokerClock, ExpelOptions, FaultRule, Faults, MoveOptions } from '
 import type { Member } from './member.ts';
 import { connected, everyNodeKnows, waitUntil } from './talk.ts';
 
-/** Every request of a client is compared with all rules. */
+/** Bounded because every client request is matched against all rules. */
 const maxRules = 1000;
 /** A hundred years, which keeps all times far below what a timestamp can hold. */
 const maxOffsetMs = 100 * 365 * 86_400_000;
 
-/** Longer than a broker's session, which is the last way for the controller to fence it. */
+/** Longer than the broker session timeout, after which the controller fences a broker in any case. */
 const agreementTimeoutMs = 60_000;
 
 /** The faults and the clock of an embedded cluster. */
@@ -120,7 +120,8 @@ export class ClusterFaults implements Faults, BrokerClock {
     if (this.nodes.length === 1) throw new RangeError('nodeId: a single node has no others to be cut off from');
     const id = argumentsOf({ nodeId }).integer('nodeId', 1, this.nodes.length);
     this.change({ isolated: [...new Set([...this.directory.read().isolated, id])] });
-    // The controller probes a broker whose connection drops. If it still reached it, it would wait for its session to end.
+    // Isolate the node itself last. The controller probes a disconnected broker, and would wait for the session timeout
+    // if it could still reach it.
     for (const isLast of [false, true]) {
       await Promise.all(this.nodes.filter((node) => (node.id === id) === isLast).map((node) => node.refreshFaults()));
     }
@@ -148,7 +149,7 @@ export class ClusterFaults implements Faults, BrokerClock {
     return 2 * this.reachable.length > this.nodes.length;
   }
 
-  /** The nodes that run and are not cut off. Only they have current metadata. */
+  /** The running, non-isolated nodes, which are the only ones with current metadata. */
   get reachable(): Member[] {
     const { isolated } = this.directory.read();
     return this.nodes.filter(({ id, isRunning }) => isRunning && !isolated.includes(id));

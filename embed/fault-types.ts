@@ -10,7 +10,7 @@ export type FaultEffect =
   /** The request is carried out after this time. */
   | { readonly delayMs: number };
 
-/** A request matches if it agrees with all fields that are given. */
+/** A request matches if it matches every specified field. */
 export interface FaultRule {
   /** The name in Kafka's protocol, such as `'Produce'`, `'Fetch'` or `'OffsetCommit'`. */
   readonly api?: string;
@@ -19,7 +19,7 @@ export interface FaultRule {
   readonly partition?: number;
   readonly group?: string;
   readonly clientId?: string;
-  /** How many requests are affected, on all nodes together. Otherwise the rule applies until it is removed. */
+  /** The number of requests to affect across all nodes. By default, the rule applies until it is removed. */
   readonly times?: number;
   readonly effect: FaultEffect;
 }
@@ -52,7 +52,7 @@ export interface Faults {
   moveLeader(topic: string, partition: number, options?: MoveOptions): Promise<number>;
   /** Resolves to the new coordinator's id when all nodes know it. */
   moveCoordinator(group: string, options?: MoveOptions): Promise<number>;
-  /** Makes the members of a consumer group rebalance. `groupIsStable` waits for the end. */
+  /** Triggers a consumer group rebalance. Use `groupIsStable` to wait for it to finish. */
   rebalance(group: string): Promise<void>;
   /** Removes a member from its group, as if its session had expired; by default the first. Resolves to its id. */
   expel(group: string, options?: ExpelOptions): Promise<string>;
@@ -68,8 +68,8 @@ export interface BrokerClock {
   /** The brokers' time of day, in milliseconds since 1970. */
   now(): number;
   /**
-   * Lets delayed records, retries, share locks, retention and transaction timeouts come due. Sessions of clients do not
-   * expire. Resolves when that has happened.
+   * Advances the clock for delayed records, retries, share locks, retention and transaction timeouts, and resolves once
+   * they have fired. Client sessions do not expire.
    */
   advance(ms: number): Promise<void>;
 }

@@ -4,15 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 const sharedMemory = '/dev/shm';
-/** Containers often have 64 MB there, which a test may fill. */
+/** Containers often have only 64 MB of shared memory, which a test could fill. */
 const minFreeBytes = 512 * 1024 * 1024;
 const removal = { recursive: true, force: true, maxRetries: 20, retryDelay: 5 } as const;
 
-/** Homes without a running node, which would remove its home when this process ends. */
+/** Data directories that have no running node to remove them when this process exits. */
 const unguarded = new Set<string>();
 let isWatching = false;
 
-/** A path for the data of a test, which does not exist yet: in memory if there is room. */
+/** A new path for a test's data, in shared memory if there is room. */
 export function newHome(): string {
   return join(hasRoomInMemory() ? sharedMemory : tmpdir(), `millrace-${process.pid}-${crypto.randomUUID()}`);
 }
@@ -23,7 +23,7 @@ function hasRoomInMemory(): boolean {
     const { bavail, bsize } = statfsSync(sharedMemory);
     return bavail * bsize >= minFreeBytes;
   } catch {
-    // Only Linux has it.
+    // The shared memory directory exists only on Linux.
     return false;
   }
 }
@@ -33,7 +33,7 @@ export function removeHome(home: string): Promise<void> {
   return rm(home, removal);
 }
 
-/** @param isGuarded whether a node runs that removes the home when this process is gone. */
+/** @param isGuarded whether a running node will remove the directory when this process exits. */
 export function guardHome(home: string, isGuarded: boolean): void {
   if (isGuarded) unguarded.delete(home);
   else unguarded.add(home);

@@ -28,13 +28,13 @@ export type {
   WaitOptions,
 } from './types.ts';
 
-/** Starts one broker. Rejects with the broker's own sentence if it refuses its properties. */
+/** Starts one broker. Rejects with the broker's error message if the properties are invalid. */
 export async function startBroker(options: BrokerOptions = {}): Promise<Broker> {
   checkNames(options, ofBroker, 'startBroker');
   return EmbeddedCluster.start({ ...options, nodes: 1 });
 }
 
-/** Starts several nodes that are one cluster, each in a process of its own. */
+/** Starts a cluster, with each node in its own process. */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   checkNames(options, ofCluster, 'startCluster');
   return EmbeddedCluster.start(options);

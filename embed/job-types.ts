@@ -1,7 +1,7 @@
-/** The types of a job queue. They need no others, so that the package can hold them alone. */
+/** The job queue types. They have no imports, so that the package can ship them on their own. */
 
 declare global {
-  /** Merges with the whole type, and stands in for it in a project that has neither Node's types nor the DOM's. */
+  /** Merges with the full type, and replaces it in projects without Node or DOM types. */
   interface AbortSignal {
     readonly aborted: boolean;
   }
@@ -15,11 +15,11 @@ export interface JobCodec<Data> {
 }
 
 export interface JobQueueOptions<Data = unknown> {
-  /** `host:port`, or several with commas between them. */
+  /** A comma-separated list of `host:port`. */
   readonly brokers: string;
-  /** It must exist. */
+  /** The topic must exist. */
   readonly topic: string;
-  /** The share group of the workers; not needed to add jobs. Each other group gets all jobs again. */
+  /** The workers' share group, which is not needed to add jobs. Every group receives all jobs. */
   readonly group?: string;
   /** Default: JSON. */
   readonly codec?: JobCodec<Data>;
@@ -39,14 +39,14 @@ export interface AddOptions {
 
 export interface AddedJob {
   readonly partition: number;
-  /** A delayed job is delivered at a later offset. -1 if the broker did not tell it after a retry. */
+  /** A delayed job is delivered at a later offset. -1 if the broker did not report the offset after a retry. */
   readonly offset: number;
 }
 
 export interface Job<Data = unknown> {
   readonly data: Data;
   readonly key: string | null;
-  /** Of several headers with one name it is the last. */
+  /** The last value wins if a header name is repeated. */
   readonly headers: Readonly<Record<string, string | null>>;
   readonly partition: number;
   readonly offset: number;
@@ -64,14 +64,18 @@ export interface WorkOptions {
   readonly closeTimeoutMs?: number;
   /** After this time a job fails, its signal aborts and its slot is free again. By default there is no limit. */
   readonly timeoutMs?: number;
-  /** An attempt threw or timed out, or a job could not be decoded. By default a warning with the stack. */
+  /**
+   * Called when an attempt throws or times out, or a job cannot be decoded. The default emits a warning with the stack.
+   */
   readonly onFailed?: (error: Error, job: Pick<Job, 'partition' | 'offset' | 'deliveryCount'>) => void;
-  /** A job has lost its lock, or its outcome could not be stored, so it may run again. By default a warning. */
+  /**
+   * Called when a job loses its lock or its outcome cannot be stored, so it may run again. The default emits a warning.
+   */
   readonly onLost?: (error: Error, job: Pick<Job, 'partition' | 'offset' | 'deliveryCount'>) => void;
 }
 
 export interface JobWorker extends AsyncDisposable {
-  /** Resolves when the worker is closed. Rejects if it cannot go on, for example because it lacks a permission. */
+  /** Resolves when the worker is closed. Rejects on a fatal error, such as a missing permission. */
   readonly closed: Promise<void>;
   /** Stops fetching, waits for running jobs up to `closeTimeoutMs`, and leaves the group. */
   close(): Promise<void>;

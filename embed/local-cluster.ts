@@ -13,7 +13,7 @@ import { createTopics, everyNodeKnows, groupIsStable, produce, readTopic } from 
 import type { Broker, ClusterOptions, GroupOptions, NewRecord, ReadOptions, StoredRecord, Topics } from './types.ts';
 
 const maxNodes = 16;
-/** A Node before 24.19 cannot hold a port: between its choice and its use another process may take it. */
+/** Node before 24.19 cannot reserve a port, so another process may take it before it is used. */
 const portTries = 5;
 
 /** The nodes of `startBroker` and `startCluster`. */
@@ -21,7 +21,7 @@ export class EmbeddedCluster implements Broker {
   readonly nodes: readonly Member[];
   readonly faults: ClusterFaults;
   private readonly faultDirectory: FaultDirectory;
-  /** The temporary home of all data; null: it stays. */
+  /** The temporary data directory, or null if the data is persistent. */
   private readonly home: string | null;
 
   private constructor(nodes: readonly Member[], home: string | null, faultDirectory: FaultDirectory) {
@@ -42,11 +42,11 @@ export class EmbeddedCluster implements Broker {
     for (let tries = 1; ; tries++) {
       const cluster = new EmbeddedCluster(members(options, nodes, home, faults.path), home, faults);
       try {
-        // A node alone finds its own controller, whatever its port.
+        // A single node does not need its controller port in advance.
         if (nodes > 1) await Promise.all(cluster.nodes.map((node) => node.holdControllerPort()));
         await Promise.all(cluster.nodes.map((node) => node.start()));
         await everyNodeKnows(cluster.nodes, []);
-        // Data that stays may have them from the last time.
+        // A persistent directory may already contain the topics.
         await createTopics(cluster.nodes, topics, home === null);
         return cluster;
       } catch (error) {
@@ -151,7 +151,7 @@ function members(options: ClusterOptions, count: number, home: string | null, fa
   return nodes;
 }
 
-/** All nodes are formatted for the same cluster, also those that data which stays does not have yet. */
+/** Stores the cluster ID with persistent data, so that nodes added later are formatted with the same one. */
 function clusterIdIn(directory: string, stays: boolean): string {
   const path = join(directory, 'cluster.id');
   if (stays && existsSync(path)) return readFileSync(path, 'utf8').trim();

@@ -6,21 +6,21 @@ import type { ClusterNode, LogLevel } from './types.ts';
 
 export interface MemberOptions {
   readonly place: NodePlace;
-  /** The port for clients is 0 until the first start, unless it was chosen. */
+  /** The client port. Unless specified, it is 0 until the first start. */
   readonly port: number;
-  /** With a port for clients. */
+  /** Builds the properties for a given client port. */
   propertiesOn(port: number): Readonly<Record<string, string>>;
   readonly newClusterId: string | null;
   readonly logLevel: LogLevel;
-  /** Removed by the node when this process is gone. */
+  /** The directory that the node removes when this process exits. */
   readonly home: string | null;
   /** The path of the `FaultDirectory`. */
   readonly faults: string;
-  /** The node was started, or has ended. */
+  /** Called when the node starts or exits. */
   changed(): void;
 }
 
-/** A node over its starts and stops, each of which is a process. */
+/** A cluster node across restarts, each of which is a new process. */
 export class Member implements ClusterNode {
   readonly id: number;
   port: number;
@@ -28,7 +28,7 @@ export class Member implements ClusterNode {
   clusterId = '';
   private readonly options: MemberOptions;
   private process: NodeProcess | undefined;
-  /** Whether the process runs and waits for its start. */
+  /** Whether the process is running and waiting for the start message. */
   private isPrepared = false;
 
   constructor(options: MemberOptions) {
@@ -45,7 +45,7 @@ export class Member implements ClusterNode {
     return this.isRunning ? this.process?.pid : undefined;
   }
 
-  /** Before the first start of a node of several, which must know each other's controllers. */
+  /** Reserves the controller port before a cluster's first start, because the nodes must know each other's. */
   async holdControllerPort(): Promise<void> {
     this.process = new NodeProcess();
     this.options.place.controllerPort = await this.process.holdPort();
@@ -83,12 +83,12 @@ export class Member implements ClusterNode {
     this.options.changed();
   }
 
-  /** Resolves when the node has applied the clock and the isolation. One that does not run does so at its start. */
+  /** Resolves when the node has applied the clock and isolation. A stopped node applies them at startup. */
   async refreshFaults(): Promise<void> {
     if (this.isRunning && !this.isPrepared) await this.process?.refreshFaults();
   }
 
-  /** For good: temporary data goes with the node, other data is closed properly. */
+  /** Stops the node permanently. Temporary data is deleted, and persistent data is closed cleanly. */
   async leave(): Promise<void> {
     await this.process?.leave();
   }

@@ -1,10 +1,10 @@
-/** Acknowledgements of one partition that are not sent yet, and their form in a request. */
+/** Buffers a partition's unsent acknowledgements, and encodes them for a request. */
 
 import { truncateErrorMessage } from '../../engine/protocol/dead-letter-headers.ts';
 import type { AcknowledgementBatch } from '../../engine/protocol/generated/share-acknowledge-request.js';
 import type { Init } from '../../engine/protocol/types.ts';
 
-/** A gap is an offset that was locked and holds no record: a marker of a transaction, or what compaction removed. */
+/** A gap is an acquired offset without a record, such as a transaction marker or a compacted record. */
 export const acknowledgeTypes = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
 export type AcknowledgeType = keyof typeof acknowledgeTypes;
 
@@ -13,7 +13,7 @@ export interface AcknowledgeOptions {
   readonly message?: string;
   /** A release that does not count against the delivery limit. Apache Kafka counts it. */
   readonly isUncounted?: true;
-  /** Called when the broker has stored the acknowledgement, with null, or when that has failed. */
+  /** Called with null once the broker has stored the acknowledgement, or with the error. */
   readonly done?: (error: unknown) => void;
 }
 
@@ -27,7 +27,7 @@ interface OffsetRun {
 }
 
 export class PendingAcknowledgements {
-  /** A later word about an offset replaces an earlier one: brokers refuse a request that names an offset twice. */
+  /** A later acknowledgement replaces an earlier one, because brokers reject duplicate offsets in a request. */
   private readonly types = new Map<number, number>();
   private readonly ranges: OffsetRun[] = [];
   private readonly messages = new Map<number, string>();
@@ -55,12 +55,14 @@ export class PendingAcknowledgements {
     for (const done of callbacks) done(error);
   }
 
-  /** For offsets of which no record was handed out. A range may be very long, so it is not taken apart. */
+  /**
+   * Acknowledges offsets that were not delivered to the application. Ranges can be very long, so they are not expanded.
+   */
   addRange(first: number, last: number, type: 'gap' | 'release'): void {
     this.ranges.push({ first, last, types: [acknowledgeTypes[type]] });
   }
 
-  /** By rising offset, as brokers demand. */
+  /** Sorted by offset, as brokers require. */
   batches(): Init<AcknowledgementBatch>[] {
     const runs: OffsetRun[] = [];
     for (const offset of Float64Array.from(this.types.keys()).sort()) {

@@ -14,16 +14,16 @@ import { type SessionOwner, type ShareFetchSettings, ShareSession, sharedPartiti
 export interface ShareConsumerSettings extends Partial<ShareFetchSettings> {
   readonly group: string;
   readonly topics: readonly string[];
-  /** Told when acknowledgements did not count, so that their records are delivered again. */
+  /** Called when acknowledgements fail, which means that their records will be redelivered. */
   readonly onLost?: ((error: Error) => void) | undefined;
 }
 
 interface Assigned extends SharedPartition {
-  /** Null until it is looked up, and after it refused. */
+  /** Null before the lookup and after an error. */
   leader: number | null;
-  /** The leader is being looked up, or that is waited for after a failure. */
+  /** Whether a leader lookup or a backoff is in progress. */
   isBusy: boolean;
-  /** Since the last success. */
+  /** The retry state since the last success. */
   attempts: Attempts | null;
 }
 
@@ -33,7 +33,7 @@ interface Arrived {
   taken: number;
 }
 
-/** Those of Apache Kafka's share consumer. */
+/** The defaults of Apache Kafka's share consumer. */
 const defaultShareFetch: ShareFetchSettings = {
   maxRecords: 500,
   acquireMode: 'batch_optimized',
@@ -42,7 +42,7 @@ const defaultShareFetch: ShareFetchSettings = {
   maxBytes: 50 * 1024 * 1024,
 };
 const defaultReadWaitMs = 1000;
-/** Of timers, and of numbers in a request. */
+/** The limit for timers and request fields. */
 const maxInt32 = 2 ** 31 - 1;
 
 /**
@@ -67,12 +67,12 @@ export class ShareConsumer implements AsyncDisposable {
   private commitCount = 0;
   private turn = 0;
   private isSendPlanned = false;
-  /** For the next read, and for the next commit. */
+  /** The errors to throw from the next read and the next commit, respectively. */
   private failure: unknown = null;
   private loss: unknown = null;
   private closing: Promise<void> | null = null;
 
-  /** Throws RangeError for settings that make no sense. */
+  /** Throws RangeError for invalid settings. */
   constructor(cluster: KnownCluster, { group, topics, onLost, ...given }: ShareConsumerSettings) {
     const settings = { ...defaultShareFetch, ...given };
     if (group.trim() === '' || topics.length === 0) throw new RangeError('a share consumer needs a group and topics');
@@ -103,12 +103,12 @@ export class ShareConsumer implements AsyncDisposable {
     };
   }
 
-  /** The partitions that the group has given this member. Other members may have the same. */
+  /** The member's assignment, which may overlap with other members'. */
   get assigned(): TopicPartition[] {
     return Array.from(this.partitions.values(), ({ topic, partition }) => ({ topic, partition }));
   }
 
-  /** Records that are locked for this member; none when none came in time. Throws KafkaError, NoResponse. */
+  /** Returns records acquired by this member, or none on timeout. Throws KafkaError or NoResponse. */
   async read({ maxWaitMs = defaultReadWaitMs, maxRecords = Infinity }: PollOptions = {}): Promise<LockedRecord[]> {
     if (this.closing !== null) throw new NoResponse('closed', 'the share consumer was closed');
     const endMs = monotonicMs() + maxWaitMs;
@@ -130,15 +130,12 @@ export class ShareConsumer implements AsyncDisposable {
     }
   }
 
-  /** One record after the other, until the consumer is closed. Records whose locks have ended meanwhile are left out. */
+  /** Yields records until the consumer is closed, skipping those whose locks have expired. */
   async *[Symbol.asyncIterator](): AsyncGenerator<LockedRecord, void, void> {
     while (this.closing === null) yield* await this.read({ maxRecords: 1 });
   }
 
-  /**
-   * Waits until brokers have responded to all acknowledgements. Throws why the first since the last commit did not
-   * count.
-   */
+  /** Waits for the responses to all acknowledgements. Throws the first acknowledgement error since the last commit. */
   async commit(): Promise<void> {
     this.commitCount++;
     try {
@@ -150,7 +147,10 @@ export class ShareConsumer implements AsyncDisposable {
     this.throwLoss();
   }
 
-  /** Sends the last acknowledgements, releases all other records and leaves the group. Throws if those did not count. */
+  /**
+   * Sends pending acknowledgements, releases all other records and leaves the group. Throws if the acknowledgements
+   * fail.
+   */
   close(): Promise<void> {
     this.closing ??= this.leave();
     this.wake();
@@ -171,7 +171,7 @@ export class ShareConsumer implements AsyncDisposable {
     this.throwLoss();
   }
 
-  /** What is unsent now leaves with the request after the present one at the latest. */
+  /** Unsent acknowledgements go out with the next request, so at most two requests are awaited. */
   private async settle(session: ShareSession): Promise<void> {
     for (let requests = 0; requests < 2 && session.isUnsettled; requests++) {
       await (this.closing ?? session.request);
@@ -251,7 +251,7 @@ export class ShareConsumer implements AsyncDisposable {
     }
   }
 
-  /** With `record_limit` the leaders are asked in turn, so that no more records are locked than the limit says. */
+  /** With `record_limit`, leaders are fetched from one at a time, so that the limit is never exceeded. */
   private fetch(): void {
     for (const each of this.partitions.values()) if (each.leader === null && !each.isBusy) void this.locate(each);
     const { acquireMode, fetchWaitMs } = this.owner.settings;
@@ -262,7 +262,7 @@ export class ShareConsumer implements AsyncDisposable {
     for (const [node, own] of isInTurn ? [leaders[this.turn % leaders.length]!] : leaders) {
       const session = this.sessions.get(node) ?? new ShareSession(node, this.owner);
       this.sessions.set(node, session);
-      // A commit does not wait for a fetch that may wait itself.
+      // A commit must not be delayed by a long-polling fetch.
       const mustAcknowledge = session.hasUnsent && (this.commitCount > 0 || !session.fitsFetchOf(own));
       if (session.request !== null || mustAcknowledge) continue;
       this.turn++;
@@ -290,7 +290,7 @@ export class ShareConsumer implements AsyncDisposable {
     }
   }
 
-  /** Waits before another attempt at a partition. A topic that is gone is no failure: the group takes it away soon. */
+  /** Backs off before retrying a partition. A deleted topic is not an error, because it will soon be unassigned. */
   private async recover(partition: Assigned, error: unknown): Promise<void> {
     partition.leader = null;
     partition.isBusy = true;

@@ -16,7 +16,7 @@ export interface PlannedFetch {
 }
 
 export interface WorkerLoad {
-  /** Slots that neither run a job nor are promised to a fetch in flight. */
+  /** Slots that are neither running a job nor reserved for an in-flight fetch. */
   readonly freeSlots: number;
   readonly isRunning: boolean;
   readonly nowMs: number;

@@ -6,7 +6,7 @@ import type { RecordLock } from './locked-records.ts';
 
 export type DeliveredRecord = ReadRecord & { readonly deliveryCount: number; readonly isSuspect: boolean };
 
-/** What becomes of a record. The message goes into its dead letter, if it gets one. */
+/** A record's outcome. The message is included in its dead letter, if any. */
 export type RecordOutcome = 'accept' | { readonly type: 'release' | 'reject'; readonly message: string };
 
 /** A lock is renewed after this part of its duration, which leaves time for a second attempt and a slow broker. */
@@ -28,7 +28,10 @@ export class HeldRecord {
   startedAtMs = Number.POSITIVE_INFINITY;
   wasReportedSlow = false;
   private readonly onLost: (held: HeldRecord, error: unknown) => void;
-  /** When the request was sent that began or last renewed the lock: the broker's time for it starts no earlier. */
+  /**
+   * The send time of the request that acquired or last renewed the lock. The broker's lock timer cannot have started
+   * earlier.
+   */
   private lockedAtMs: number;
   private isRenewing = false;
   private isFinished = false;

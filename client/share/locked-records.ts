@@ -1,22 +1,22 @@
-/** The records that one partition of a ShareFetch response has locked for this member. */
+/** The acquired records in one partition of a ShareFetch response. */
 import type { PartitionData } from '../../engine/protocol/generated/share-fetch-response.js';
 import { partitionName } from '../ask-leaders.ts';
 import type { TopicPartition } from '../cluster.ts';
 import { type NamedHeader, type ReadRecord, readRecords, type TimestampType } from '../read-records.ts';
 import type { AcknowledgeOptions, AcknowledgeType } from './acknowledgements.ts';
 
-/** What the records of one partition in one response have in common. */
+/** The lock shared by a partition's records in one response. */
 export interface RecordLock {
   /** When the fetch was sent, by `monotonicMs()`. */
   readonly requestedAtMs: number;
   readonly durationMs: number;
-  /** False once the broker has taken the records back: the time is over, or the session is. */
+  /** False once the lock has expired or the session has ended. */
   isHeld(): boolean;
   acknowledge(offset: number, type: AcknowledgeType, options?: AcknowledgeOptions): void;
   acknowledgeRange(first: number, last: number, type: 'gap' | 'release'): void;
 }
 
-/** A record that no other member of the group gets until it is released or its lock ends. */
+/** An acquired record, which no other member receives until it is released or its lock expires. */
 export class LockedRecord implements ReadRecord {
   readonly topic: string;
   readonly partition: number;
@@ -28,7 +28,7 @@ export class LockedRecord implements ReadRecord {
   readonly headers: readonly NamedHeader[];
   /** 1 at the first delivery. */
   readonly deliveryCount: number;
-  /** This is the last delivery, and the one before may have crashed its member. Only workers are told. */
+  /** Whether this is the last attempt and the previous one may have crashed its consumer. Set only for workers. */
   readonly isSuspect: boolean;
   /** Null once it is accepted, released or rejected. */
   private lock: RecordLock | null;
@@ -47,12 +47,12 @@ export class LockedRecord implements ReadRecord {
     this.lock = lock;
   }
 
-  /** The record is done. */
+  /** Marks the record as processed. */
   accept(): void {
     this.acknowledge('accept');
   }
 
-  /** The record is to be delivered again, unless this was its last delivery. */
+  /** Makes the record available for redelivery, unless it has reached the delivery limit. */
   release(): void {
     this.acknowledge('release');
   }
@@ -62,12 +62,12 @@ export class LockedRecord implements ReadRecord {
     this.acknowledge('reject');
   }
 
-  /** The time of the lock restarts (KIP-1222). */
+  /** Renews the acquisition lock (KIP-1222). */
   renew(): void {
     this.acknowledge('renew');
   }
 
-  /** Throws RangeError for a second word: the broker would refuse it, and all that travel with it. */
+  /** Throws RangeError for a second acknowledgement, which the broker would reject along with those sent with it. */
   private acknowledge(type: AcknowledgeType): void {
     const lock = this.lock;
     if (lock === null) throw new RangeError(`offset ${this.offset} of ${partitionName(this)} is already acknowledged`);
@@ -77,8 +77,8 @@ export class LockedRecord implements ReadRecord {
 }
 
 /**
- * Batches may be returned whole, and then hold records that are not this member's: those are left out. Locked offsets
- * without a record are acknowledged as gaps. Throws KafkaError (CORRUPT_MESSAGE), after it has released all offsets.
+ * Skips records in the returned batches that this member did not acquire. Acquired offsets without a record are
+ * acknowledged as gaps. On corruption, releases all offsets and throws KafkaError (CORRUPT_MESSAGE).
  */
 export function lockedRecords(
   from: TopicPartition,

@@ -12,18 +12,21 @@ export interface SharedPartition extends TopicPartition {
 
 export interface MemberListener {
   assigned(partitions: readonly SharedPartition[]): void;
-  /** The heartbeats have ended for a reason that does not pass; `start` begins them again. */
+  /** Called when a permanent error stops the heartbeats. `start` restarts them. */
   failed(error: unknown): void;
 }
 
 const joinEpoch = 0;
 const leaveEpoch = -1;
-/** The member has lost its place, and joins again under the same id. */
+/** After these errors, the member rejoins with the same ID. */
 const placeIsLost: ReadonlySet<number> = new Set([errorCode.UNKNOWN_MEMBER_ID, errorCode.FENCED_MEMBER_EPOCH]);
-/** A new group has partitions a moment after its first heartbeat. Until then the pauses begin so short and double. */
+/**
+ * A new group gets its assignment shortly after the first heartbeat. Until then, the interval starts at this value and
+ * doubles.
+ */
 const firstPauseMs = 50;
 
-/** One member of a share group (KIP-932): its heartbeats, and the partitions that their responses give it. */
+/** A share group member (KIP-932), which sends heartbeats and receives its assignment. */
 export class ShareMember {
   readonly id = randomBytes(16).toString('base64url');
   private readonly cluster: KnownCluster;
@@ -32,7 +35,7 @@ export class ShareMember {
   private readonly listener: MemberListener;
   private readonly stop = new AbortController();
   private epoch = joinEpoch;
-  /** After a failure the topics are named again, and the coordinator then repeats the assignment. */
+  /** After a failure, the subscription is resent, which makes the coordinator resend the assignment. */
   private isInStep = false;
   private hasPartitions = false;
   private mayBeMember = false;
@@ -53,7 +56,7 @@ export class ShareMember {
     });
   }
 
-  /** Leaves the group. A coordinator that cannot be told removes the member when its session ends. */
+  /** Leaves the group. If the coordinator is unreachable, the session timeout removes the member. */
   async close(): Promise<void> {
     this.stop.abort();
     await this.beats;
@@ -80,12 +83,12 @@ export class ShareMember {
         pauseMs = Math.min(retryBackoffMaxMs, shortPauseMs);
       }
       shortPauseMs = this.isInStep && this.hasPartitions ? firstPauseMs : 2 * pauseMs || firstPauseMs;
-      // Only the signal rejects, and the loop looks at that.
+      // The sleep rejects only on abort, which the loop checks.
       await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
     }
   }
 
-  /** Returns how long the coordinator wants to wait for the next one. */
+  /** Sends a heartbeat, and returns the coordinator's heartbeat interval. */
   private async beat(): Promise<number> {
     const response = await this.heartbeat(this.epoch, this.isInStep ? null : this.topics);
     if (placeIsLost.has(response.errorCode) && this.epoch !== joinEpoch) {
@@ -113,7 +116,7 @@ export class ShareMember {
     this.listener.assigned(partitions);
   }
 
-  /** Throws KafkaError (UNKNOWN_TOPIC_ID) where brokers do not agree about the topic yet. */
+  /** Throws KafkaError (UNKNOWN_TOPIC_ID) if the topic's metadata has not propagated yet. */
   private async nameOf(topicId: string): Promise<string> {
     const find = () => this.topics.find((name) => this.cluster.lastKnown(name)?.id === topicId);
     if (find() === undefined) await this.cluster.readMetadata(this.topics);

@@ -37,7 +37,7 @@ export class RunningRecords {
     return this.waiting.length > 0;
   }
 
-  /** Whether a suspect record has the worker to itself. One that may be hung no longer has. */
+  /** Whether a suspect record is running exclusively. Exclusivity ends once its handler appears hung. */
   isExclusive(nowMs: number): boolean {
     return this.suspect !== undefined && !hasRunFor(this.suspect, slowAfterLocks, nowMs);
   }

@@ -13,13 +13,13 @@ export interface ShareFetchSettings {
   /** With `batch_optimized` a broker locks whole batches, so it may lock more; `record_limit` is strict (KIP-1206). */
   readonly maxRecords: number;
   readonly acquireMode: 'batch_optimized' | 'record_limit';
-  /** A broker responds when it has so many bytes, or after this time. */
+  /** The broker responds once it has `minBytes`, or after `fetchWaitMs`. */
   readonly minBytes: number;
   readonly fetchWaitMs: number;
   readonly maxBytes: number;
 }
 
-/** What a session needs of its consumer. */
+/** The consumer, as seen by its sessions. */
 export interface SessionOwner {
   readonly groupId: string;
   readonly memberId: string;
@@ -28,12 +28,12 @@ export interface SessionOwner {
   /** Asks the broker for `LockedRecord.isSuspect`. */
   readonly markSuspects?: true;
   connect(node: number): Promise<KnownBroker>;
-  /** There is an acknowledgement to send, and there was none before. */
+  /** Called when the first unsent acknowledgement is queued. */
   hasWork(): void;
   received(records: LockedRecord[], lock: RecordLock): void;
   /** The partition could not be read. */
   refused(partition: SharedPartition, error: unknown): void;
-  /** Acknowledgements did not count: their records are delivered again. */
+  /** Called when acknowledgements fail, so their records will be redelivered. */
   lost?(error: unknown): void;
   /** The session has ended, and with it all its locks. */
   ended?(error: unknown): void;
@@ -55,8 +55,8 @@ export function sharedPartitionKey({ topicId, partition }: Omit<SharedPartition,
 }
 
 /**
- * The share session with one broker. Its requests are numbered, so there is one at a time. It ends with its connection or
- * with any request that fails as a whole; the broker then takes back what it had locked, and the next fetch opens another.
+ * A share session with one broker. Requests carry sequential epochs, so only one is in flight. A disconnect or
+ * top-level error ends the session and releases its records, and the next fetch opens a new one.
  */
 export class ShareSession {
   /** Set while a request is in progress; resolves when its response has been dealt with. */
@@ -66,9 +66,9 @@ export class ShareSession {
   private readonly owner: SessionOwner;
   private broker: KnownBroker | null = null;
   private epoch = openEpoch;
-  /** Counts the sessions that have ended: a lock belongs to one of them. */
+  /** Incremented when a session ends, which invalidates its locks. */
   private generation = 0;
-  /** What the broker knows that the session reads. */
+  /** The partitions in the broker's copy of the session. */
   private partitions = new Map<string, SharedPartition>();
   private unsent = new Map<string, Unsent>();
   private carriesAcknowledgements = false;
@@ -87,13 +87,16 @@ export class ShareSession {
     return this.hasUnsent || this.carriesAcknowledgements;
   }
 
-  /** Whether what is unsent may ride on a fetch of these partitions. A fetch with a renewal must not ask for records. */
+  /**
+   * Whether the unsent acknowledgements can be piggybacked on a fetch of these partitions. A fetch with a renewal must
+   * not request records.
+   */
   fitsFetchOf(partitions: readonly SharedPartition[]): boolean {
     const keys = new Set(partitions.map(sharedPartitionKey));
     return [...this.unsent].every(([key, { acknowledgements }]) => keys.has(key) && acknowledgements.fitFetch);
   }
 
-  /** Locks records of these partitions, and carries what is unsent. */
+  /** Acquires records from these partitions, piggybacking the unsent acknowledgements. */
   fetch(
     partitions: readonly SharedPartition[],
     maxWaitMs: number,
@@ -107,7 +110,7 @@ export class ShareSession {
     return this.run([], (broker, sent) => this.acknowledgeOn(broker, sent, this.epoch));
   }
 
-  /** Sends what is unsent; the broker releases all other records. */
+  /** Sends the unsent acknowledgements. The broker releases all other records. */
   async close(): Promise<void> {
     await this.request;
     if (this.epoch !== openEpoch) await this.run([], (broker, sent) => this.acknowledgeOn(broker, sent, closeEpoch));
@@ -142,7 +145,7 @@ export class ShareSession {
     return this.request;
   }
 
-  /** A request notices the end of the connection itself; between requests the owner must hear of it too. */
+  /** Watches the connection, so that the owner also learns of a disconnect between requests. */
   private async connect(): Promise<KnownBroker> {
     const broker = await this.owner.connect(this.node);
     void broker.connection.closed.then(() => {

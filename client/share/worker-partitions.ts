@@ -7,7 +7,7 @@ import type { SharedPartition } from './member.ts';
 interface WorkerPartition extends SharedPartition {
   /** Null while it is looked up, and during the backoff after a failure. */
   leader: number | null;
-  /** Since the last success. */
+  /** The retry state since the last success. */
   attempts: Attempts | null;
 }
 
@@ -15,7 +15,7 @@ export interface PartitionListener {
   /** A leader was found. */
   changed(): void;
   failed(error: unknown): void;
-  /** A partition keeps failing. It is not called again until all have recovered. */
+  /** Called when a partition keeps failing, and not again until all partitions have recovered. */
   unavailable(error: unknown): void;
 }
 

@@ -24,7 +24,7 @@ export interface ShareWorkerSettings {
   onSlow(held: HeldRecord, runningMs: number): void;
   /** Fetches keep failing, and are still retried. Called once for each outage. */
   onOutage(error: unknown): void;
-  /** The worker cannot go on, and fetches no more. */
+  /** Called after a fatal error, which stops fetching. */
   onFailure(error: unknown): void;
 }
 
@@ -40,15 +40,15 @@ interface Leader {
 const maxBytes = 50 * 1024 * 1024;
 /** Even after the close timeout, the brokers get this long to store the last outcomes. */
 const minLeaveMs = 2000;
-/** A worker without a free slot sends no fetch that would tell it of a new leader, so it reads the metadata. */
+/** A worker without free slots sends no fetches that would reveal a leader change, so it polls the metadata. */
 const leaderCheckMs = 500;
 
 /**
- * A member of a share group that runs a handler for each record, and keeps the locks of those that run. Invariant: the
- * running handlers and the records that fetches in flight may return are together at most `concurrency`.
+ * A share group member that runs a handler per record and renews the locks of running records. Invariant: the running
+ * handlers plus the records that in-flight fetches may return never exceed `concurrency`.
  *
- * A suspect record runs alone, so that neither it nor a neighbour loses its last attempt to the other's crash. If it
- * arrives in company, it is given back, and fetched again when the running handlers have finished.
+ * A suspect record runs alone, so that no record loses its last attempt to another's crash. If it arrives with other
+ * records, it is released and fetched again once the running handlers finish.
  */
 export class ShareWorker {
   private readonly settings: ShareWorkerSettings;
@@ -156,7 +156,7 @@ export class ShareWorker {
     });
   }
 
-  /** Gives each free session its next request. Acknowledgements ride on a fetch if that returns soon. */
+  /** Sends each idle session's next request. Acknowledgements are piggybacked on a fetch if it will return soon. */
   private advance(): void {
     if (this.isLeaving) return;
     const { running } = this;

@@ -20,7 +20,7 @@ export class DeliveredJob<Data> implements Job<Data> {
     this.offset = offset;
     this.timestampMs = timestampMs;
     this.deliveryCount = deliveryCount;
-    // As a function it stays out of the JSON of a job that is logged.
+    // Wrapped in a function to keep it out of a logged job's JSON.
     this.held = () => held;
   }
 

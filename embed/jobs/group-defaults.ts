@@ -32,7 +32,7 @@ export interface GroupSetup {
   onOutage(error: unknown): void;
 }
 
-/** Sets the configs that the group lacks. What cannot be done is a warning. Throws NoResponse, KafkaError. */
+/** Sets the group's missing configs, and warns about those that cannot be set. Throws NoResponse or KafkaError. */
 export async function applyGroupDefaults(setup: GroupSetup): Promise<void> {
   const { group, signal } = setup;
   let reportAtMs = monotonicMs() + outageAfterMs;
@@ -77,7 +77,10 @@ async function setMissing(setup: GroupSetup): Promise<void> {
   }
 }
 
-/** A topic that nobody asked for must not stall a partition. Older Millrace brokers would let it, and refuse `bestEffortKey`. */
+/**
+ * A default dead-letter topic must never stall a partition. Older Millrace brokers would allow that, and reject
+ * `bestEffortKey`.
+ */
 async function setUpDeadLetters(
   { client, group, warnOnce }: GroupSetup,
   own: ReadonlySet<string>,

@@ -2,7 +2,7 @@ import { NoResponse } from '../../client/errors.ts';
 import { clearTimeout, monotonicMs, setTimeout } from '../../client/timers.ts';
 import type { AddedJob } from '../job-types.ts';
 
-/** The calls of one millisecond share a timer, because a timer costs nearly as much as adding a job. */
+/** Calls within the same millisecond share a timer, which costs nearly as much as adding a job. */
 interface SharedDeadline {
   readonly startMs: number;
   readonly rejects: ((error: unknown) => void)[];
@@ -10,7 +10,7 @@ interface SharedDeadline {
   pendingCount: number;
 }
 
-/** Holds the calls of `add` to their deadline, whichever request they are waiting for. */
+/** Enforces the deadline of `add` calls, whichever request they are waiting for. */
 export class PendingAdds {
   private readonly timeoutMs: number;
   private readonly deadlines = new Set<SharedDeadline>();

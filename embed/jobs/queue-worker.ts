@@ -26,7 +26,7 @@ interface Failure {
 /** Runs a handler for the jobs of one topic, from its construction until it is closed or fails. */
 export class QueueWorker<Data> implements JobWorker {
   readonly closed: Promise<void>;
-  /** The same, but it never rejects. */
+  /** Like `closed`, but never rejects. */
   readonly ended: Promise<Failure | undefined>;
   private readonly options: QueueWorkerOptions<Data>;
   private readonly stop = new AbortController();

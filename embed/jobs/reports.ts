@@ -1,4 +1,4 @@
-/** What a queue says about failures, unless the program handles them itself. */
+/** A queue's default failure reporting. */
 import { inspect, types } from 'node:util';
 import { KafkaError } from '../../client/errors.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';

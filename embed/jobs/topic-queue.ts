@@ -58,7 +58,7 @@ export class TopicQueue<Data> implements JobQueue<Data> {
   private readonly adds: PendingAdds;
   private readonly warnings = new Set<string>();
   private readonly workers = new Set<JobWorker>();
-  /** Resolves to the longest delay that the topic takes. */
+  /** Resolves to the topic's maximum delay. */
   private delayLimit: Promise<number> | undefined;
   private acceptsJobs = true;
   private closing: Promise<void> | undefined;
@@ -78,7 +78,7 @@ export class TopicQueue<Data> implements JobQueue<Data> {
     });
   }
 
-  /** Throws RangeError if there is no such topic: a broker might create it, and nobody would read it. */
+  /** Throws RangeError for an unknown topic, which a broker might otherwise auto-create without any consumer. */
   static async open<Data>(client: Client, options: JobQueueOptions<Data>): Promise<TopicQueue<Data>> {
     const { topic } = options;
     if ((await client.admin.findTopic(topic)) === null) {
@@ -187,7 +187,7 @@ export class TopicQueue<Data> implements JobQueue<Data> {
       const maxMs = await this.delayLimit;
       if (delayMs > maxMs) throw new RangeError(`delayMs: the topic's millrace.delayed.max.ms is ${maxMs}`);
     } catch (error) {
-      // The topic may have been configured by the next call.
+      // Do not cache the failure, since the topic may be reconfigured before the next call.
       this.delayLimit = undefined;
       throw error;
     }

@@ -1,12 +1,12 @@
 import { parentPort, workerData } from 'node:worker_threads';
 
-/** A thread that stores one of two numbers into a cell as fast as it can, until word 0 of `stop` says so. */
+/** A thread that alternately stores two numbers in a cell until word 0 of `stop` is set. */
 export interface CellWriterSetup {
   readonly cells: SharedArrayBuffer;
   readonly stop: SharedArrayBuffer;
 }
 
-/** They differ in each of their halves, so that half of one and half of the other would show. */
+/** The numbers differ in both halves, so that a torn read is detected. */
 export const cellNumbers = [2 ** 40 + 1, 3 * 2 ** 45 + 123_456_789] as const;
 
 if (parentPort !== null) {

@@ -18,7 +18,7 @@ function page(format: 'text' | 'openmetrics'): string[] {
   return pageOf(out.families, format).split('\n');
 }
 
-test('the text format: escaped labels, types by sample name, nothing of what has no samples', () => {
+test('the text format escapes labels, declares types by sample name, and omits empty families', () => {
   const lines = page('text');
   assert.deepEqual(
     lines.filter((line) => !line.startsWith('# HELP')),
@@ -42,7 +42,7 @@ test('the text format: escaped labels, types by sample name, nothing of what has
   );
 });
 
-test('OpenMetrics: families without the endings of their samples, infos, and an end', () => {
+test('OpenMetrics has family names without suffixes, info metrics and an EOF marker', () => {
   const lines = page('openmetrics');
   assert.ok(lines.includes('# TYPE kafka_server_brokertopicmetrics_bytesin counter'));
   assert.ok(lines.includes('kafka_server_brokertopicmetrics_bytesin_total{topic="t"} 4503599627370496'));
@@ -51,7 +51,7 @@ test('OpenMetrics: families without the endings of their samples, infos, and an 
   assert.deepEqual(lines.slice(-2), ['# EOF', '']);
 });
 
-test('what is not in the catalog, or twice, is a broken invariant', () => {
+test('an unknown or duplicate metric violates an invariant', () => {
   const out = new Exposition();
   assert.throws(() => out.begin('no_such_metric'));
   assert.throws(() => out.sample(1));

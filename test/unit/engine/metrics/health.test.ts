@@ -6,7 +6,7 @@ import { metricsSource } from '../../../support/worlds/metrics-source.ts';
 
 const moment = { sharedMs: 5000, wallMs: 0 };
 
-test('all is well: the node runs, is unfenced, its shards live and the quorum has a leader', () => {
+test('a node is healthy if it is running and unfenced, its shards are alive, and the quorum has a leader', () => {
   const { source } = metricsSource({ sharedMs: 4900 });
   const { status, reasons, shards, logDirectories } = healthOf(source, moment);
   assert.deepEqual([status, reasons], ['ok', []]);
@@ -20,7 +20,7 @@ test('all is well: the node runs, is unfenced, its shards live and the quorum ha
   ]);
 });
 
-test('each reason is named, and one is enough', () => {
+test('any single problem makes the node unhealthy, and is reported', () => {
   const cases: readonly (readonly [(fixture: ReturnType<typeof metricsSource>) => void, RegExp])[] = [
     [({ node }) => node.set('writtenAtMs', 3000), /^the coordinator has been unresponsive for 2000 ms$/],
     [({ node }) => node.set('brokerState', brokerState.starting), /^the node is starting$/],
@@ -41,7 +41,7 @@ test('each reason is named, and one is enough', () => {
   }
 });
 
-test('an offline log directory is a warning, and no reason to send clients away', () => {
+test('an offline log directory is a warning, and does not make the node unhealthy', () => {
   const { source, offline } = metricsSource({ sharedMs: 4900 });
   offline.add('/b');
   const { status, logDirectories } = healthOf(source, moment);

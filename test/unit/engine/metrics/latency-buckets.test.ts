@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { bucketCount, bucketOf, countBelow, lowerBoundUs, quantileMs } from '#engine/metrics/latency-buckets.ts';
 import fc from '../../../support/samples/fast-check.ts';
 
-test('every time lies in its bucket, whose width is at most an eighth of its beginning', () => {
+test('every latency falls in its bucket, whose width is at most an eighth of its lower bound', () => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 2 ** 27 - 1 }), (us) => {
-      // A hair more, for the way through milliseconds and back.
+      // The extra 0.25 absorbs rounding in the conversion to milliseconds and back.
       const bucket = bucketOf((us + 0.25) / 1000);
       assert.ok(lowerBoundUs(bucket) <= us && us < lowerBoundUs(bucket + 1), `${us} µs in bucket ${bucket}`);
       if (us >= 16) assert.ok(lowerBoundUs(bucket + 1) - lowerBoundUs(bucket) <= lowerBoundUs(bucket) / 8);
@@ -14,7 +14,7 @@ test('every time lies in its bucket, whose width is at most an eighth of its beg
   );
 });
 
-test('buckets lie side by side; what is out of range is in the first or the last', () => {
+test('buckets are contiguous, and out-of-range values go to the first or the last', () => {
   for (let bucket = 0; bucket < bucketCount; bucket++) {
     assert.ok(lowerBoundUs(bucket + 1) > lowerBoundUs(bucket));
     assert.equal(bucketOf((lowerBoundUs(bucket) + 0.25) / 1000), bucket);
@@ -25,7 +25,7 @@ test('buckets lie side by side; what is out of range is in the first or the last
   assert.equal(bucketOf(Number.POSITIVE_INFINITY), bucketCount - 1);
 });
 
-test('quantiles are those of the sorted times, within an eighth', () => {
+test('quantiles are accurate to within an eighth', () => {
   fc.assert(
     fc.property(
       fc.array(fc.double({ min: 0.02, max: 60_000, noNaN: true }), { minLength: 1, maxLength: 300 }),
@@ -43,7 +43,7 @@ test('quantiles are those of the sorted times, within an eighth', () => {
   assert.ok(Number.isNaN(quantileMs(new Float64Array(bucketCount), 0.5)));
 });
 
-test('counts below a doubling are exact', () => {
+test('cumulative counts at powers of two are exact', () => {
   const counts = new Float64Array(bucketCount);
   const times = [0.001, 0.063, 0.064, 0.065, 1.023, 1.025, 70_000];
   for (const ms of times) counts[bucketOf(ms + 1e-6)]! += 1;

@@ -33,7 +33,7 @@ test('there is a cell for every API, version and error code of the protocol', ()
   }
 });
 
-test('what is counted lies in cells of its own', () => {
+test('each counter has its own cells', () => {
   const buffer = Metrics.allocate(4);
   const metrics = new Metrics(buffer, () => true);
   metrics.listeners = ['PLAINTEXT', 'CONTROLLER'];
@@ -96,7 +96,7 @@ test('error codes are found at any depth of a response', () => {
   assert.deepEqual([-1, 0, 1, 3, 5].map(count), [1, 2, 0, 2, 1]);
 });
 
-test('topics have cells until there are no more, and the totals have all of them', () => {
+test('topics get cells until they run out, and the totals include every topic', () => {
   const live = new Set(['1/1', '2/1']);
   const buffer = Metrics.allocate(2);
   const metrics = new Metrics(buffer, (row, generation) => live.has(`${row}/${generation}`));
@@ -125,7 +125,7 @@ test('cells of deleted topics are cleared and reused; a recreated topic starts f
   assert.equal(metrics.cells[topicStart(0) + topicCell.key], topicKey(1, 2), 'it is in use');
 });
 
-test('a thread that is started again goes on where its predecessor stopped, and holds nothing', () => {
+test("a restarted thread keeps its predecessor's counters and resets its gauges", () => {
   const buffer = Metrics.allocate(4);
   const first = new Metrics(buffer, () => true);
   first.listeners = ['PLAINTEXT'];
@@ -162,7 +162,7 @@ test('a key holds row and generation, and is never 0', () => {
   assert.ok(histogramCell.each % 8 === 0);
 });
 
-test('a cell that another thread writes is read whole', async () => {
+test('reads of a cell that another thread writes are never torn', async () => {
   const cells = new SharedArrayBuffer(64);
   const stop = new SharedArrayBuffer(4);
   const workerData: CellWriterSetup = { cells, stop };

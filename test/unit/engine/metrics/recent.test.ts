@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { CommitTimes } from '#engine/metrics/commit-times.ts';
 import { noteIntervalMs, Recent } from '#engine/metrics/recent.ts';
 
-test('what is recent is what was added within five minutes', () => {
+test('the recent window covers the last five minutes', () => {
   const recent = new Recent();
   let total = 0;
   const sums = (): Map<number, Float64Array> => new Map(total === 0 ? [] : [[7, new Float64Array([total])]]);
@@ -16,7 +16,7 @@ test('what is recent is what was added within five minutes', () => {
   assert.deepEqual([...recent.since(8, new Float64Array([5]))], [5], 'what began since is all of it');
 });
 
-test('times of commits: each append until the high watermark is at its end, none after a resignation', () => {
+test('commit latency runs from an append until the high watermark covers it, and is dropped on resignation', () => {
   let nowMs = 0;
   const taken: number[] = [];
   const times = new CommitTimes(

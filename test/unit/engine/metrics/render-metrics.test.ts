@@ -119,7 +119,7 @@ test('every metric of the catalog is written, and nothing twice, in both formats
   }
 });
 
-test('a node that is only a controller does not say that there are no partitions, none of them offline', () => {
+test('a controller-only node does not report zero partitions or zero offline partitions', () => {
   const { source } = metricsSource({ sharedMs: 4900 });
   const { types } = render({ ...source, shards: 0 });
   const families = [...types.keys()];
@@ -130,7 +130,7 @@ test('a node that is only a controller does not say that there are no partitions
   assert.ok(families.includes('kafka_controller_kafkacontroller_activecontrollercount'));
 });
 
-test('threads are added up, and topics over threads', () => {
+test('totals and topic metrics are summed over threads', () => {
   const fixture = metricsSource({ sharedMs: 4900 });
   load(fixture);
   const page = render(fixture.source);
@@ -167,7 +167,7 @@ test('a replica that a reassignment is adding does not make a partition under-re
   assert.equal(render(fixture.source).value('kafka_server_replicamanager_underreplicatedpartitions'), 1);
 });
 
-test('partitions are counted as they are, and have metrics of their own up to the limit', () => {
+test('partitions are counted by state, and have their own metrics up to the limit', () => {
   const fixture = metricsSource({ sharedMs: 4900 });
   load(fixture);
   fixture.offline.add('/b');
@@ -185,7 +185,7 @@ test('partitions are counted as they are, and have metrics of their own up to th
   assert.equal(page.value('millrace_partitions_omitted'), 2);
 });
 
-test("a deleted topic's counters go with it, and what takes its cells begins at nothing", () => {
+test("a deleted topic's counters are removed, and reused cells start at zero", () => {
   const fixture = metricsSource({ sharedMs: 4900 });
   load(fixture);
   fixture.writer.removeTopic(0, 10);

@@ -82,7 +82,7 @@ test('waiting connections count for their address, and have descriptors in addit
   assert.equal(two.enter('10.0.0.2'), 'waits');
 });
 
-test('of the connections beyond max.connections each shard has its part', () => {
+test('connections beyond max.connections are apportioned among the shards', () => {
   const [one, two] = setUp(3, 100, 1000, 10);
   for (let n = 0; n < 3; n++) assert.equal(one.enter('10.0.0.1'), 'served');
   assert.deepEqual([one.excess, two.excess], [0, 0]);
@@ -104,7 +104,7 @@ test('each address has its own limit, which can be overridden', () => {
   assert.equal(one.enter('10.0.0.1'), 'served');
 });
 
-test('thousands of addresses are each held to their own limit alone', () => {
+test('thousands of addresses have independent limits', () => {
   const [one, two] = setUp(100_000, 1, 100_000);
   const addresses = Array.from({ length: 4000 }, (_, index) => `10.1.${index >> 8}.${index & 255}`);
   const refused = addresses.filter((address) => one.enter(address) !== 'served');
@@ -114,7 +114,7 @@ test('thousands of addresses are each held to their own limit alone', () => {
   assert.equal(two.enter(addresses[0]!), 'served');
 });
 
-test('the connections of a shard that died are taken off; an address has one count however it is written', () => {
+test("a dead shard's connections are subtracted, and an address has one count in any notation", () => {
   const [one, two, buffer] = setUp(100, 2);
   assert.equal(one.enter('10.0.0.1'), 'served');
   assert.equal(two.enter('::ffff:10.0.0.1'), 'served');
@@ -127,7 +127,7 @@ test('the connections of a shard that died are taken off; an address has one cou
   assert.equal(two.total, 0);
 });
 
-test('a shard that has more than another is over its share; what it hands over counts for that one', () => {
+test('a shard with more connections than another is over its share, and handed-over connections count for the receiver', () => {
   const [one, two, buffer] = setUp(10, 10);
   assert.ok(!one.isOverShare(2));
   assert.equal(one.enter('10.0.0.1'), 'served');

@@ -9,7 +9,7 @@ function bodies(fixture: ConnectionFixture): [number, number][] {
   return fixture.requests.map((bytes) => [bytes[0]!, bytes.length]);
 }
 
-test('frames split at every byte boundary are the same frames', async () => {
+test('frames are reassembled when split at any byte', async () => {
   const stream = Buffer.concat([requestFrame(1, 10), requestFrame(2, 1), requestFrame(3, 25)]);
   for (let splitAt = 0; splitAt <= stream.length; splitAt++) {
     const fixture = new ConnectionFixture({ echoes: true });
@@ -56,7 +56,7 @@ test('frames of any sizes in reads of any sizes arrive whole, in order, and leav
   );
 });
 
-test('a frame beyond the largest chunk lies on the heap, under the budget, and is given back', async () => {
+test('a frame larger than any chunk is stored on the heap within the budget, and then released', async () => {
   const fixture = new ConnectionFixture();
   const frame = requestFrame(7, 9 * mib);
   for (let at = 0; at < frame.length; at += 100_000) fixture.transport.deliver(frame.subarray(at, at + 100_000));
@@ -72,7 +72,7 @@ test('a frame beyond the largest chunk lies on the heap, under the budget, and i
   assert.deepEqual([fixture.heapKib, fixture.heldCounts], [0, 0]);
 });
 
-test('frames of about the largest chunk arrive, whatever the reads and whatever came before', async () => {
+test('frames near the largest chunk size arrive, for any read size and preceding data', async () => {
   for (const before of [10, 300_000, 2 * mib]) {
     for (const quarters of [1, 2, 3, 4, 5, 6, 8, 11]) {
       for (const readBytes of [64 * 1024, 1_000_000, 20 * mib]) {
@@ -105,7 +105,7 @@ test('when the budget is used up, backpressure pauses reading until there is roo
   for (let at = 0; at < frame.length; at += 1_000_000) fixture.transport.deliver(frame.subarray(at, at + 1_000_000));
   await fixture.turn();
   assert.ok(fixture.transport.isPaused);
-  // However many turns pass: a connection that was told to wait takes nothing more.
+  // A paused connection reads nothing more, however many turns pass.
   for (let i = 0; i < 20; i++) await fixture.turn();
   assert.ok(fixture.transport.isPaused);
   assert.equal(fixture.requests.length, 0);
@@ -152,7 +152,7 @@ test('the memory held for an incomplete frame depends on the bytes received', as
   assert.equal(fixture.requests.length, 0);
 });
 
-test('a trickle of single bytes stays small until the frame is there', async () => {
+test('a frame that arrives byte by byte uses little memory until it is complete', async () => {
   const fixture = new ConnectionFixture({ echoes: true });
   const frame = requestFrame(5, 3000);
   for (const byte of frame) fixture.transport.deliver(Buffer.of(byte));
@@ -165,7 +165,7 @@ test('memory held for an idle or stalled peer keeps its identity until the peer 
   const fixture = new ConnectionFixture({ echoes: true });
   const { connection, transport } = fixture;
   assert.equal(connection.heldForPeer, undefined);
-  // As a stream of Node's, the transport was given a chunk for what comes next.
+  // Like a Node stream, the transport already holds a chunk for the next read.
   transport.deliver(requestFrame(1, 200_000));
   await fixture.turn();
   const quiet = connection.heldForPeer;

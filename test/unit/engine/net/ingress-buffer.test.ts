@@ -28,7 +28,7 @@ test('an idle connection holds nothing and points at the shared landing buffer',
   assert.equal(buffer.receiveBuffer().byteOffset, memory.bytes.byteOffset + memory.receiveStart);
 });
 
-test('one that fills the landing buffer reads into a chunk of its own next', () => {
+test('a connection that fills the landing buffer gets its own chunk for the next read', () => {
   const { fixture, memory, buffer, receive } = setUp();
   const frame = requestFrame(1, 1_000_000);
   receive(frame.subarray(0, memory.landingBytes));
@@ -83,7 +83,7 @@ test('a large frame ends its read, and none is copied when its chunk is full', (
   assert.equal(fixture.heldCounts, 0);
 });
 
-test('a whole frame that waits gets no more room', () => {
+test('a complete frame that is waiting gets no more buffer space', () => {
   const { memory, buffer } = setUp();
   const frame = requestFrame(1, memory.landingBytes - 4);
   buffer.receiveBuffer().set(frame);
@@ -91,7 +91,7 @@ test('a whole frame that waits gets no more room', () => {
   assert.equal(buffer.planReceive(frame.length, true), false);
 });
 
-test('blocks: heap is counted once, given back with the last hold; bytes that have come are kept over the budget', () => {
+test('heap blocks are charged once and freed with the last reference, and received bytes are kept even over budget', () => {
   const { fixture, memory } = setUp(1024);
   const block = IngressBlock.onHeap(memory, 10_000, 10_000, undefined, false)!;
   assert.equal(fixture.heapKib, 10);

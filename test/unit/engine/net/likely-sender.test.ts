@@ -12,7 +12,7 @@ test('the first bytes of other protocols are distinguished from the size of a re
   for (const size of [0, 100, 0x7fffffff, -1]) assert.equal(likelySender(size), undefined);
 });
 
-test('the header of a request that cannot be served tells which client sent it', () => {
+test('the header of an unsupported request identifies its client', () => {
   const cases: [number, number, RegExp | undefined][] = [
     [17, 1, /SASL/],
     [0, 0, /too old/],

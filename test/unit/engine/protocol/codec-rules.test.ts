@@ -26,7 +26,7 @@ function fails(reason: ProtocolErrorReason, run: () => unknown): void {
   assert.throws(run, { name: 'ProtocolError', reason });
 }
 
-test('a field that the version lacks is left out if it may be ignored', () => {
+test('an ignorable field is omitted from a version that lacks it', () => {
   const plain = hexOf((w) => encodeFetchRequest(w, {}, 4));
   assert.equal(
     hexOf((w) => encodeFetchRequest(w, { sessionId: 9, rackId: 'r', clusterId: 'c' }, 4)),
@@ -34,7 +34,7 @@ test('a field that the version lacks is left out if it may be ignored', () => {
   );
 });
 
-test('a field that the version lacks and that may not be ignored is an error, unless it is the default', () => {
+test('a non-ignorable field that the version lacks is an error, unless it has its default value', () => {
   const forgotten = { forgottenTopicsData: [{ topic: 't' }] };
   fails('field-not-in-version', () => encodeFetchRequest(new Writer(), forgotten, 6));
   fails('field-not-in-version', () => encodeFetchRequest(new Writer(), { replicaState: { replicaId: 1 } }, 14));
@@ -61,7 +61,7 @@ test('a null needs a version that allows it', () => {
   fails('unexpected-null', () => encodeMetadataRequest(new Writer(), { topics: null }, 0));
 });
 
-test('versions that the message does not have are refused both ways', () => {
+test('unsupported versions are rejected when encoding and decoding', () => {
   for (const version of [3, 19, -1, Number.NaN, 4.5 + 15]) {
     fails('unsupported-version', () => encodeFetchRequest(new Writer(), {}, version));
     fails('unsupported-version', () => decodeFetchRequest(new Reader(new Uint8Array(99)), version));
@@ -88,7 +88,7 @@ test('tagged fields: written when not the default, in the order of their tags, k
   fails('bad-tag', () => encodeFetchRequest(new Writer(), clash, 15));
 });
 
-test('a tagged field must be as long as it says, and belong to the version', () => {
+test('a tagged field must have its declared length and be valid in the version', () => {
   const flexible = `${'00'.repeat(12)}7fffffff0000000000ffffffff010101`;
   const read = (tags: string, version = 12) =>
     decodeFetchRequest(new Reader(Buffer.from(flexible + tags, 'hex')), version);
@@ -98,7 +98,7 @@ test('a tagged field must be as long as it says, and belong to the version', () 
   fails('truncated', () => read('01' + '00' + '7f' + '0263'));
 });
 
-test('tags whose numbers do not follow the fields come in the order of numbers', () => {
+test('tags are written in numeric order, regardless of field order', () => {
   const value = { nextProducerEpoch: 4, clientTransactionVersion: 2, transactionPartitions: null };
   const hex = hexOf((w) => encodeTransactionLogValue(w, value, 1));
   assert.equal(hex.slice(-18), '02' + '02' + '02' + '0002' + '03' + '02' + '0004');

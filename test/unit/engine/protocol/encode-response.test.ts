@@ -25,6 +25,6 @@ test('a response is written as it is, unless an error message is too long for th
   assert.equal(errorMessage, `${'b'.repeat(1000)}...`);
 });
 
-test('other texts that are too long cannot be written', () => {
+test('other oversized strings cannot be encoded', () => {
   assert.throws(() => roundTrip('n'.repeat(32_768), 'short'), ProtocolError);
 });

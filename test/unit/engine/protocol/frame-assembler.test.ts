@@ -5,7 +5,7 @@ import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 const minBytes = 100;
 
-/** As a connection does: into the frame in progress where that has room, else into a place of its own. */
+/** Reads like a connection: into the current frame if it has room, and otherwise into a separate buffer. */
 function feed(frames: FrameAssembler, stream: Uint8Array, random: SeededRandom): number {
   const own = new Uint8Array(minBytes);
   let inFrames = 0;
@@ -45,14 +45,14 @@ test('a stream is split into frames, wherever its bytes land', () => {
   }
 });
 
-test('most of a large frame lands where it stays', () => {
+test('most of a large frame is read directly into its final buffer', () => {
   const frame = Buffer.alloc(100_004);
   frame.writeInt32BE(100_000);
   const frames = new FrameAssembler(200_000, () => {});
   assert.ok(feed(frames, frame, new SeededRandom(1)) > 90_000);
 });
 
-test('one memory serves frames that may lie in it, and what is larger is given away', () => {
+test('one buffer is reused for frames that fit, and larger frames get their own', () => {
   const seen: ArrayBufferLike[] = [];
   const frames = new FrameAssembler(10_000, (bytes) => void seen.push(bytes.buffer), { keptBytes: 1000 });
   for (const size of [900, 500, 900, 3000, 900]) {
@@ -77,7 +77,7 @@ test('unexpected bytes do not touch the previous frame', () => {
   assert.deepEqual(Buffer.from(seen!), Buffer.alloc(8, 1));
 });
 
-test('no memory is taken for what a frame claims to be', () => {
+test("a frame's declared size allocates no memory", () => {
   const frames = new FrameAssembler(2 ** 31 - 1, () => {});
   const head = Buffer.alloc(8);
   head.writeInt32BE(2 ** 31 - 1);

@@ -25,7 +25,7 @@ function* partsOf<T>(all: readonly T[], max: number): Generator<readonly T[], re
   return all.slice(from);
 }
 
-test('a message whose lists are made in parts, one in the other too, has the bytes of the whole', () => {
+test('a message whose lists are encoded in parts, even nested ones, equals one encoded at once', () => {
   // Counts of one byte and of two, an empty list, and one that is as long as a part.
   const topics = [topic('a', 3), topic('b', 300), topic('c', 0), topic('d', 7), topic('e', 8), topic('f', 150)];
   const message: Init<MetadataResponse> = { brokers: [{ nodeId: 1, host: 'h', port: 9 }], clusterId: 'c', topics };
@@ -55,7 +55,7 @@ test('a message whose lists are made in parts, one in the other too, has the byt
   }
 });
 
-test('a list of one part is whole, and nothing more is asked for', () => {
+test('a list that fits in one part is complete, and no further part is requested', () => {
   const lists = new ListsInParts();
   assert.deepEqual(lists.of(partsOf([1, 2, 3], 3)), [1, 2, 3]);
   assert.deepEqual(lists.of(partsOf([], 3)), []);

@@ -15,7 +15,7 @@ const bytesOf = (write: (writer: Writer) => void): Uint8Array => {
   return writer.toBytes();
 };
 
-test('integers at their limits, in memory that is shared', () => {
+test('integers round-trip at their limits in shared memory', () => {
   const written = bytesOf((w) => {
     w.int8(-128);
     w.int16(-32768);
@@ -154,7 +154,7 @@ test('the elements of an array and of a message are limited, unknown tagged fiel
   assert.deepEqual(r.unknownTag([], 1, r.position + 2), [{ tag: 1, data: new Uint8Array(2) }]);
 });
 
-test('a section of more tagged fields than Apache Kafka takes is refused, whether they are kept or not', () => {
+test('more tagged fields than Apache Kafka allows are rejected, whether or not they are kept', () => {
   const section = (count: number): Uint8Array =>
     bytesOf((w) => {
       w.uvarint(count);
@@ -170,7 +170,7 @@ test('a section of more tagged fields than Apache Kafka takes is refused, whethe
   fails('count-too-large', () => new Reader(more).skipTags());
 });
 
-test('reads stop at the end that was given, not at that of the memory', () => {
+test('reads stop at the given end, not at the end of the buffer', () => {
   const r = new Reader(new Uint8Array(100), 10, 14);
   assert.equal(r.remaining, 4);
   fails('truncated', () => r.int64());
@@ -223,7 +223,7 @@ test('a tagged field gets its size however long it becomes, also after spliced b
   }
 });
 
-test('unknown tagged fields are written at their place, and not out of order', () => {
+test('unknown tagged fields are written in tag order', () => {
   const field = (tag: number) => ({ tag, data: Uint8Array.of(tag) });
   fails('bad-tag', () => new Writer().unknownTags([field(3), field(2)]));
   fails('bad-tag', () => new Writer().unknownTags([field(3), field(3)]));
@@ -244,7 +244,7 @@ test('a writer that starts over writes in the memory it is given', () => {
   assert.deepEqual([...memory.subarray(4, 6)], [2, 3]);
 });
 
-test('outputs that share memory leave each other as they are, whatever their size', () => {
+test('outputs of any size that share a buffer do not overwrite each other', () => {
   const writer = new Writer();
   const long = new Uint8Array(splicedFromBytes).fill(9);
   const given: { readonly parts: readonly Uint8Array[]; readonly expected: Buffer }[] = [];
@@ -264,7 +264,7 @@ test('outputs that share memory leave each other as they are, whatever their siz
   }
 });
 
-test('what is taken back leaves what was before it', () => {
+test('rolling back a write keeps the earlier bytes', () => {
   for (const spliced of [false, true]) {
     const writer = new Writer().next();
     writer.int32(7);

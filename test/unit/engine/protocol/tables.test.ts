@@ -29,7 +29,7 @@ import {
 } from '../../../../engine/protocol/varint.ts';
 import { Writer } from '../../../../engine/protocol/writer.ts';
 
-test('the api table has what a 4.4.0 broker tells of itself', () => {
+test('the API table matches what a 4.4.0 broker advertises', () => {
   assert.equal(apiTable.length, 91);
   assert.equal(apiTable.filter((row) => row.advertised).length, 77);
   const produce = apiRow(apiKey.Produce)!;
@@ -46,7 +46,7 @@ test('the api table has what a 4.4.0 broker tells of itself', () => {
   for (const key of [-1, 4, 7, 95, 1000]) assert.equal(apiRow(key), undefined);
 });
 
-test('headers are flexible with their message, but never that of the response to ApiVersions', () => {
+test('a header is flexible if its message is, except in the ApiVersions response', () => {
   const versions = apiRow(apiKey.ApiVersions)!;
   assert.deepEqual([2, 3].map(versions.requestHeaderVersion), [1, 2]);
   assert.deepEqual([2, 3].map(versions.responseHeaderVersion), [0, 0]);
@@ -66,7 +66,7 @@ test('every row loads its codecs, which have its versions', async () => {
   }
 });
 
-test('error codes: dense, named, with a text', () => {
+test('error codes are contiguous, and have names and messages', () => {
   const names = Object.keys(errorCode) as (keyof typeof errorCode)[];
   assert.equal(names.length, 138);
   for (const name of names) {
@@ -81,7 +81,7 @@ test('error codes: dense, named, with a text', () => {
   assert.equal(names.filter((name) => isRetriable(errorCode[name])).length, 32);
 });
 
-test('metadata versions have levels without gaps, and names', () => {
+test('metadata versions have contiguous levels and names', () => {
   for (const [index, row] of metadataVersions.entries()) assert.equal(row.level, minMetadataVersion + index);
   assert.equal(metadataVersionName(latestMetadataVersion), '4.4-IV2');
   assert.equal(metadataVersionLevel('4.3-IV0'), 30);
@@ -90,7 +90,7 @@ test('metadata versions have levels without gaps, and names', () => {
   assert.equal(metadataVersionName(6), null);
 });
 
-test('features get the levels that a cluster formatted with a metadata version has', () => {
+test('features have the default levels of each metadata version', () => {
   const levels = (version: number) => features.map((row) => defaultFeatureLevel(row, version));
   assert.deepEqual(levels(33), [1, 2, 1, 1, 2, 1]);
   assert.deepEqual(levels(30), [1, 2, 1, 1, 1, 1]);
@@ -113,7 +113,7 @@ test('record frames: frame version 1, then key and version; int16 for coordinato
   assert.throws(() => readCoordinatorPrefix(new Reader(Uint8Array.of(255, 255))), ProtocolError);
 });
 
-test('sizes of varints are those that are written', () => {
+test('computed varint sizes match the encoded sizes', () => {
   for (const value of [0, 1, 127, 128, 16384, 2 ** 21, 2 ** 28, 2 ** 31 - 1]) {
     for (const signed of [value, -value - 1]) {
       const writer = new Writer();

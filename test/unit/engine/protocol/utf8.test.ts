@@ -9,7 +9,7 @@ const encode = (text: string): Uint8Array => {
   return bytes;
 };
 
-test('text comes back, and is the UTF-8 that the platform makes of it', () => {
+test("strings round-trip, and match the platform's UTF-8 encoding", () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => {
       const bytes = encode(text);
@@ -26,7 +26,7 @@ test('text comes back, and is the UTF-8 that the platform makes of it', () => {
 });
 
 test('malformed bytes become as many U+FFFD as in Java', () => {
-  // What `new String(bytes, UTF_8)` made of them in Java 17.
+  // The results of `new String(bytes, UTF_8)` in Java 17.
   const cases: readonly (readonly [hex: string, text: string])[] = [
     ['eda080', '\ufffd'],
     ['e282', '\ufffd'],

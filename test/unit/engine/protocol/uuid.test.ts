@@ -26,7 +26,7 @@ test('uuids are unpadded base64url of their 16 bytes', () => {
   );
 });
 
-test('other text is refused', () => {
+test('a malformed UUID is rejected', () => {
   for (const text of [
     '',
     'AAAAAAAAAAAAAAAAAAAAA',

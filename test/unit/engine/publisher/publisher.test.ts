@@ -18,14 +18,14 @@ import fc from '../../../support/samples/fast-check.ts';
 import { DecisionFixture } from '../../../support/worlds/controller-fixture.ts';
 import { listPartitions, topicByName } from './topic-queries.ts';
 
-/** A shard that reads the shared columns, and keeps which partitions it leads by name, as the real one keeps logs. */
+/** A shard that reads the shared columns, and tracks the partitions that it leads by name instead of opening logs. */
 class FakeShard {
   readonly shared: SharedMetadata;
   readonly inbox: PublisherMessage[] = [];
   readonly deltas: ShardDelta[] = [];
   readonly leads = new Map<string, { id: string; epoch: number }>();
   readonly replicas = new Set<string>();
-  /** Rows that were published and had been removed again by then. */
+  /** Published rows that were already removed when the shard handled them. */
   readonly #passed = new Set<number>();
 
   constructor(shared: SharedMetadata) {
@@ -173,7 +173,7 @@ class Fixture {
 }
 
 describe('publisher', () => {
-  it('publishes all there is at the start, then what changes', () => {
+  it('publishes the full state at startup, and then deltas', () => {
     const fixture = new Fixture();
     fixture.create('before', 5);
     fixture.publisher.start();
@@ -231,7 +231,7 @@ describe('publisher', () => {
     assert.equal(deferred.length, 0);
   });
 
-  it('tells a topic made again under the same name from its predecessor', () => {
+  it('distinguishes a recreated topic from its predecessor', () => {
     const fixture = new Fixture();
     fixture.publisher.start();
     fixture.create('t', 2);
@@ -254,7 +254,7 @@ describe('publisher', () => {
     assert.notEqual(shard.shared.topics.generationOf(reused?.row ?? -1), oldGeneration);
   });
 
-  it('puts overrides into the row and says whose changed', () => {
+  it('stores config overrides in the row, and reports which topics changed', () => {
     const fixture = new Fixture();
     fixture.publisher.start();
     fixture.create('t', 1);
@@ -266,7 +266,7 @@ describe('publisher', () => {
     assert.deepEqual([...decodeTopicConfig(shared.topics.configOf(row))], [['retention.ms', '77']]);
   });
 
-  it('names a partition again whose leader came back while segments were awaited', () => {
+  it('republishes a partition whose leader returned while the publisher waited for memory segments', () => {
     const fixture = new Fixture();
     fixture.publisher.start();
     fixture.create('t', 4);
@@ -279,7 +279,7 @@ describe('publisher', () => {
     fixture.check();
   });
 
-  it('tells of a partition that is led on in its epoch, and of one that is followed, when their ISR changes', () => {
+  it('publishes ISR changes within a leader epoch, to leaders and followers', () => {
     const fixture = new Fixture(1);
     fixture.publisher.start();
     const topicId = 'sXcVcXGbR0qSF1xVrQm1vA';
@@ -324,7 +324,7 @@ describe('publisher', () => {
     fixture.check();
   });
 
-  it('lists topics in order and goes on at a cursor', () => {
+  it('lists topics in order and resumes at a cursor', () => {
     const fixture = new Fixture();
     fixture.publisher.start();
     fixture.create('b', 3);
@@ -351,7 +351,7 @@ describe('publisher', () => {
     assert.equal(rest.next, null);
   });
 
-  it('ends with every shard leading what the image says, in whatever order shards act', () => {
+  it("converges on the image's leaderships, in whatever order the shards act", () => {
     const script = fc.array(fc.tuple(fc.nat(7), fc.nat(100)), { maxLength: 80 });
     fc.assert(
       fc.property(script, (steps) => {

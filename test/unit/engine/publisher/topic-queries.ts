@@ -2,7 +2,7 @@
 import type { LeaderEpoch, NodeId, TopicId, TopicRow } from '#engine/base/brands.ts';
 import type { SharedMetadata } from '#engine/metadata/columns/shared-metadata.ts';
 
-/** A partition as Metadata and DescribeTopicPartitions show it, before what the caller's listener hides. */
+/** A partition as Metadata and DescribeTopicPartitions show it, before filtering by the caller's listener. */
 export interface PartitionView {
   readonly partition: number;
   readonly leader: NodeId;
@@ -60,7 +60,7 @@ function partitionView(shared: SharedMetadata, topicRow: TopicRow, partition: nu
   };
 }
 
-/** Where a listing goes on (KIP-966): the first partition that it did not name. */
+/** The first partition of the next page (KIP-966). */
 export interface TopicCursor {
   readonly topic: string;
   readonly partition: number;
@@ -78,10 +78,7 @@ export interface TopicListing {
   readonly next: TopicCursor | null;
 }
 
-/**
- * Topics in the order of their names, at most `limit` partitions in all. `names` empty: all topics. Names before the
- * cursor's are left out, and of its topic the partitions before the cursor's.
- */
+/** Lists topics by name from the cursor on, with at most `limit` partitions. An empty `names` means all topics. */
 export function listPartitions(
   shared: SharedMetadata,
   names: readonly string[],

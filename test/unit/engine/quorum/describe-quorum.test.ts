@@ -29,7 +29,7 @@ test('other topics are unknown, and a node that does not lead says so', async ()
   assert.equal(decodeDescribeQuorumResponse(new Reader(own!), 2).errorCode, errorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
-test('every version tells of the voters what it has room for', async () => {
+test('every version describes the voters with the fields that it supports', async () => {
   const replica = { id: 1, directoryId: 'bWlsbHJhY2UtZGlyLTAwMQ', logEndOffset: 7, lastFetchTimestampMs: 5 };
   const voters = [{ ...replica, lastCaughtUpTimestampMs: 6 }];
   const nodes = [{ id: 1, listeners: [{ name: 'CONTROLLER', host: 'localhost', port: 9093 }] }];

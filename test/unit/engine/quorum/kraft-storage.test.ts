@@ -78,7 +78,7 @@ test('empty directories are formatted for a single node, and loaded again', asyn
   );
 });
 
-test('a cluster that begins at a level before 4.4 has the files that its release reads', async () => {
+test('a cluster formatted with a pre-4.4 metadata version has the files that this release reads', async () => {
   const directories = twoDirectories();
   const features = defaultFeatureLevels(30);
   await formatStorage(directories, { ...standalone, features }, environment);
@@ -113,7 +113,7 @@ test('a formatted node leads with kraft.version 1, its voter in the log, and quo
   assert.equal(moved.driver.describeQuorum()?.nodes[0].listeners[0].host, 'elsewhere');
 });
 
-test('a directory added to a formatted node becomes its own when it is claimed', async () => {
+test('a directory added to a formatted node is adopted when it is claimed', async () => {
   const directories = twoDirectories();
   const alone = { disks: [directories.metadata], metadata: directories.metadata };
   const formatted = await formatStorage(alone, standalone, environment);
@@ -127,7 +127,7 @@ test('a directory added to a formatted node becomes its own when it is claimed',
   assert.equal(again.clusterId, formatted.clusterId);
 });
 
-test('a crash at any operation of formatting leaves what can be formatted or loaded', async () => {
+test('after a crash at any step of formatting, the directories can be formatted or loaded', async () => {
   for (let operations = 1; operations < 12; operations++) {
     let left = operations;
     const defer = (_: object, run: () => void): void => {
@@ -145,7 +145,7 @@ test('a crash at any operation of formatting leaves what can be formatted or loa
   }
 });
 
-test('what a killed process left formatted and not durable is durable when the next one goes on', async () => {
+test('an unsynced format left by a killed process is synced before the next process continues', async () => {
   const formatted = twoDirectories();
   const { clusterId } = await formatStorage(formatted, standalone, environment);
   const properties = formatted.metadata.contents()['meta.properties']!;
@@ -159,7 +159,7 @@ test('what a killed process left formatted and not durable is durable when the n
   assert.equal((await loadStorage({ disks: [after], metadata: after }, 1, environment)).clusterId, clusterId);
 });
 
-test('what is not this node is refused with one line', async () => {
+test("another node's directories are rejected with a one-line error", async () => {
   const fresh = twoDirectories();
   await assert.rejects(
     loadStorage(fresh, 1, environment),

@@ -72,10 +72,10 @@ function checkAgainst(
   );
 }
 
-test('records are written and read as without a memory, however alike they are', () => {
+test('caching does not change how partition records are encoded and decoded, however similar they are', () => {
   checkAgainst(partitionCodec, () => new PartitionRecordMemory(partitionCodec, partitionRecords), record);
 });
 
-test('the same holds for the changes of partitions', () => {
+test('caching does not change how partition change records are encoded and decoded', () => {
   checkAgainst(changeCodec, () => new PartitionRecordMemory(changeCodec, partitionChangeRecords), change);
 });

@@ -1,7 +1,4 @@
-/**
- * Power failures at every operation of a metadata log's life: what was committed is there afterwards, and no epoch is
- * led twice.
- */
+/** A power failure at any operation of a metadata log loses no committed record, and no epoch is led twice. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -18,7 +15,7 @@ import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 const voters = [testVoter()];
 const appends = 12;
 
-/** Runs operations one by one until the power goes. */
+/** Runs operations one by one until the power fails. */
 class Power {
   left: number;
   used = 0;
@@ -74,7 +71,7 @@ async function live(disk: SimulatedDisk, power: Power, tag: string, promised: Pr
   }
 }
 
-/** What the node's user sees and does in a turn. @returns how many appends it made. */
+/** Acts as the driver's caller for one turn. @returns the number of appends. */
 function act(
   { listener, driver, clock, failures }: TestNode,
   promised: Promised,

@@ -5,10 +5,10 @@ import type { RaftResponse } from '../../../../engine/raft/types.ts';
 import { openNode, testVoter, until } from '../../../support/worlds/metadata-log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
-/** Where the first record of a log says how long it is. */
+/** The position of the first record's length field. */
 const firstRecordAt = 61;
 
-/** The failure of a leader that reads its log for a follower, while its disk turns a bit of the byte at `at`. */
+/** The error of a leader whose disk flips a bit at position `at` during a read for a follower. */
 async function failureWithTurnedBit(at: number): Promise<string> {
   const disk = new SimulatedDisk({ defer: (_, run) => void setImmediate(run) });
   const node = await openNode(disk, { staticVoters: [testVoter()] });
@@ -29,7 +29,7 @@ async function failureWithTurnedBit(at: number): Promise<string> {
   return String(node.failures[0]);
 }
 
-test('a leader whose disk gives broken records to a follower fails as its metadata log does, and throws nothing', async () => {
+test('a leader that reads corrupt records for a follower reports a metadata log failure instead of throwing', async () => {
   assert.match(await failureWithTurnedBit(firstRecordAt), /MetadataCorruptError: .*malformed/);
 });
 

@@ -90,7 +90,7 @@ class Quorum {
   }
 }
 
-/** A bit of so many reads of snapshots from now on. */
+/** Flips a bit in each of the next `times` snapshot reads. */
 function turnBitOfSnapshots(disks: readonly SimulatedDisk[], times: number): { left: number } {
   const turned = { left: times };
   for (const disk of disks) {
@@ -131,7 +131,7 @@ test('three replicas agree, through lost leaders and a replica with an empty dis
   assert.ok(first.listener.events.includes('resigned 1'));
   for (const { listener } of quorum.nodes.values()) assert.equal(listener.committedState.has('stray'), false);
 
-  // A replica loses its disk while the log's beginning goes: it takes a snapshot.
+  // A replica loses its disk while the log start offset advances, so it must fetch a snapshot.
   const lost = ids.find((id) => id !== second.driver.nodeId)!;
   await quorum.stop(lost);
   for (let i = 0; i < 200; i++) {
@@ -144,7 +144,7 @@ test('three replicas agree, through lost leaders and a replica with an empty dis
   quorum.append(leader, 'last', 'third');
   await leader.driver.snapshotsSettled();
   quorum.wipe(lost);
-  // What the leader's disk gives first is not what it was given: that snapshot is not taken, and asked for again.
+  // The leader's first read is corrupt, so the follower rejects that snapshot and fetches it again.
   const turned = turnBitOfSnapshots([...quorum.disks.values()], 1);
   await quorum.start(lost);
   await quorum.until(() => quorum.agree('third'));

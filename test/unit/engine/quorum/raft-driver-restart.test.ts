@@ -6,7 +6,7 @@ import { SimulatedStore } from '../../../support/worlds/simulated-store.ts';
 
 const staticVoters = [testVoter()];
 
-test('what a killed process had not flushed is durable before the next one counts on it', async () => {
+test('records that a killed process had not flushed are synced before the next process relies on them', async () => {
   const store = new SimulatedStore({ files: {}, directories: [] });
   let mayFlush = true;
   const defer = ({ kind }: { kind: string }, run: () => void): void => {
@@ -26,7 +26,7 @@ test('what a killed process had not flushed is durable before the next one count
   assert.equal(afterPowerFailure.driver.endOffset(), endOffset);
 });
 
-test('the voters change while a new leader still reads its log: it appends after that', async () => {
+test('a voter change is appended only after a new leader has finished reading its log', async () => {
   const held: { readonly kind: string; readonly run: () => void }[] = [];
   const holds = new Set<string>();
   const disk = new SimulatedDisk({

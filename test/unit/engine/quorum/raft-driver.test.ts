@@ -13,7 +13,7 @@ for (const [name, options] of [
   ['at once', {}],
   ['later', later],
 ] as const) {
-  test(`one voter leads, appends, commits, and finds all again, completions ${name}`, async () => {
+  test(`a single voter leads, appends, commits and recovers, completions ${name}`, async () => {
     const disk = new SimulatedDisk(options);
     const first = await openNode(disk, { staticVoters: voters });
     await first.driver.start();
@@ -52,7 +52,7 @@ for (const [name, options] of [
   });
 }
 
-test('a listener may write within its calls, and is never called within a call', async () => {
+test('a listener may append from its callbacks, and is never called reentrantly', async () => {
   const node = await openNode(new SimulatedDisk(), { staticVoters: voters });
   const { listener, driver } = node;
   listener.onLeader = (epoch) => {
@@ -142,7 +142,7 @@ test('a failed flush ends leadership and is reported once; what was not committe
   assert.throws(() => node.driver.append(1, [configRecord('a', '2')]), { reason: 'not-leader' });
 });
 
-test('resigning drops what is not committed; the next epoch begins with what is', async () => {
+test('resigning drops uncommitted records, and the next epoch starts from the committed state', async () => {
   const held: (() => void)[] = [];
   let isHolding = false;
   const disk = new SimulatedDisk({
@@ -231,7 +231,7 @@ test('snapshots are written by size, and the next start begins with the newest',
   );
 });
 
-test('no snapshot is written within a transaction of the log, as a part of that is not in it', async () => {
+test('no snapshot is written in the middle of a metadata transaction', async () => {
   const node = await openNode(new SimulatedDisk(), { staticVoters: voters });
   await node.driver.start();
   await until(node, () => node.listener.leads !== null);
@@ -247,7 +247,7 @@ test('no snapshot is written within a transaction of the log, as a part of that 
   assert.deepEqual(node.driver.latestSnapshot(), { offset: 3, epoch: 1 });
 });
 
-test('snapshots are written by time where something changed', async () => {
+test('snapshots are written by time only if something changed', async () => {
   const node = await openNode(new SimulatedDisk(), { staticVoters: voters, snapshots: { maxIntervalMs: 5_000 } });
   await node.driver.start();
   await until(node, () => node.listener.leads !== null);
@@ -258,7 +258,7 @@ test('snapshots are written by time where something changed', async () => {
   assert.deepEqual(node.driver.latestSnapshot(), { offset: 2, epoch: 1 });
 });
 
-test('more than may wait for its commit is refused, unless it goes on with what was begun', async () => {
+test('appends beyond the uncommitted limit are rejected, unless they continue an earlier one', async () => {
   let isHeld = false;
   const held: (() => void)[] = [];
   const disk = new SimulatedDisk({

@@ -8,7 +8,7 @@ import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 const id = { offset: 716, epoch: 4 };
 
-test('a snapshot that comes from a leader, and is given up, does nothing to the same one that is made here', async () => {
+test('abandoning a fetched snapshot does not affect a local snapshot with the same ID', async () => {
   const disk = new SimulatedDisk();
   await new Promise((done) => disk.makeDirectory('log', done));
   const store = await SnapshotStore.open(disk, 'log');
@@ -23,7 +23,7 @@ test('a snapshot that comes from a leader, and is given up, does nothing to the 
   assert.deepEqual(reopened.ids, [id]);
 });
 
-test('a replica that fetches a snapshot which a newer one replaces is told so, and the leader continues', async () => {
+test('fetching a superseded snapshot returns an error, and the leader keeps running', async () => {
   const { disk, kinds, held } = holdingDisk([]);
   const snapshots = { retentionBytes: 0 };
   const node = await openNode(disk, { staticVoters: [testVoter()], snapshots });

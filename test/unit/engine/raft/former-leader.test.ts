@@ -10,7 +10,7 @@ test('a restarted leader is elected by a voter that still knows it as the leader
   const first = leading();
   assert.ok(first !== undefined, 'one is elected');
   const other = cluster.node(3 - first.id);
-  // The other lacks a record, so that no other node can be elected.
+  // The other node lacks a record, so only the first can be elected.
   cluster.cuts.add(`${first.id}-${other.id}`);
   first.append('only here');
   cluster.advance(10);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Node, textOf } from './raft-cluster.ts';
 
-/** What holds in every quorum: one leader an epoch, and what was committed anywhere stays so everywhere. */
+/** Checks the quorum invariants: one leader per epoch, and committed records stay committed on every node. */
 export class QuorumChecker {
   readonly leaders = new Map<number, number>();
   readonly committed: string[] = [];
@@ -12,7 +12,7 @@ export class QuorumChecker {
     this.leaders.set(epoch, id);
   }
 
-  /** Committed batches are the same everywhere, and the watermark of one life of a node only rises. */
+  /** Committed batches are identical on all nodes, and a node's high watermark never falls between restarts. */
   highWatermark(node: Node, offset: number): void {
     const life = `${node.id}/${node.incarnation}`;
     assert.ok(offset > (this.highWatermarks.get(life) ?? -1), 'the high watermark goes back');

@@ -96,11 +96,11 @@ export interface ClusterOptions {
   readonly seed: number;
   readonly voters: readonly number[];
   readonly observers?: readonly number[];
-  /** Controllers that are no voters: those that wait to be made one, and those that ask for it. */
+  /** Controllers that are not voters. Spares wait to be added, and joiners add themselves. */
   readonly spares?: readonly number[];
   readonly joiners?: readonly number[];
   readonly dynamic?: boolean;
-  /** Every node knows where the first voters are, and not only the voters themselves. */
+  /** Gives the initial voters' addresses to all nodes, not only to voters. */
   readonly bootstrap?: boolean;
   readonly latencyMs?: () => number;
   readonly note?: (line: string) => void;
@@ -135,7 +135,7 @@ export class Node {
   readonly cluster: Cluster;
   log = new MemoryLog();
   directoryId: string;
-  /** Of its log directories: the first was formatted with the initial voters. */
+  /** The number of disks that the node has had. Only the first was formatted with the initial voters. */
   disks = 1;
   readonly random: Random;
   state: ElectionState | null = null;
@@ -179,7 +179,7 @@ export class Node {
       log: this.log,
       random: this.random,
       state: this.state,
-      // Of configured voters no more is known than where they are.
+      // Only the addresses of static voters are known.
       staticVoters: dynamic ? [] : initial.map((voter) => ({ ...voter, directoryId: zeroUuid, maxKraftVersion: 0 })),
       votersInLog: [...(dynamic && this.disks === 1 ? [{ offset: -1, voters: initial }] : []), ...records],
       kraftVersionsInLog: [...(dynamic && this.disks === 1 ? [{ offset: -1, version: 1 }] : []), ...versions],
@@ -195,7 +195,7 @@ export class Node {
     this.#incoming = [];
   }
 
-  /** It comes back with an empty disk, formatted without saying who the voters are. */
+  /** Gives the node an empty disk, formatted without initial voters. */
   replaceDisk(): void {
     this.crash();
     this.disks += 1;
@@ -432,7 +432,7 @@ export class Cluster {
     this.nowMs = endMs;
   }
 
-  /** As late as a message would arrive. */
+  /** Runs `deliver` after the network latency. */
   later(deliver: () => void): void {
     this.#fly(deliver);
   }

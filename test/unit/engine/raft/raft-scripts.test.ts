@@ -102,7 +102,7 @@ class Scenario {
     });
   }
 
-  /** One id: that node from all others. More: each from each. */
+  /** With one ID, isolates that node. With several, separates them from each other. */
   #cut(ids: readonly number[], isCut: boolean): void {
     const all = [...this.cluster.nodes.keys()];
     for (const a of ids) {
@@ -143,7 +143,7 @@ class Scenario {
     else this.lines.push(`refused: ${error}`);
   }
 
-  /** Out of turn, as a message that was long under way: candidate, voter, epoch. */
+  /** Injects a long-delayed Vote request. The arguments are the candidate, the voter and the epoch. */
   #askVote([from, to, epoch]: readonly number[]): void {
     const { cluster } = this;
     const [candidate, voter] = [voterOf(from), voterOf(to)];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, voterOf } from './raft-cluster.ts';
 
-test('a leader that is voted out, and alone has the record of that, leads once more until it is committed', () => {
+test('a removed leader that has the only copy of its removal record leads again until that is committed', () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2], dynamic: true });
   for (const node of cluster.nodes.values()) node.start();
   cluster.advance(10_000);
@@ -17,7 +17,7 @@ test('a leader that is voted out, and alone has the record of that, leads once m
     first.raft?.voters.map(({ id }) => id),
     [other.id],
   );
-  // The other lacks the record: it needs the vote of the first, whose log is ahead.
+  // The other node lacks the record, and needs the vote of the first, whose log is ahead.
   for (const node of [first, other]) node.crash();
   cluster.cuts.clear();
   for (const node of [first, other]) node.start();
@@ -27,7 +27,7 @@ test('a leader that is voted out, and alone has the record of that, leads once m
     other.raft?.voters.map(({ id }) => id),
     [other.id],
   );
-  // It is out, and stays so.
+  // The removed leader stays out of the voter set.
   const epoch = other.raft?.epoch;
   cluster.advance(60_000);
   assert.equal(other.raft?.epoch, epoch);

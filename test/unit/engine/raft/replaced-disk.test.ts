@@ -1,4 +1,4 @@
-/** Controllers that come back with an empty disk: by id the voter that was there, by directory another (KIP-853). */
+/** A controller that restarts with an empty disk has the same node ID but a new directory ID (KIP-853). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defaultRaftTimings } from '../../../../engine/raft/types.ts';
@@ -21,14 +21,14 @@ test('a voter that came back with another disk is notified of the leader periodi
     if (to === replaced.id && request.kind === 'begin-epoch') told += 1;
     send(from, correlation, to, request);
   };
-  // The next leader has heard nothing of it yet.
+  // The next leader has had no contact with the replaced voter yet.
   leader.step({ type: 'resign', epoch: leader.raft!.epoch });
   cluster.advance(30_000);
   const max = 30_000 / (defaultRaftTimings.fetchTimeoutMs / 2) + 1;
   assert.ok(told >= 1 && told <= max, `${told} times within 30 s`);
 });
 
-/** Whether the leader counts on every node as it is now, and nothing of that is on its way. */
+/** Whether the committed voter set has every node with its current directory. */
 function isWhole(cluster: Cluster): boolean {
   const leader = [...cluster.nodes.values()].find(({ raft }) => raft?.canAppend === true);
   if (leader?.raft?.highWatermark !== leader?.log.end().offset) return false;

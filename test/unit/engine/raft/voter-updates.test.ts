@@ -4,7 +4,7 @@ import { zeroUuid } from '../../../../engine/base/brands.ts';
 import type { Voter } from '../../../../engine/raft/types.ts';
 import { Cluster, voterOf } from './raft-cluster.ts';
 
-test('a voter tells of itself what others need to reach it and to know it, or is not heard', () => {
+test("a voter update is rejected unless it has the voter's endpoints and identity", () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2, 3], dynamic: true });
   for (const node of cluster.nodes.values()) node.start();
   cluster.advance(10_000);

@@ -79,7 +79,7 @@ test("events go to the partitions that Apache Kafka's partitioner chooses", () =
   assert.deepEqual(chosen, [38, 37, 38, 4, 12, 49, 28, 40]);
 });
 
-test('a segment of another history is read only as far as it agrees', () => {
+test('a segment from a divergent history is read only up to the divergence', () => {
   const epochs = [
     { epoch: 0, startOffset: 0 },
     { epoch: 2, startOffset: 15 },
@@ -94,7 +94,7 @@ test('a segment of another history is read only as far as it agrees', () => {
   assert.deepEqual([after.segmentAt(22, 1)?.startOffset, after.segmentAt(22, 2)?.startOffset], [20, 5]);
 });
 
-test('the disk is not freed beyond a gap in the tier', () => {
+test('local segments beyond a gap in the tier are not deleted', () => {
   const catalog = catalogOf([segment(0, 9), segment(20, 29)]).of(partition);
   const through = (localLogStartOffset: number) =>
     tieredThrough(catalog, {

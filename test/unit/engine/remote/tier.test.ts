@@ -7,7 +7,7 @@ import { borrowedMetadata } from '../../../../engine/buckets/custom-metadata.ts'
 import type { BucketFault } from '../../../support/worlds/memory-bucket.ts';
 import { bytesPerOffset, TierWorld } from '../../../support/worlds/tier-world.ts';
 
-/** More than the time that is left to other brokers for unfinished work. */
+/** Longer than the grace period for other brokers' unfinished work. */
 const settleRounds = 14;
 
 async function worldWith(segmentCount: number): Promise<TierWorld> {
@@ -104,7 +104,7 @@ test('a leader whose catalog lags does not consider a finished upload abandoned'
   assert.equal(world.segments[1]?.state, segmentState.copyFinished);
 });
 
-test('a leader that has lost its file of epochs takes them from the tier, and deletes nothing', async () => {
+test('a leader that has lost its leader epoch checkpoint restores it from the tier, and deletes nothing', async () => {
   const world = await worldWith(3);
   world.epochs.push({ epoch: 2, startOffset: 15 });
   Object.assign(world, { logEndOffset: 10, onDisk: [] });
@@ -142,7 +142,7 @@ test('without delete in cleanup.policy nothing expires', async () => {
   assert.equal(world.segments.length, 2);
 });
 
-test('a follower frees its disk, but neither uploads nor deletes; nor does a leader with uploads disabled upload', async () => {
+test('a follower deletes only local segments, and neither it nor a leader with uploads disabled uploads', async () => {
   const world = await worldWith(1);
   world.onDisk = [
     { baseOffset: 0, nextOffset: 4, sizeBytes: 4 * bytesPerOffset },
@@ -161,7 +161,7 @@ test('a follower frees its disk, but neither uploads nor deletes; nor does a lea
   assert.deepEqual(world.ranges, ['0-9', '4-13']);
 });
 
-test('after an unclean election the new history is uploaded, and the lost one goes with the log start', async () => {
+test('after an unclean election the new history is uploaded, and the old one is deleted as the log start advances', async () => {
   const world = await worldWith(3);
   world.epochs.push({ epoch: 1, startOffset: 15 });
   Object.assign(world, { logEndOffset: 10, onDisk: [] });
@@ -173,7 +173,7 @@ test('after an unclean election the new history is uploaded, and the lost one go
   assert.deepEqual(world.ranges, ['10-17']);
 });
 
-test('a segment that another covers goes, and a log start below the tier is raised', async () => {
+test('a segment covered by another is deleted, and a log start offset below the tier is raised', async () => {
   const world = await worldWith(3);
   Object.assign(world, { logEndOffset: 10 });
   world.seal(25);
@@ -200,7 +200,7 @@ test('a leader that is deposed during an upload rolls it back', async () => {
 });
 
 for (const fault of ['full', 'forbidden', 'unreachable', 'lost-response', 'forget'] satisfies BucketFault[]) {
-  test(`a bucket with the fault ${fault} for five minutes costs five lines of log and one record`, async () => {
+  test(`a bucket with the fault ${fault} for five minutes causes five log lines and one record`, async () => {
     const world = await worldWith(1);
     const recordCount = world.topic.partitions[0].values.length;
     world.bucket.fault = (call) => (call === 'put' ? fault : null);
@@ -293,7 +293,7 @@ test('uploads keep to their quota, which changes while they wait', async () => {
   assert.equal(world.onDisk.length, 0);
 });
 
-test('a record that is no event is skipped and reported', async () => {
+test('a record that is not a valid event is skipped and reported', async () => {
   const world = await worldWith(1);
   await world.topic.append(0, [Uint8Array.of(1, 9, 0)]);
   world.seal(10);
@@ -302,7 +302,7 @@ test('a record that is no event is skipped and reported', async () => {
   assert.match(world.tier.report().problems[0].message, /offset 2 of __remote_log_metadata-0 was skipped/);
 });
 
-test('a few records that are not needed are deleted too, after some minutes', async () => {
+test('even a few obsolete records are deleted after some minutes', async () => {
   const world = await worldWith(0);
   const gone = encodeRemoteEvent({ ...(await worldWith(1)).segments[0], partition: 1, kind: 'partition', state: 2 });
   await world.topic.append(0, [gone, gone, gone]);

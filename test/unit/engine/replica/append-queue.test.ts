@@ -91,7 +91,7 @@ test('a turn inflates a limited number of bytes, and further batches go to the b
   assert.deepEqual([here, away], [wanted + 1, 5]);
 });
 
-test('batches that waited for one in the background are taken in time proportional to their number', async () => {
+test('batches queued behind an offloaded batch are processed in linear time', async () => {
   const batch = testBatch();
   await assertProportional(4000, (count) => {
     let onValidated: (outcome: Partial<CompletedBatch>) => void = () => assert.fail('nothing is away');

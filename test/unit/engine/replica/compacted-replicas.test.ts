@@ -13,7 +13,7 @@ const firstSeed = Number(process.env.MILLRACE_REPLICATION_SEED ?? 1);
 /** Three replicas of a compacted log, each cleaned on its own schedule, while nodes die and leaders change. */
 class Life {
   readonly cluster: ReplicaCluster;
-  /** Of each key, the newest offset that was acknowledged. */
+  /** The latest acknowledged offset of each key. */
   readonly newest = new Map<string, number>();
   dead = 0;
   #produced = 0;

@@ -44,7 +44,7 @@ function remove(cluster: ReplicaCluster, path: string): Promise<void> {
 const removals = { 'its directory': -1, 'its first segment': 0, 'a segment in the middle': 2, 'its last segment': 5 };
 
 for (const [what, at] of Object.entries(removals)) {
-  test(`a sleeping leader that has lost ${what} takes no record, and is replicated again when another broker leads`, async () => {
+  test(`a sleeping leader that has lost ${what} rejects appends, and is re-replicated from the next leader`, async () => {
     const cluster = await asleep(3);
     await remove(cluster, segmentsOn(cluster, 1)[at] ?? directory);
     assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);
@@ -57,7 +57,7 @@ for (const [what, at] of Object.entries(removals)) {
   });
 }
 
-test('a directory that is removed while its broker is down is missed after the restart', async () => {
+test('a directory removed while its broker is down is detected as lost after the restart', async () => {
   const cluster = await asleep(3);
   cluster.kill(1);
   await remove(cluster, directory);
@@ -101,7 +101,7 @@ test('the only replica stays offline after a loss, until a restart accepts it', 
   );
 });
 
-test('followers keep committed records that their leader has lost unnoticed, also when it shrinks the ISR', async () => {
+test('followers keep committed records that their leader has silently lost, even if it shrinks the ISR', async () => {
   const cluster = await filled(3);
   const logOn = (id: number) => cluster.nodes.get(id)!.partition(clusterTopic, 0).log;
   await cluster.until(

@@ -135,7 +135,7 @@ class Script {
     return log;
   }
 
-  /** What is asked: session, its epoch, `partition@offset`, and `-partition` for what is forgotten. */
+  /** A summary of the fetch: the session ID and epoch, `partition@offset`, and `-partition` for forgotten ones. */
   asked(): string {
     assert.equal(this.sent?.key, apiKey.Fetch);
     const { sessionId, sessionEpoch, topics, forgottenTopicsData, replicaState } = decodeFetchRequest(
@@ -148,7 +148,7 @@ class Script {
     return [`${sessionId}/${sessionEpoch}`, ...named, ...forgotten].join(' ');
   }
 
-  /** Of the last record of each log that is asked for. */
+  /** The last fetched epoch of each requested partition. */
   lastEpochs(): number[] {
     const { topics } = decodeFetchRequest(new Reader(this.sent!.body), fetchVersion);
     return topics.flatMap(({ partitions }) => partitions.map(({ lastFetchedEpoch }) => lastFetchedEpoch));
@@ -204,7 +204,7 @@ class Script {
   }
 }
 
-test('a session names what is new, and forgets what is not followed any longer', () => {
+test('an incremental fetch lists changed partitions, and forgets those that are no longer followed', () => {
   const script = new Script();
   const log = script.add(0);
   script.add(1);
@@ -315,7 +315,7 @@ test('a newly followed partition does not wait for the fetch of the others to en
   assert.equal(script.asked(), '0/0 0@10 1@10');
 });
 
-test('a log that takes nothing any more is not fetched', () => {
+test('a log that no longer accepts appends is not fetched', () => {
   const script = new Script();
   script.add(0).outcome = 'failed';
   script.fetcher.changed();
@@ -396,7 +396,7 @@ test('a leader that rejects very many partitions is logged with one line', () =>
 
 const moved = { partitionIndex: 0, errorCode: errorCode.OFFSET_MOVED_TO_TIERED_STORAGE, logStartOffset: 5n };
 
-test('a follower begins at the local start of its leader, and other partitions continue meanwhile', () => {
+test("a follower starts at its leader's local log start offset, while other partitions continue", () => {
   const script = new Script();
   const log = script.add(0);
   script.add(1);
@@ -418,7 +418,7 @@ test('a follower begins at the local start of its leader, and other partitions c
   assert.match(script.asked(), / 0@120/);
 });
 
-test('an empty follower skips what the tier has, if its leader knows where that ends', () => {
+test('an empty follower skips the tiered records if its leader knows the last tiered offset', () => {
   for (const isKnown of [true, false]) {
     const script = new Script();
     const log = script.add(0);

@@ -31,7 +31,7 @@ async function durableFollower() {
   return { cluster, partition, checkpointed };
 }
 
-test('a log that is truncated below its recovery point grows again when the checkpoint file says so', async () => {
+test('a log truncated below its recovery point accepts appends only after the checkpoint file is updated', async () => {
   const { cluster, partition, checkpointed } = await durableFollower();
   const followed = new FollowedPartition(partition, partition.leaderEpoch, checksum);
   let checkpointAtTruncation: number | undefined;
@@ -43,7 +43,7 @@ test('a log that is truncated below its recovery point grows again when the chec
   assert.ok(checkpointAtTruncation! <= 2, `${checkpointAtTruncation}`);
 });
 
-test('the follower of the next epoch begins when the log is no longer being truncated for the last one', async () => {
+test("following in a new epoch waits for the previous epoch's truncation", async () => {
   const { cluster, partition, checkpointed } = await durableFollower();
   const { leaderEpoch } = partition;
   const events: string[] = [];
@@ -66,7 +66,7 @@ test('a change that waits for the log is dropped when another fetcher takes over
   assert.deepEqual([outcome, partition.log.logEndOffset], ['gone', 5]);
 });
 
-test('a log that has lost durable records is there when the checkpoint file says so', async () => {
+test('a log that has lost durable records opens only after the checkpoint file is updated', async () => {
   const { cluster, checkpointed } = await durableFollower();
   cluster.kill(2);
   const disk = cluster.disks.get(2)!;
@@ -87,7 +87,7 @@ test('a log that has lost durable records is there when the checkpoint file says
 
 test('a log that is being truncated for one leader does not replicate from the next until that is done', async () => {
   const cluster = await ReplicaCluster.start({ diskMs: 5 });
-  // Its leader has no part in this.
+  // Keep the real leader from interfering.
   cluster.network.cut('1', '2');
   const partition = cluster.nodes.get(2)!.partition(clusterTopic, 0);
   await cluster.until(() => partition.isOpen, 'the log is open');

@@ -6,7 +6,7 @@ import { checksum } from '#native/checksum.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
-test('a follower appends whole batches up to one that is corrupt, or of an epoch that it has not heard of (KAFKA-18723)', async () => {
+test('a follower stops appending at a batch that is corrupt or has an unknown epoch (KAFKA-18723)', async () => {
   const cluster = await ReplicaCluster.start();
   const { log } = cluster.nodes.get(2)!.partition(clusterTopic, 0);
   const followed = new FollowedPartition(cluster.nodes.get(2)!.partition(clusterTopic, 0), 0, checksum);

@@ -15,12 +15,13 @@ function leadership(epochs: ReadonlyMap<number, number> = new Map([1, 2, 3].map(
   return made;
 }
 
-test('the high watermark is what all in-sync replicas have, waits for those about to join, and never decreases', () => {
+test('the high watermark is the minimum over the ISR and replicas about to join, and never decreases', () => {
   const made = leadership();
   assert.equal(made.highWatermark(100, 40, 1, 0), 40, 'an in-sync follower has not fetched yet');
   assert.ok(made.fetched(2, 90, 0, 20, 100, 10));
   assert.equal(made.highWatermark(100, 40, 1, 10), 90);
-  // Not in the ISR, but caught up: it may be in it by the time the record is lost elsewhere.
+  // A caught-up replica counts even outside the ISR, because it may have joined by the time the record is lost
+  // elsewhere.
   assert.ok(made.fetched(3, 100, 0, 30, 100, 20));
   assert.ok(made.fetched(2, 110, 0, 20, 110, 30));
   assert.equal(made.highWatermark(110, 90, 1, 30), 100);
@@ -92,7 +93,7 @@ test('a follower that lags for too long leaves the ISR; a response applies only 
     [1],
   );
   assert.deepEqual(made.maximalIsr, [1, 2], 'it may be in it still');
-  // The image with the change comes before the response, and another change is wanted by then.
+  // The metadata update arrives before the response, and by then another ISR change is needed.
   const assignment = { replicas: [1, 2, 3], isr: [1], leaderEpoch: 5, partitionEpoch: 8 };
   assert.ok(made.assign(assignment, 120, 2000));
   assert.ok(made.fetched(2, 120, 0, 20, 120, 2000));
@@ -116,7 +117,7 @@ test('a follower that has reached the log end of its previous fetch counts as ca
   assert.notEqual(made.shrinking(200, 2001), null);
 });
 
-test('a new epoch of the same leader keeps what is known of its followers, a new leader does not', () => {
+test('follower state survives an epoch bump of the same leader, but not a leader change', () => {
   const made = leadership();
   assert.ok(made.fetched(2, 100, 0, 20, 100, 10));
   made.assign({ replicas: [1, 2], isr: [1, 2], leaderEpoch: 6, partitionEpoch: 8 }, 130, 20);
@@ -135,7 +136,7 @@ test('if another node may have led in between, follower state is reset, because 
   assert.equal(made.highWatermark(100, 50, 1, 30), 60);
 });
 
-test('a consumer is sent to the replica in its rack that is in sync and has what it wants', () => {
+test('a consumer is redirected to an in-sync replica in its rack that has its fetch offset', () => {
   const made = leadership();
   assert.ok(made.fetched(2, 80, 10, 20, 100, 10));
   assert.ok(made.fetched(3, 100, 0, 30, 100, 10));

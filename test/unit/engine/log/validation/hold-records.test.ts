@@ -19,7 +19,7 @@ const nowMs = 1_700_000_000_000;
 const delays: DelayRules = { maxDelayMs: 60_000, maxRecords: 100, retries: null };
 const at = (ms: number | string) => ['millrace.deliver-at', String(ms)] as const;
 
-/** The batch as the log gets it, or the rejection. */
+/** The batch to append, or the rejection. */
 async function accept(batch: Uint8Array, given: Partial<ValidationConfig> = {}) {
   const config = validationConfig({ delays, ...given });
   const outcome = await completeBatch(batch, config, nowMs, checksum, compression);
@@ -35,14 +35,14 @@ async function accept(batch: Uint8Array, given: Partial<ValidationConfig> = {}) 
   return { ...outcome, stored, marks, records: seenIn(stored, 0).records };
 }
 
-test('a batch without a record that must wait is stored as it came', async () => {
+test('a batch without delayed records is stored unchanged', async () => {
   const records = [{ value: 'a' }, { value: 'b', afterMs: 0 }, { value: 'c', headers: [at(nowMs)] }];
   const { status, replacement, heldCount } = await accept(delayedBatch(records, nowMs));
   assert.deepEqual([status, replacement, heldCount], ['ok', null, 0]);
 });
 
 for (const [name, codec] of Object.entries(compressionCodec)) {
-  test(`waiting records are marked and get their time; the producer's fields stay: ${name}`, async () => {
+  test(`delayed records get a mark and a due time, and the producer's fields are kept: ${name}`, async () => {
     const producer = { producerId: 7n, producerEpoch: 3, baseSequence: 40, isTransactional: true };
     const records: SampleRecord[] = [
       { value: 'plain', headers: [['x', null]] },
@@ -67,7 +67,7 @@ for (const [name, codec] of Object.entries(compressionCodec)) {
   });
 }
 
-test('headers that are no times, and delays beyond the limit, are refused with their records', async () => {
+test('invalid time headers and delays beyond the limit are rejected with record errors', async () => {
   const wrong = ['', '5s', '--1', '1.5', '1e3', '1 2', '9'.repeat(16), '\0\0\0\0\0\0\0\x05', null];
   const records: SampleRecord[] = [
     { value: 'good', afterMs: 60_000 },
@@ -119,7 +119,7 @@ test('a retry topic counts failures, keeps the first origin and the last message
   assert.deepEqual(await retry([count('9'), ['millrace.retry.now', 'true']]), waits(0, ''));
 });
 
-test('the highest count of failures does not make its batch an ordinary one', async () => {
+test('the maximum failure count does not turn a batch into an ordinary one', async () => {
   const rules = { ...delays, retries: { pausesMs: [100], deadLetterTopic: 'dlq.a' } };
   const headers = [['__dlq.errors.delivery.count', '9'.repeat(15)] as const];
   const batch = delayedBatch([{ value: 'dead', headers }, { value: 'waits' }], nowMs);

@@ -75,7 +75,7 @@ test('Apache Kafka responds the same way, and stores the same bytes', async (t) 
   const client = await TestConnection.connect(kafka.port);
   for (const [name, configs] of Object.entries(hostileTopics))
     await createTopic(kafka.port, name, 1, { configs: configs });
-  // Not before it has started, which may take a minute: by its clock all of them would be too old by then.
+  // Read the clock after Kafka has started. That can take a minute, which would make the batches too old.
   const nowMs = Date.now();
   const cases = hostileCases(nowMs);
   const responses: PartitionProduceResponse[] = [];
@@ -101,7 +101,7 @@ test('Apache Kafka responds the same way, and stores the same bytes', async (t) 
   }
 });
 
-/** A topic just made may not have its leader yet. */
+/** A new topic may not have a leader yet. */
 async function produceWhenReady(
   client: TestConnection,
   topic: string,

@@ -19,7 +19,7 @@ import { validationConfig } from '../../../../support/samples/validation-config.
 const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
 const lines = Array.from({ length: 3000 }, (_, line) => `${line}: ${'some words that repeat '.repeat(line % 7)}`);
 
-test('what librdkafka and the Java producer make of every codec is accepted', async (t) => {
+test('batches from librdkafka and the Java producer are accepted with every codec', async (t) => {
   if (!requireApacheKafka(t) || !requireKcat(t)) return;
   const kafka = await startApacheKafka();
   t.after(() => kafka.kill());
@@ -37,7 +37,7 @@ test('what librdkafka and the Java producer make of every codec is accepted', as
   await checkSegment(kafka.logDirectory, 'java-zstd', compressionCodec.zstd);
 });
 
-/** Every batch as its producer sent it, which is as it is stored but for the offset. */
+/** Validates every batch as it was produced, which differs from the stored batch only in its offset. */
 async function checkSegment(logDirectory: string, topic: string, codec: CompressionCodec): Promise<void> {
   const batches = splitBatches(readFileSync(join(logDirectory, `${topic}-0`, '00000000000000000000.log')));
   const out = new ValidationResult();
@@ -45,7 +45,7 @@ async function checkSegment(logDirectory: string, topic: string, codec: Compress
   let asAsked = 0;
   for (const batch of batches) {
     view.setBatchBaseOffset(batch, 0, 0);
-    // librdkafka sends a batch as it is when it would not shrink.
+    // librdkafka leaves a batch uncompressed if compression would not shrink it.
     const isPlain = view.batchCodec(batch, 0) === compressionCodec.none;
     if (!isPlain) assert.equal(view.batchCodec(batch, 0), codec, topic);
     if (isPlain === (codec === compressionCodec.none)) asAsked++;

@@ -32,7 +32,7 @@ function check(records: readonly SampleRecord[], config = configOf(true, true)):
   return out;
 }
 
-test('records with schemas of their topic are taken, and so are those without a key or a value', () => {
+test("records that use their topic's schemas are accepted, as are null keys and values", () => {
   const good = [
     schemaRecord(withSchema(1), withSchema(2)),
     schemaRecord(withSchema(1), withSchema(0x01020304, '')),
@@ -42,7 +42,7 @@ test('records with schemas of their topic are taken, and so are those without a 
   assert.equal(check(good).status, 'ok');
 });
 
-test('each refused record is named with its id', () => {
+test('each rejected record is reported with its schema ID', () => {
   const key = withSchema(1);
   const records = [2, 3, 2, 99, 1, -1].map((id) => schemaRecord(key, withSchema(id)));
   const out = check(records);
@@ -66,7 +66,7 @@ test('bytes without an id are rejected permanently', () => {
   }
 });
 
-test('a header may name the schema by its id or its GUID, and counts before the value', () => {
+test('a header may give the schema ID or GUID, and takes precedence over the value', () => {
   const guid = Buffer.from('00112233445566778899aabbccddeeff', 'hex');
   ids.add('my-topic-value', guid);
   const named = (...values: (Uint8Array | null)[]): SampleRecord => ({
@@ -97,14 +97,14 @@ test('a header may name the schema by its id or its GUID, and counts before the 
   );
 });
 
-test('only the parts that the topic names are checked', () => {
+test('keys and values are checked only if the topic enables it', () => {
   const plain = Buffer.from('plain');
   assert.equal(check([schemaRecord(plain, withSchema(2))], configOf(false, true)).status, 'ok');
   assert.equal(check([schemaRecord(withSchema(1), plain)], configOf(true, false)).status, 'ok');
   assert.equal(check([schemaRecord(plain, withSchema(2))], configOf(true, false)).status, 'rejected');
 });
 
-test('as long as schemas are being read, producers are told to try again', () => {
+test('producers get a retriable error while schemas are loading', () => {
   const out = check([schemaRecord(null, withSchema(2))], configOf(true, true, SchemaIds.allocate()));
   assert.deepEqual(
     [out.errorCode, out.errorMessage],

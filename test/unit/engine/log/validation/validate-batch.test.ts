@@ -21,11 +21,11 @@ import { validationConfig } from '../../../../support/samples/validation-config.
 
 const out = new ValidationResult();
 const nowMs = 1_700_000_100_000;
-/** Takes every timestamp that is a number. */
+/** Accepts any representable timestamp. */
 const anyTime = validationConfig({ timestampAfterMaxMs: 2 ** 63, maxMessageBytes: 10_000_000 });
 const codecs = [compressionCodec.gzip, compressionCodec.snappy, compressionCodec.lz4, compressionCodec.zstd] as const;
 
-test('every batch that the builder makes is accepted, its extremes known', () => {
+test('every batch from the builder is accepted, with the correct extremes', () => {
   fc.assert(
     fc.property(sampleRecords, (records) => {
       const batch = builderWith(records).build(checksum);
@@ -42,7 +42,7 @@ test('every batch that the builder makes is accepted, its extremes known', () =>
   );
 });
 
-test('changed bytes under a good checksum: accepted only when every record can be walked', () => {
+test('a mutated batch with a valid checksum is accepted only if every record can be parsed', () => {
   const change = fc.record({ at: fc.nat(), byte: fc.oneof(fc.nat(255), fc.constantFrom(0, 1, 2, 0x7f, 0x80, 0xff)) });
   fc.assert(
     fc.property(sampleRecords, fc.array(change, { minLength: 1, maxLength: 4 }), (records, changes) => {
@@ -97,7 +97,7 @@ describe('timestamps', () => {
     assert.equal(at(-1), 'ok');
   });
 
-  test('a timestamp that is no exact number is refused whatever the limits', () => {
+  test('a timestamp that is not a safe integer is rejected regardless of the limits', () => {
     assert.equal(at(2 ** 53 - 1, anyTime), 'ok');
     const batch = batchOf(plainRecords(1));
     batch[27] = 0x7f;
@@ -106,7 +106,7 @@ describe('timestamps', () => {
     assert.equal(out.errorCode, errorCode.INVALID_TIMESTAMP);
   });
 
-  test('the time of appending replaces the kind and the maximum, under a new checksum', () => {
+  test('LogAppendTime rewrites the timestamp type, the max timestamp and the checksum', () => {
     const config = validationConfig({ isLogAppendTime: true });
     const batch = batchOf(plainRecords(3));
     assert.equal(validateBatch(batch, 0, batch.length, config, checksum, nowMs, out), 'ok');
@@ -116,7 +116,7 @@ describe('timestamps', () => {
     assert.equal(view.batchMaxTimestamp(batch, 0), nowMs);
   });
 
-  test('without a reason the checksum is left alone', () => {
+  test('the checksum of an unmodified batch is not rewritten', () => {
     const config = validationConfig();
     const batch = batchOf(plainRecords(3));
     const crc = view.batchCrc(batch, 0);
@@ -131,7 +131,7 @@ describe('timestamps', () => {
 
 describe('compressed', () => {
   for (const codec of codecs) {
-    test(`codec ${codec}: small ones at once, large ones later`, async () => {
+    test(`codec ${codec}: small batches are validated inline, and large ones are deferred`, async () => {
       const small = await builderWith(plainRecords(50)).buildCompressed(checksum, compression, codec);
       assert.equal(validateBatch(small, 0, small.length, anyTime, checksum, nowMs, out), 'needs-inflate');
       assert.equal(validateSmallInflated(small, 0, anyTime, compression, nowMs, out), 'ok');
@@ -149,7 +149,7 @@ describe('compressed', () => {
 
   for (const name of ['gzip', 'snappy', 'lz4', 'zstd'] as const) {
     for (const bomb of bombs(name)) {
-      test(`a ${name} bomb never ends as ok: ${bomb.name}`, () => {
+      test(`a ${name} bomb is never accepted: ${bomb.name}`, () => {
         const batch = new Uint8Array(61 + bomb.bytes.length);
         batch.set(batchOf(plainRecords(1)).subarray(0, 61));
         batch.set(bomb.bytes, 61);
@@ -165,7 +165,7 @@ describe('compressed', () => {
   }
 });
 
-test('a time that no number holds exactly is refused in words, also where the topic sets no bound', () => {
+test('a timestamp that is not a safe integer is rejected with a message, even if the topic has no limit', () => {
   const unbound = validationConfig({ timestampBeforeMaxMs: Number.POSITIVE_INFINITY });
   const batch = batchOf(plainRecords(1, 10, 2 ** 53 - 1));
   assert.equal(validateBatch(batch, 0, batch.length, unbound, checksum, nowMs, out), 'rejected');
@@ -186,7 +186,7 @@ test('a rejection lists no more record errors than a response should hold', () =
   assert.equal(out.recordErrors.length, batchLimits.recordErrors);
 });
 
-test('a record that inflates to more than max.decompressed.message.bytes is refused, and none that came uncompressed', async () => {
+test('max.decompressed.message.bytes limits decompressed records, but not uncompressed ones', async () => {
   const config = validationConfig({ maxInflatedRecordBytes: 1000 });
   const nowMs = Date.UTC(2026, 0);
   for (const codec of Object.values(compressionCodec)) {

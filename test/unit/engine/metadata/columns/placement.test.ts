@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { shardOf, topicNameHash, topicNameHashOfString } from '#engine/metadata/columns/placement.ts';
 
-test('the hash is MurmurHash3, the same for bytes anywhere and for a string', () => {
+test('the hash is MurmurHash3, for strings and for bytes at any position', () => {
   // Published values of MurmurHash3_x86_32 with seed 0.
   const known: readonly (readonly [string, number])[] = [
     ['', 0],
@@ -16,7 +16,7 @@ test('the hash is MurmurHash3, the same for bytes anywhere and for a string', ()
   }
 });
 
-test('the partitions of a topic go round over the shards', () => {
+test("a topic's partitions are assigned to shards round-robin", () => {
   const hash = topicNameHashOfString('orders');
   const first = shardOf(hash, 0, 4);
   const shards = Array.from({ length: 8 }, (_, partition) => shardOf(hash, partition, 4));

@@ -22,7 +22,7 @@ function topic(name: string, config = '') {
   return { id: uuid(), name, isInternal: false, config: Buffer.from(config) };
 }
 
-/** A writer and one reader, with the publisher's order of things: reserve, hand over, write. */
+/** A writer and one reader that follow the publisher's sequence: reserve, hand over, write. */
 function pair() {
   const writer = new SharedMetadataWriter(small);
   const reader = new SharedMetadata(structuredCloneShared(writer));
@@ -107,7 +107,7 @@ test('a topic is found by name, by bytes of a name, by id, and read back', () =>
   assert.equal(partitions.leaderRecoveryState(second), 1);
 });
 
-test('a change of state, config and partition count is seen, and old bytes come back only when allowed', () => {
+test('changes of state, config and partition count are visible, and old bytes are reused only when allowed', () => {
   const { writer, reader, create, setConfig, update } = pair();
   const row = create(topic('a', 'x'), [state(1, { replicas: [1, 2, 3] })]);
   const usedBefore = writer.bytes.usedBytes;
@@ -171,7 +171,7 @@ test('a deleted topic is not found; its rows are reused only after the acknowled
   assert.equal(reader.runtime.logDirectory(partition), -1);
 });
 
-test('what was not reserved is not written once there are readers', () => {
+test('writes need a reservation once there are readers', () => {
   const { writer, reader, create } = pair();
   const before = create(topic('before'), [state(1)]);
   const tooMany = Array.from({ length: 20 }, (_, i) => state(i));
@@ -195,7 +195,7 @@ test('a row in a segment that the reader has not been given is not live, and not
   assert.equal(reader.partitions.leader(15), 0);
 });
 
-test('needs cover whatever an image adds: nothing more is made while it is written', () => {
+test('the reservation covers everything that an image adds, so writing it allocates nothing', () => {
   const part = fc.record({ replicas: fc.integer({ min: 0, max: 40 }), leader: fc.nat() });
   const made = fc.record({ config: fc.integer({ min: 0, max: 1000 }), parts: fc.array(part, { maxLength: 12 }) });
   fc.assert(

@@ -52,7 +52,7 @@ test('the configurations that are accepted or rejected, and the error messages, 
   }
 });
 
-test('what Apache Kafka reports by an accident of its code is refused in plain words', () => {
+test('configs that Apache Kafka rejects only by accident get a clear error', () => {
   assert.match(outcome('listeners=PLAINTEXT://:99999,CONTROLLER://:9093'), /port is out of range/);
   assert.match(outcome('listener.security.protocol.map=PLAINTEXT'), /not a NAME:PROTOCOL pair/);
   assert.match(outcome('max.connections.per.ip.overrides=h'), /not a host:count pair/);
@@ -76,7 +76,7 @@ test('a start with a configuration file of this repository has no warnings about
   }
 });
 
-test('a file of ZooKeeper mode is named as such, with the way to migrate', () => {
+test('a ZooKeeper-mode config is recognized, and the error explains how to migrate', () => {
   const file = new Map([
     ['broker.id', '0'],
     ['log.dirs', '/data'],
@@ -85,7 +85,7 @@ test('a file of ZooKeeper mode is named as such, with the way to migrate', () =>
   assert.throws(() => parseBrokerConfig(file), /ZooKeeper mode .* migrate the cluster to KRaft/);
 });
 
-test('a misspelt key is named with the key that it is close to', () => {
+test('a misspelled key is reported with the closest valid key', () => {
   const warningsOf = (pairs: string) => brokerConfigWarnings(parseBrokerConfig(withPairs(pairs))).join('\n');
   assert.match(warningsOf('advertised.Listeners=x'), /advertised\.Listeners \(did you mean advertised\.listeners\?\)/);
   assert.match(warningsOf('log.dris=/x'), /log\.dris \(did you mean log\.dirs\?\)/);
@@ -93,7 +93,7 @@ test('a misspelt key is named with the key that it is close to', () => {
   assert.doesNotMatch(warningsOf('my.own.key=1'), /did you mean/);
 });
 
-test('a variable that was not filled in is refused, and taken as it stands where there is no such provider', () => {
+test('an unresolved variable is rejected, but kept literally if its provider is not configured', () => {
   const providers = 'config.providers=env,file ; config.providers.env.class=org.example.Env';
   assert.match(outcome(`${providers} ; log.dirs=/a,\${env:DATA}`), /^log\.dirs needs env /);
   assert.match(outcome(`${providers} ; node.id=\${file:/etc/node:id}`), /^node\.id needs file /);
@@ -102,7 +102,7 @@ test('a variable that was not filled in is refused, and taken as it stands where
   assert.equal(outcome(`log.dirs=\${env:DATA}`), 'OK');
 });
 
-test('the built-in node is one broker and controller that only this machine reaches', () => {
+test('the built-in node is a combined broker and controller that listens only locally', () => {
   const config = parseBrokerConfig(builtInProperties());
   assert.equal(config.nodeId, 1);
   assert.ok(config.isBroker && config.isController);
@@ -118,7 +118,7 @@ test('the built-in node is one broker and controller that only this machine reac
   assert.deepEqual(config.unknownKeys, []);
 });
 
-test('shards: one less than there are cores, or num.io.threads, but no more than cores unless millrace.shards.max says so', () => {
+test('the shard limit is cores minus one, or num.io.threads, capped at the core count unless millrace.shards.max is set', () => {
   const unset = parseBrokerConfig(withPairs(''));
   assert.deepEqual(
     [1, 2, 4, 5, 16].map((cores) => shardCount(unset, cores)),
@@ -143,7 +143,7 @@ test('millrace.cores replaces the cores of the host, and little memory allows fe
   assert.equal(count('num.io.threads=8 ; millrace.shards.max=8', 512), 8);
 });
 
-test('log.dirs wins over log.dir, and the metadata log lies in the first unless told otherwise', () => {
+test('log.dirs overrides log.dir, and the metadata log defaults to the first directory', () => {
   const config = parseBrokerConfig(withPairs('log.dir=/x ; log.dirs=/a, /b'));
   assert.deepEqual(config.logDirs, ['/a', '/b']);
   assert.equal(config.metadataLogDir, '/a');
@@ -167,7 +167,7 @@ test('advertised listeners stand in for listeners, and controller listeners need
   );
 });
 
-test('what is advertised has a host: that of this machine where none is given', () => {
+test("an advertised listener without a host uses this machine's name", () => {
   const hosts = (listeners: string, advertised: string) => {
     const properties = withPairs(
       `listeners=${listeners}${advertised === '' ? '' : ` ; advertised.listeners=${advertised}`}`,
@@ -189,7 +189,7 @@ test('IPv6 hosts are written in brackets', () => {
   assert.deepEqual(config.voters, [{ nodeId: 1, host: '::1', port: 9093 }]);
 });
 
-test('unknown keys and keys without effect are told apart, and plug-in keys are neither', () => {
+test('unknown keys are distinguished from keys without effect, and plugin keys are neither', () => {
   const config = parseBrokerConfig(
     withPairs(
       'no.such.key=1 ; num.network.threads=3 ; listener.name.plaintext.nothing=1 ; rsm.config.x=1 ; listener.name.plaintext.max.connections=5',
@@ -203,7 +203,7 @@ test('unknown keys and keys without effect are told apart, and plug-in keys are 
   assert.match(warnings[1], /num\.network\.threads/);
 });
 
-test('exceptions to max.connections.per.ip', () => {
+test('overrides of max.connections.per.ip are parsed', () => {
   const config = parseBrokerConfig(withPairs('max.connections.per.ip.overrides=127.0.0.1:5, h:7'));
   assert.deepEqual(
     [...config.maxConnectionsPerIpOverrides],

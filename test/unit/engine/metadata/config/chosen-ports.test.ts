@@ -30,7 +30,7 @@ test('chosen ports appear in all addresses that had port 0, and nowhere else', (
   assert.deepEqual(portsOf(forwarded.listeners), [4001, 9193]);
 });
 
-test('an advertised port 0 is that of the listener, also if that was not chosen', () => {
+test("an advertised port of 0 becomes the listener's port, even if that is fixed", () => {
   const config = configWith({
     listeners: 'PLAINTEXT://127.0.0.1:9192,CONTROLLER://127.0.0.1:0',
     'advertised.listeners': 'PLAINTEXT://kafka.example:0',
@@ -46,7 +46,7 @@ test('this node is a voter with the port of its controller; other voters keep th
   assert.deepEqual(portsOf(config.voters), [4002, 9093]);
 });
 
-test('a node without a file advertises the listeners that its command line sets, to this machine', () => {
+test('a node without a config file advertises its command-line listeners on the local host', () => {
   const config = configWith({ listeners: 'PLAINTEXT://:9192,CONTROLLER://0.0.0.0:9193' });
   assert.deepEqual(
     config.advertisedBrokerListeners.map(({ host, port }) => `${host}:${port}`),

@@ -65,7 +65,7 @@ for (const [set, keys] of sets) {
   });
 }
 
-test('there are as many described broker keys as a node of Apache Kafka lists', () => {
+test('as many broker keys are described as by Apache Kafka', () => {
   assert.equal([...brokerKeys.values()].filter((key) => !key.internal).length, 350);
 });
 

@@ -31,7 +31,7 @@ interface Line {
 const golden = readGolden(goldenFiles.live).filter((line) => !Array.isArray(line)) as Line[];
 const all: DescribeOptions = { keys: null, includeSynonyms: true, includeDocumentation: false };
 
-/** What the node that gave the golden file had, as far as it is the same each time. */
+/** The deterministic properties of the node that produced the golden file. */
 const nodeProperties: Readonly<Record<string, string>> = { ...plainNode(1, 2, '/x'), ...liveProperties };
 
 const fixed = parseBrokerConfig(new Map(Object.entries(nodeProperties)));
@@ -69,7 +69,7 @@ function compare(label: string, entries: readonly DescribedConfig[]): void {
   const comparable = (line: Line) => !nodeSpecificKeys.includes(line.name);
   const theirs = golden
     .filter((line) => line.case === label)
-    // What is read at start only cannot be changed here.
+    // Keys that Millrace reads only at startup are read-only.
     .map((line) => (keysOfStart.has(line.name) ? { ...line, readOnly: true } : line));
   assert.ok(theirs.length > 0, label);
   const ours = entries.map((one) => ({
@@ -140,7 +140,7 @@ test('no response holds a secret, under whatever key it was set', () => {
   assert.ok(!response.includes('hush-hush') && !response.includes('not-shown'));
 });
 
-test('keys, synonyms and documentation come as asked for', () => {
+test('keys, synonyms and documentation are returned as requested', () => {
   const state = resolveBroker(fixed, fresh);
   const [one, ...rest] = describeTopic(state, new Map(), {
     keys: ['segment.bytes', 'no.such.key'],
@@ -166,7 +166,7 @@ test('schema checks, which Apache Kafka does not have, are described on topics t
   );
 });
 
-test('what another release let be set, and this one would not, is described as it is', () => {
+test('an invalid value that another release accepted is described unchanged', () => {
   const state = resolveBroker(fixed, fresh);
   const metrics = describeClientMetrics(new Map([['metrics', 'a.b,']]), { ...all, keys: ['metrics'] });
   const groups = describeGroup(state, new Map([['share.record.lock.duration.ms', '5']]), {

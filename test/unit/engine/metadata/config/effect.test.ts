@@ -1,4 +1,4 @@
-/** The tables of keys say which have an effect. The source, which names the keys that it reads, must agree. */
+/** The key tables state which keys have an effect. This must match the keys that the source reads. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
@@ -26,9 +26,7 @@ const withoutUse = [
   'engine/coordinator/supported.ts',
 ];
 
-/**
- * Whether the source has a key in quotes, or puts it together: `group.consumer.${key}` from two texts in quotes.
- */
+/** Whether a key appears in the source as a string literal, or is built from two, as in `group.consumer.${key}`. */
 function namesInSource(): (name: string) => boolean {
   const texts = new Set<string>();
   const made = new Set<string>();
@@ -82,7 +80,7 @@ test('keys that the log does not name have no effect', () => {
   for (const name of unnamedKeys) assert.equal(nodeKeys.get(name)?.hasEffect, false, name);
 });
 
-test('the start names settings without effect, and no others, for one listener too', () => {
+test('startup logs exactly the settings without effect, including per-listener ones', () => {
   const plain = {
     'process.roles': 'broker',
     'node.id': '1',

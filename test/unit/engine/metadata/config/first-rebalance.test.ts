@@ -12,7 +12,7 @@ const delayMs = (properties: ReadonlyMap<string, string>): number =>
   parseBrokerConfig(properties).values.number('group.initial.rebalance.delay.ms');
 const example = (name: string) => parseProperties(readFileSync(join(repositoryRoot, 'config', name), 'utf8'));
 
-test('the first member of a group does not wait on a broker for trials and tests', () => {
+test('a development broker has no initial rebalance delay', () => {
   const [node] = layOut({ brokers: 1, controllers: 0, basePort: 9092 });
   const place = { id: 1, controllerPort: 9093, directory: 'd' };
   const brokers = {

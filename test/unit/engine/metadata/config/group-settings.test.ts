@@ -10,7 +10,7 @@ const properties = {
   'group.consumer.max.session.timeout.ms': '55000',
 };
 
-test("a group's own values count, within what the broker allows now", () => {
+test("a group's own values apply within the broker's current limits", () => {
   const broker = resolveBroker(parseBrokerConfig(new Map(Object.entries(properties))), noDynamicConfigs).values;
   const defaults = { sessionTimeoutMs: 45_000, heartbeatIntervalMs: 5000, assignmentIntervalMs: 1000 };
   assert.deepEqual(consumerGroupSettings(undefined, broker), defaults);

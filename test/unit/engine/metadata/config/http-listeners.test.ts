@@ -17,7 +17,7 @@ function parse(pairs: Readonly<Record<string, string>> = {}) {
   return parseBrokerConfig(new Map([...builtInProperties(), ...Object.entries(pairs)]));
 }
 
-test('metrics are served on this machine unless told otherwise, or told not to', () => {
+test('metrics are served locally by default, and can be moved or disabled', () => {
   assert.deepEqual(parse().metricsListener, { host: '127.0.0.1', port: 9644, isDefault: true });
   const given = parse({ [listener]: 'http://0.0.0.0:80/' }).metricsListener;
   assert.deepEqual(given, { host: '0.0.0.0', port: 80, isDefault: false });
@@ -25,7 +25,7 @@ test('metrics are served on this machine unless told otherwise, or told not to',
   assert.equal(parse({ [listener]: '' }).metricsListener, null);
 });
 
-test('what is no address is refused', () => {
+test('an invalid address is rejected', () => {
   for (const text of ['127.0.0.1:9644', 'https://h:1', 'http://h', 'http://h:65536', 'http://h:1/x', 'http://u@h:1']) {
     assert.throws(
       () => parse({ [listener]: text }),
@@ -35,7 +35,7 @@ test('what is no address is refused', () => {
   }
 });
 
-test("Millrace's own keys are checked, described where they are set, and fixed; others that look like them are unknown", () => {
+test("Millrace's keys are validated, read-only and described if set, and similar keys are unknown", () => {
   assert.throws(() => parse({ 'millrace.metrics.topics.max': '-1' }), /Value must be at least 0/);
   assert.throws(() => parse({ 'millrace.metrics.partitions.max': 'x' }), /Not a number of type INT/);
   const config = parse({ [listener]: 'http://h:1', 'millrace.metrics.listner': 'x' });
@@ -58,7 +58,7 @@ test("Millrace's own keys are checked, described where they are set, and fixed; 
   );
 });
 
-test('every key of ours is documented in a sentence, and its default passes its own check', () => {
+test('every Millrace key is documented in a sentence, and its default is valid', () => {
   for (const key of millraceKeys.values()) {
     assert.match(key.documentation, /^[A-Z].{15,}\.$/, key.name);
     assert.match(key.name, /^millrace\.|^org\.apache\.kafka\.sasl\./);

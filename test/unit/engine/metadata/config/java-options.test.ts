@@ -24,7 +24,7 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required; };
 const options =
   '-Xmx1g -Djava.security.auth.login.config=/etc/kafka/jaas.conf -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls="https://a/k,https://a/t"';
 
-test('the JAAS file and the allowed URLs of a Java virtual machine become keys', () => {
+test('the JVM options for the JAAS file and the allowed URLs become config keys', () => {
   const target = { listeners: ['INTERNAL', 'OUTER'], mechanisms: ['PLAIN', 'SCRAM-SHA-256'] };
   const readFile = (path: string): string => {
     assert.equal(path, '/etc/kafka/jaas.conf');
@@ -55,7 +55,7 @@ test('the JAAS file and the allowed URLs of a Java virtual machine become keys',
   }
 });
 
-test('a section with the name of a listener in upper case is better than none', () => {
+test('a section with an upper-case listener name is used as a fallback', () => {
   const [listeners, mechanisms] = [['OUTER'], ['PLAIN']];
   const modulesIn = (text: string): string[] => [
     ...keysOfJavaOptions(options, { listeners, mechanisms, readFile: () => text }).values(),
@@ -64,7 +64,7 @@ test('a section with the name of a listener in upper case is better than none', 
   assert.equal(modulesIn('OUTER.KafkaServer { a; }; KafkaServer { b; };').at(1), 'b;');
 });
 
-test('the users of PLAIN are those of its own module, and of several the first', () => {
+test('PLAIN users come from the first PLAIN login module', () => {
   const module = (name: string, users: string): string => `org.apache.kafka.${name}LoginModule required ${users};`;
   const modules = parseJaas(
     `${module('Scram', 'user_eve="1"')} ${module('Plain', 'user_ann="a"')} ${module('Plain', 'user_ann="b" user_bob="c"')}`,

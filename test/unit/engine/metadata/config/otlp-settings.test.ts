@@ -16,7 +16,7 @@ function settingsOf(endpoint: string, headers = '') {
   return otlpSettings(parseBrokerConfig(new Map(Object.entries(properties))).values);
 }
 
-test('an endpoint without a path gets that of OTLP', () => {
+test('an endpoint without a path gets the default OTLP path', () => {
   const urls = ['', 'http://collector:4318', ' https://[::1]/ ', 'http://p:9090/api/v1/otlp/v1/metrics'];
   assert.deepEqual(
     urls.map((url) => settingsOf(url)?.url),
@@ -24,7 +24,7 @@ test('an endpoint without a path gets that of OTLP', () => {
   );
 });
 
-test('a wrong endpoint or header is refused at the start, without being repeated', () => {
+test('an invalid endpoint or header is rejected at startup without being echoed', () => {
   const isQuiet = (key: string) => (error: Error) => error.message.includes(key) && !error.message.includes('hush');
   for (const url of ['hush:4317', 'grpc://hush', 'http://me:hush@collector', 'http://hush:99999']) {
     assert.throws(() => settingsOf(url), isQuiet('otlp.endpoint'));

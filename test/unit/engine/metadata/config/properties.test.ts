@@ -24,14 +24,14 @@ test('comments, separators, continuations and escapes', () => {
   assert.deepEqual(parse('a=1\na=2'), { a: '2' });
 });
 
-test('a broken escape and a file out of bounds are refused', () => {
+test('a malformed escape and an oversized file are rejected', () => {
   assert.throws(() => parseProperties('a=\\u12'), PropertiesError);
   assert.throws(() => parseProperties('x'.repeat(propertiesLimits.characters + 1)), PropertiesError);
   const many = Array.from({ length: propertiesLimits.entries + 1 }, (_, i) => `k${i}=v`).join('\n');
   assert.throws(() => parseProperties(many), PropertiesError);
 });
 
-test('bytes are UTF-8 where they can be, ISO-8859-1 otherwise', () => {
+test('files are decoded as UTF-8 if valid, and as ISO-8859-1 otherwise', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       assert.equal(decodeProperties(new TextEncoder().encode(text)), text.toWellFormed().replace(/^\ufeff/, ''));
@@ -61,7 +61,7 @@ test('a file means the same however it was saved', () => {
   assert.throws(() => decodeProperties(Uint8Array.of(0xff, 0xfe, 0x61, 0)), /UTF-16/);
 });
 
-test('the same entries as java.util.Properties, for whatever text', async (t) => {
+test('any text yields the same entries as java.util.Properties', async (t) => {
   if (!requireApacheKafka(t)) return;
   const piece = fc.constantFrom(
     ...'aB#!=: \t\f\n\r\\',
@@ -84,7 +84,7 @@ test('the same entries as java.util.Properties, for whatever text', async (t) =>
   assert.equal(responses.length, texts.length);
   for (const [index, text] of texts.entries()) {
     const response: string | { readonly entries: readonly string[] } = JSON.parse(responses[index]);
-    // A lone backslash at the very end makes an empty key there, or does not, depending on the kind of line end.
+    // In Java, whether a trailing backslash yields an empty key depends on the line ending.
     const isDoubtful = /\\[\r\n]{0,2}$/.test(text);
     let theirs: unknown = response;
     if (typeof response !== 'string') {
@@ -103,7 +103,7 @@ test('the same entries as java.util.Properties, for whatever text', async (t) =>
   }
 });
 
-/** Line ends and blanks that a command line cannot carry, as the oracle takes them back. */
+/** Hex-encodes text for the oracle, because a command line cannot carry line endings and whitespace. */
 function encode(text: string): string {
   return [...text].map((one) => `${one.charCodeAt(0).toString(16).padStart(4, '0')}`).join('');
 }

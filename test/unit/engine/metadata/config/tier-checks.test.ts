@@ -8,7 +8,7 @@ const on = 'remote.storage.enable=true';
 const compacted = `${on} cleanup.policy=compact millrace.remote.compacted=true`;
 const keysOf = (text: string) => new Map(text.split(' ').map((pair) => pair.split('=') as [string, string]));
 
-/** The keys after a change, what refuses them, and the keys before. */
+/** The new configs, the expected error, and the previous configs. */
 const cases: readonly [string, RegExp | null, string?][] = [
   [`${on} local.retention.ms=100 retention.ms=100 remote.copy.lag.ms=100`, null],
   [`${on} local.retention.ms=-1 retention.ms=-1 remote.copy.lag.ms=100 cleanup.policy=`, null],

@@ -36,7 +36,7 @@ test('a dynamic value in milliseconds overrides the hours in the file', () => {
   assert.equal(topicConfig(new Map(), state.values).retentionMs, 77);
 });
 
-test('never, and for ever', () => {
+test('the values for "never" and "forever" are recognized', () => {
   assert.equal(of({ 'log.retention.hours': '-1' }).retentionMs, -1);
   assert.equal(of({ 'log.retention.ms': '-7' }).retentionMs, -1);
   assert.equal(of({}, { 'retention.ms': '9223372036854775807' }).retentionMs, -1);

@@ -12,7 +12,7 @@ import { askOracle } from '../../../../golden/config/apache-config.ts';
 import { requireApacheKafka } from '../../../../support/apache/apache-kafka.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 
-/** What a definition says of a text, in the oracle's form. */
+/** The result of parsing and validating a value, in the oracle's format. */
 function outcome(key: ConfigKey, text: string): string {
   try {
     const value = parseType(key.name, text, key.type);
@@ -49,12 +49,12 @@ const pairs = [
   'SSL',
 ];
 
-test('every key takes and refuses the same texts, with the same words, as its definition in Apache Kafka', async (t) => {
+test('every key accepts and rejects the same values as in Apache Kafka, with the same messages', async (t) => {
   if (!requireApacheKafka(t)) return;
   const texts = [...numbers, ...odd, ...words, ...more, ...pairs];
   const cases: { readonly set: string; readonly key: ConfigKey; readonly text: string }[] = [];
   for (const [set, keys] of Object.entries({ broker: brokerKeys, topic: topicKeys, group: groupKeys })) {
-    // A class must be found there; here any name is taken and listed as without effect.
+    // Apache Kafka must be able to load a class, whereas Millrace accepts any name and ignores it.
     for (const key of [...keys.values()].filter(
       (one) => one.type !== 'CLASS' && !schemaCheckKeys.has(one.name) && !millraceGroupKeys.has(one.name),
     )) {
@@ -77,7 +77,7 @@ test('doubles are written as Java writes them', async (t) => {
   const responses = (await askOracle(commands)).split('\n');
   for (const [index, value] of values.entries()) {
     const theirs = JSON.parse(responses[index])[1].replace('OK ', '');
-    // Some older Java writes a digit more than is needed: the number must be the same, and so must the form.
+    // Older Java versions may print an extra digit, so compare the value and the format.
     assert.equal(Number(theirs), value);
     const ours = valueToString(value, 'DOUBLE') ?? '';
     assert.equal(ours.replace(/[0-9]+/g, '9'), theirs.replace(/[0-9]+/g, '9'), `${value}`);

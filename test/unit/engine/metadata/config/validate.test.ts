@@ -49,7 +49,7 @@ function problemOf(type: string, name: string, configs: Map<string, string>): Co
   }
 }
 
-/** What we say to a line of test/golden/config/commands-live.txt, in the golden file's form. */
+/** Millrace's result for a line of test/golden/config/commands-live.txt, in the golden file's format. */
 function outcome(command: string): string {
   const fields = command.split('|');
   const configs = new Map<string, string>();
@@ -134,7 +134,7 @@ test('a value that the broker would ignore is refused', () => {
   }
 });
 
-test('a Java class that decides what clients may do is refused in the words of Apache Kafka, and ignored if stored', () => {
+test("a Java access control class is rejected with Apache Kafka's message, and ignored if already stored", () => {
   const foreign = new Map([['listener.name.plaintext.principal.builder.class', 'com.example.Own']]);
   const why =
     'Invalid value com.example.Own for configuration principal.builder.class: Class com.example.Own could not be found.';

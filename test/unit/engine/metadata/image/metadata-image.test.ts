@@ -99,7 +99,7 @@ function drain(records: Iterator<MetadataRecord>, into: MetadataRecord[], max = 
 const steps = fc.array(fc.tuple(fc.nat(9), fc.nat(1000)), { maxLength: 60 });
 
 describe('metadata image', () => {
-  it('is, committed and written, what its records say, whatever is dropped on the way', () => {
+  it('keeps the committed and written states equal to their records, even when records are dropped', () => {
     fc.assert(
       fc.property(steps, (script) => {
         const fixture = new DecisionFixture();
@@ -126,7 +126,7 @@ describe('metadata image', () => {
     );
   });
 
-  it('gives an equal image by its snapshot, drawn slowly while changes go on', () => {
+  it('is reproduced by a snapshot that is taken during changes', () => {
     fc.assert(
       fc.property(steps, fc.nat(30), fc.integer({ min: 1, max: 5 }), (script, startAt, slice) => {
         const fixture = new DecisionFixture();
@@ -156,7 +156,7 @@ describe('metadata image', () => {
     );
   });
 
-  it('takes many configs of one resource in time and memory that go by their number', async () => {
+  it('handles many configs of one resource in linear time and memory', async () => {
     const configs = (count: number): MetadataRecord[] =>
       Array.from({ length: count }, (_, i) => ({
         apiKey: recordKey.config,
@@ -192,7 +192,7 @@ describe('metadata image', () => {
     assert.equal(image.committed.configs(4, '').size + image.written.configs(4, '').size, 0);
   });
 
-  it('keeps what it does not understand in full, and forgets what is revoked', () => {
+  it('preserves records that it does not fully interpret, and drops revoked ones', () => {
     const acl = {
       id: 'kkaMJXXRSg282wqUKvZ73A',
       resourceType: 2,
@@ -218,7 +218,7 @@ describe('metadata image', () => {
     assert.deepEqual(rest, []);
   });
 
-  it('keeps credentials when the memory that they were read into is used again', () => {
+  it('keeps credentials when their read buffer is reused', () => {
     const key = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
     const message = { name: 'ann', mechanism: 1, salt: key(1), storedKey: key(2), serverKey: key(3), iterations: 4096 };
     const writer = new Writer();
@@ -232,7 +232,7 @@ describe('metadata image', () => {
     assert.deepEqual(kept, message);
   });
 
-  it('commits a transaction of the log at its end, or not at all', () => {
+  it('commits a metadata transaction atomically at its end', () => {
     const level = (name: string, featureLevel: number) => ({
       apiKey: recordKey.featureLevel,
       version: 0,
@@ -297,7 +297,7 @@ describe('metadata image', () => {
     assert.equal(elections({ isr: [3, 2], leaderRecoveryState: 0 }), 0);
   });
 
-  it('tells a snapshot from what was there before', () => {
+  it('reports the differences between a snapshot and the previous state', () => {
     const before = new DecisionFixture();
     before.apply(operate(before.context(7), 0, 0));
     before.apply(operate(before.context(7), 0, 2));

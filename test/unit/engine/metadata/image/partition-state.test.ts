@@ -4,7 +4,7 @@ import { tableLimits } from '#engine/base/limits.ts';
 import { ShapePool } from '#engine/metadata/image/partition-state.ts';
 import { partitionState } from '../../../../support/worlds/partition-state.ts';
 
-test('states that partitions have in common are kept once, and not for ever', () => {
+test('identical partition states are shared, and eventually freed', () => {
   const pool = new ShapePool();
   const shape = pool.intern(partitionState({ isr: [1, 2] }));
   pool.intern(partitionState({ isr: [2, 1] }));

@@ -19,7 +19,7 @@ import {
   utf8,
 } from '../../../../support/samples/record-samples.ts';
 
-test('what is appended is walked', () => {
+test('appended records are read back by the cursor', () => {
   fc.assert(
     fc.property(sampleRecords, fc.integer({ min: 0, max: 2 ** 50 }), (records, baseOffset) => {
       const batch = builderWith(records, { baseOffset }).build(checksum);
@@ -97,7 +97,7 @@ test('a leader change is the one that Apache Kafka writes', async (t) => {
   assert.equal(Buffer.from(batch).toString('base64'), response.batch);
 });
 
-test('a control record needs a batch of control', () => {
+test('a control record requires a control batch', () => {
   assert.throws(() => new BatchBuilder().appendControl(0, controlRecordType.commit, endTxnMarkerValue(0)), /control/);
   assert.throws(() => new BatchBuilder().build(checksum), /without records/);
 });

@@ -39,7 +39,7 @@ test('numbers agree with DataView', () => {
   assert.equal(data.getBigInt64(0), -(2n ** 63n));
 });
 
-test('every field is read where it lies', () => {
+test('every field is read from its position', () => {
   const bytes = placed(
     builderWith(plainRecords(5), {
       baseOffset: 2 ** 52,
@@ -69,7 +69,7 @@ test('every field is read where it lies', () => {
   );
 });
 
-test('offset and leader epoch are outside of the checksum, attributes and time inside', () => {
+test('the checksum covers attributes and timestamps, but not the base offset or leader epoch', () => {
   const bytes = placed(builderWith(plainRecords(2)).build(checksum));
   const intact = () => view.isIntactBatch(bytes, at, bytes.length, checksum);
   view.setBatchBaseOffset(bytes, at, 123_456_789_012);

@@ -15,7 +15,7 @@ import { batchOf } from '../../../../support/samples/hostile-batches.ts';
 import { recordCases } from '../../../../support/samples/hostile-records.ts';
 import { builderWith, plainRecords, sampleRecords } from '../../../../support/samples/record-samples.ts';
 
-test('sizes of varints are what is written', () => {
+test('computed varint sizes match the encoded sizes', () => {
   const bytes = new Uint8Array(10);
   fc.assert(
     fc.property(fc.integer(), fc.maxSafeInteger(), (int, long) => {
@@ -44,7 +44,7 @@ test('broken framing is a fault, not an exception', () => {
   for (const { name, bytes, ours } of recordCases(1_700_000_000_000)) {
     cursor.openBatch(bytes, 0);
     while (cursor.next()) while (cursor.nextHeader());
-    // Offsets and attributes are not the cursor's to judge, nor is a null of another length than -1.
+    // The cursor does not validate offsets, attributes, or negative lengths other than -1.
     if (/offset delta|attributes|length -2/.test(name)) continue;
     assert.equal(cursor.fault !== null, ours !== 0, name);
     faults++;
@@ -72,7 +72,7 @@ test('no change of bytes makes the cursor throw or read beyond the batch', () =>
   );
 });
 
-test('with the time of appending every record has it', () => {
+test("with LogAppendTime, every record has the batch's timestamp", () => {
   const batch = builderWith(plainRecords(3), { logAppendTimeMs: 42 }).build(checksum);
   const cursor = new RecordCursor();
   cursor.openBatch(batch, 0);
@@ -81,7 +81,7 @@ test('with the time of appending every record has it', () => {
   assert.equal(count, 3);
 });
 
-test('control records are known by their key', () => {
+test('control records are identified by their key', () => {
   const key = controlRecordKey(controlRecordType.kraftVoters);
   assert.equal(readControlRecordType(key, 0, key.length), controlRecordType.kraftVoters);
   assert.equal(readControlRecordType(key, 0, 3), -1);

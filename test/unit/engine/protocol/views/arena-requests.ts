@@ -1,4 +1,4 @@
-/** Requests as they lie in an arena: shared memory, something before and after them. */
+/** Requests laid out as in an arena: in shared memory, surrounded by other bytes. */
 import assert from 'node:assert/strict';
 import type { Arbitrary } from 'fast-check';
 import { ProtocolError } from '../../../../../engine/protocol/protocol-error.ts';
@@ -34,8 +34,7 @@ export function inArena(encode: (writer: Writer) => void): ArenaRequest {
 }
 
 /**
- * Requests that are truncated or changed: opening one fails with a ProtocolError, or all that it names can be looked
- * through.
+ * Asserts that a truncated or mutated request either fails to open with a ProtocolError, or can be iterated in full.
  */
 export function assertDamageIsHarmless(
   requests: Arbitrary<ArenaRequest & { readonly version: number }>,

@@ -64,7 +64,7 @@ const request = fc.record({
 });
 type Given = (typeof request extends fc.Arbitrary<infer T> ? T : never) & object;
 
-/** What a version cannot carry is left out, so that encoding does not refuse it. */
+/** Drops the fields that the version lacks, which the encoder would reject. */
 function fit(given: Given, v: number): Init<FetchRequest> {
   const unknown = (fields: Given['unknownTaggedFields']) => (v >= 12 ? fields : []);
   return {
@@ -134,7 +134,7 @@ test('the view sees what was encoded', () => {
       for (const topic of v >= 7 ? given.forgottenTopicsData : []) {
         assert.equal(view.nextForgottenTopic(), true);
         checkTopic(view, bytes, v, topic);
-        // The last one is not looked at: nextForgottenTopic passes over it.
+        // The last partition is left unread, so nextForgottenTopic must skip it.
         for (const one of topic.partitions.slice(0, -1)) {
           assert.equal(view.nextForgottenPartition(), true);
           assert.equal(view.partition, one);
@@ -176,7 +176,7 @@ function checkPartition(
   assert.equal(view.highWatermark, v >= 18 ? clamp(one.highWatermark) : Number.MAX_SAFE_INTEGER);
 }
 
-test('a request that names more than the elements of a message is refused, forgotten partitions among them', () => {
+test('a request over the element limit is rejected, counting forgotten partitions', () => {
   const view = new FetchRequestView();
   const writer = new Writer();
   encodeFetchRequest(writer, { topics: [{ topic: 'a', partitions: [{}] }], forgottenTopicsData: [{ topic: 'b' }] }, 12);
@@ -271,7 +271,7 @@ function writePartition(responses: FetchResponseWriter, one: GivenResult): void 
   if (one.snapshot !== null) responses.snapshotId(...one.snapshot);
 }
 
-test('the writer makes the bytes of the generated encoder', () => {
+test('the writer produces the same bytes as the generated encoder', () => {
   const responses = new FetchResponseWriter();
   fc.assert(
     fc.property(response, version, (given, v) => {
@@ -304,7 +304,7 @@ test('the writer makes the bytes of the generated encoder', () => {
   );
 });
 
-test('long records are sent from where they lie, and have to be complete', () => {
+test('large record sets are sent without copying, and must be complete', () => {
   const responses = new FetchResponseWriter();
   const writer = new Writer();
   responses.begin(writer, 12, 0, 0, 0, 1);

@@ -41,7 +41,7 @@ const request = fc.record({
   unknownTaggedFields: tags,
 });
 
-/** What a version cannot carry is left out, so that encoding does not refuse it. */
+/** Drops the fields that the version lacks, which the encoder would reject. */
 function fit(message: Init<ProduceRequest>, atVersion: number): Init<ProduceRequest> {
   if (atVersion >= 9) return message;
   const topicData = message.topicData!.map((topic) => ({
@@ -56,7 +56,7 @@ function lieInSharedMemory(message: Init<ProduceRequest>, atVersion: number): Ar
   return inArena((writer) => encodeProduceRequest(writer, message, atVersion));
 }
 
-test('the view sees what was encoded, as often as it is asked', () => {
+test('the view returns what was encoded, on every pass', () => {
   const view = new ProduceRequestView();
   fc.assert(
     fc.property(request, version, (whole, atVersion) => {
@@ -82,7 +82,7 @@ test('the view sees what was encoded, as often as it is asked', () => {
           else assert.equal(text(bytes, view.topicNameStart, view.topicNameBytes), topic.name);
           assert.equal(atVersion >= 13 ? view.topicNameBytes : view.topicIdStart, -1);
           assert.equal(view.topicPartitionCount, topic.partitionData!.length);
-          // In the second round a topic's last partition is not looked at: nextTopic passes over it.
+          // In the second round a topic's last partition is left unread, so nextTopic must skip it.
           for (const partition of topic.partitionData!.slice(round)) {
             assert.equal(view.nextPartition(), true);
             if (round === 1) continue;
@@ -109,9 +109,9 @@ test('versions that cannot be read are refused', () => {
   }
 });
 
-test('a request that names more than the elements of a message is refused', () => {
+test('a request over the element limit is rejected', () => {
   const view = new ProduceRequestView();
-  /** Of version 9: one topic, and partitions with nothing for them, of which all bytes are zero. */
+  /** A version 9 request with one topic, whose empty partitions encode as all zeros. */
   const naming = (partitions: number): Uint8Array => {
     const writer = new Writer();
     encodeProduceRequest(writer, { acks: 1, topicData: [{ name: 'a', partitionData: [] }] }, 9);
@@ -148,7 +148,7 @@ const response = fc.record({
   }),
 });
 
-test('the writer makes the bytes of the generated encoder', () => {
+test('the writer produces the same bytes as the generated encoder', () => {
   const responses = new ProduceResponseWriter();
   fc.assert(
     fc.property(response, version, (given, atVersion) => {

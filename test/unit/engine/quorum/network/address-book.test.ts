@@ -24,7 +24,7 @@ function bookOf(voters: { now: readonly Voter[] }): AddressBook {
   });
 }
 
-test('voters are where the voter set says, by the listener of controllers, and bootstrap servers by their number', () => {
+test('voters resolve to their controller listener in the voter set, and bootstrap servers by their number', () => {
   const book = bookOf({ now: [voter(1, 9001), voter(2, 9002)] });
   assert.deepEqual(book.addressOf(2), { name: 'CONTROLLER', host: 'host2', port: 9002 });
   assert.deepEqual(book.addressOf(-2), { host: 'a', port: 1 });

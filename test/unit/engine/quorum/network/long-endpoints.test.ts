@@ -1,4 +1,4 @@
-/** Where a voter is reached is recorded, and a record that cannot be written ends the metadata log. */
+/** Voter endpoints are stored in records, and a record that cannot be encoded would fail the metadata log. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -11,11 +11,11 @@ import { type RaftServices, serveUpdateVoter } from '#engine/quorum/network/raft
 import { changeVotersApi } from '#engine/quorum/network/voter-changes.ts';
 
 const directoryId = 'DirectoryIdOfVoter001A';
-/** As bytes that are no UTF-8 are read: three bytes each. */
+/** Invalid UTF-8 bytes after decoding, which take three bytes each. */
 const grown = '\ufffd'.repeat(12_000);
 const placeholder = 'A'.repeat(12_000);
 
-test('UpdateRaftVoter with a host that no record holds is refused before anything is recorded', () => {
+test('UpdateRaftVoter with a host too long for a record is rejected before anything is written', () => {
   const raft = {
     local: { id: 1, directoryId },
     leaderId: () => -1,
@@ -39,7 +39,7 @@ test('UpdateRaftVoter with a host that no record holds is refused before anythin
   assert.deepEqual(codes, [errorCode.INVALID_REQUEST]);
 });
 
-test('AddRaftVoter with a listener whose name no record holds is refused before anything is recorded', async () => {
+test('AddRaftVoter with a listener name too long for a record is rejected before anything is written', async () => {
   const listeners = [
     { name: 'CONTROLLER', host: 'h', port: 1 },
     { name: placeholder, host: 'h', port: 1 },

@@ -1,4 +1,4 @@
-/** Voters of releases before 4.0 know no pre-votes (KIP-996): a Vote of version 1 is all that they can be asked. */
+/** Voters older than 4.0 do not support pre-votes (KIP-996), and accept Vote only up to version 1. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -24,9 +24,9 @@ const staticVoters: readonly Voter[] = [1, 2, 3].map((id) => ({ ...testVoter(), 
 class OlderVoters {
   readonly transports: FakeTransport[] = [];
   readonly asked: string[] = [];
-  /** Not so at the port of a broker. */
+  /** False simulates a broker's port. */
   servesVote = true;
-  /** That they are gone shows with the next request. */
+  /** When false, the next request finds the voters unreachable. */
   isThere = true;
 
   readonly connect = (_: unknown, events: FakeTransport['events'], connected: () => void): FakeTransport => {
@@ -90,7 +90,7 @@ function networkTo(others: OlderVoters, clock: SteppedClock, asker: RaftRequeste
   });
 }
 
-test('a voter is elected by voters that know no pre-votes', async () => {
+test('a voter is elected by voters without pre-vote support', async () => {
   const others = new OlderVoters();
   const clock = new SteppedClock();
   const node = await openNode(new SimulatedDisk(), {

@@ -1,4 +1,4 @@
-/** A tier in memory with both sides of its reads, and a partition whose records lie only there. */
+/** An in-memory tier with both sides of the read path, and a partition whose records are all remote. */
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
@@ -110,7 +110,7 @@ export class TierStage {
     return this.bucket.contents.get(this.store.keysOf(segment).find((key) => key.endsWith('.log'))!)!.bytes;
   }
 
-  /** A replica whose local log begins after the segments. It has only what reads use of a partition. */
+  /** A replica whose local log starts after the tiered segments. It implements only what reads need. */
   async partition(known = epochs): Promise<Partition> {
     const log = await openTestLog(new SimulatedDisk(), logFixture(), { config: { isTiered: true } });
     const beginning = { logStartOffset: 0, localLogStartOffset: this.endOffset, epochs: known, producerSnapshot: null };

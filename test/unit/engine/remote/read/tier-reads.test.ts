@@ -58,7 +58,7 @@ test('many partitions get their pages in turn, within the memory of a shard', as
   for (const partition of partitions) await stage.take(partition, 0, { maxBytes: 8 * mib });
 });
 
-test('damaged bytes are not served, and are read again when the store has good ones', async () => {
+test('corrupt bytes are not served, and the read succeeds once the store is repaired', async () => {
   const size = testBatch().length;
   const places = { 'base offset': 0, length: 9, 'small length': 11, 'last offset': 26, record: size - 1 };
   for (const [what, at] of Object.entries(places)) {
@@ -75,7 +75,7 @@ test('damaged bytes are not served, and are read again when the store has good o
   }
 });
 
-test('aborted transactions are found segments later, and only those that overlap are named', async () => {
+test('aborted transactions are found in later segments, and only overlapping ones are returned', async () => {
   const stage = new TierStage();
   const transactional = { producerId: 7n, producerEpoch: 0, isTransactional: true };
   const early = { producerId: 6, firstOffset: 0, lastOffset: 1, lastStableOffset: 2 };
@@ -92,7 +92,7 @@ test('aborted transactions are found segments later, and only those that overlap
   assert.deepEqual(partOf(page, 2, mib, true).aborted, [long]);
 });
 
-test('a page passes what compaction has removed, and an offset without a segment is out of range only if it was deleted', async () => {
+test('a page skips compacted offsets, and an offset without a segment is out of range only if it was deleted', async () => {
   const stage = new TierStage();
   await stage.addSegment(batches(13, 2), { covers: [10, 19] });
   const partition = await stage.partition();

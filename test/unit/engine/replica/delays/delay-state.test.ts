@@ -1,4 +1,4 @@
-/** What a log says about its waiting records, to replicas and to consumers. */
+/** How replicas and consumers interpret the delayed records in a log. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
@@ -18,7 +18,7 @@ const lastHeader = (number: number, name = 'millrace.deliver-at') => [
   { key: asciiBytes(name), value: asciiBytes(String(number)) },
 ];
 
-/** For each record its time, or null for a plain one. Values are the offsets. */
+/** `dues` has each record's due time, or null for a plain record. The values are the offsets. */
 function held(baseOffset: number, dues: readonly (number | null)[], options: BatchOptions = {}): Uint8Array {
   const builder = new BatchBuilder({ baseOffset, marks: batchAttributes.hides, ...options });
   for (const [index, dueMs] of dues.entries()) {
@@ -42,7 +42,7 @@ function marker(baseOffset: number, producerId: bigint, type: 'abort' | 'commit'
   return builder.appendControl(1, controlRecordType[type], endTxnMarkerValue(0)).build(checksum);
 }
 
-/** The offsets that are due in the end, in their order; the same if the state is stored and read after each batch. */
+/** The offsets that end up due, in order. Checkpointing the state after each batch must give the same result. */
 function dueAfter(batches: readonly Uint8Array[], fromOffset = 0): number[] {
   const [straight, stored] = [false, true].map((isStored) => {
     let state = new DelayState(fromOffset);
@@ -56,7 +56,7 @@ function dueAfter(batches: readonly Uint8Array[], fromOffset = 0): number[] {
   return straight!;
 }
 
-test('records wait by time, then by offset, until their copy is in the log', () => {
+test('delayed records are ordered by due time and offset, and wait until their copy is in the log', () => {
   assert.deepEqual(dueAfter([held(0, [30, null, 10]), held(3, [10, 20])]), [2, 3, 4, 0]);
   assert.deepEqual(dueAfter([held(0, [30, null, 10]), held(3, [10, 20]), copyOf(5, 3)]), [2, 4, 0]);
   assert.deepEqual(dueAfter([held(0, [30, 20, 10])], 1), [2, 1]);
@@ -70,13 +70,13 @@ test('records of a transaction wait for its commit, and hold up no others', () =
   assert.deepEqual(dueAfter([...open, ...again]), [1, 2, 5]);
 });
 
-test('where the cleaner has removed something, nothing before it waits', () => {
+test('no record before a compaction gap is still waiting', () => {
   assert.deepEqual(dueAfter([held(0, [1]), held(2, [2])]), [2]);
   const thinned = new BatchBuilder({ baseOffset: 1 }).append(1, null, null, [], 1).build(checksum);
   assert.deepEqual(dueAfter([held(0, [1]), thinned, held(3, [2])]), [3]);
 });
 
-test('damage is noticed: in a batch by replicas and consumers, and in the checkpoint', () => {
+test('replicas and consumers detect a corrupt batch, and a corrupt checkpoint is detected too', () => {
   const batch = held(0, [1, null]);
   batch[batch.length - 2]! ^= 1;
   assert.equal(new DelayState(0).replay(batch, 0, checksum), -1);
@@ -90,7 +90,7 @@ test('damage is noticed: in a batch by replicas and consumers, and in the checkp
   }
 });
 
-test('from any offset and in any portions, a consumer gets the plain records and reaches the end', () => {
+test('from any offset and with any fetch size, a consumer gets the plain records and reaches the end', () => {
   for (let seed = 1; seed <= 300; seed++) {
     const random = new SeededRandom(seed);
     const log: { readonly bytes: Uint8Array; readonly end: number }[] = [];

@@ -1,4 +1,4 @@
-/** Delayed records on replicas in memory, by a clock that the test moves. */
+/** Delayed records on in-memory replicas, with a manual clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compressionCodec } from '#engine/base/codec.ts';
@@ -53,7 +53,7 @@ async function start(configs: Record<string, string> = {}, options: ReplicaClust
   return { cluster, topicConfigs, leader, partition, send, read, values, fill, files };
 }
 
-test('a record comes at its time with the offset that its producer was told, once, from every replica', async () => {
+test('every replica delivers a record once when it is due, with the offset that its producer received', async () => {
   const { cluster, send, read, values, partition } = await start();
   const producer = { producerId: 1n, producerEpoch: 0, baseSequence: 0 };
   const records = [{ value: 'late', afterMs: 600 }, { value: 'now' }, { value: 'soon', afterMs: 300 }];
@@ -82,7 +82,7 @@ test('a record comes at its time with the offset that its producer was told, onc
   for (const id of [1, 2, 3]) assert.deepEqual(await values(id), ['now', 'soon', 'late']);
 });
 
-test('whenever the leader dies around the time of a record, the next one delivers it once', async () => {
+test("if the leader dies around a record's due time, the next leader delivers it exactly once", async () => {
   for (let earlyMs = -1; earlyMs < 5; earlyMs++) {
     const { cluster, send, values, partition } = await start({}, { seed: 10 + earlyMs, diskMs: 1 });
     const dueMs = cluster.clock.wallMs() + 100;
@@ -203,7 +203,7 @@ test('compaction keeps a waiting record, and a follower that misses its copy doe
   assert.deepEqual([partition().role, ofKey.at(-1), ofKey.includes('stale')], ['leader', 'newest', false]);
 });
 
-test('without the key, what waits is still delivered once, also by a new replica, and new records do not wait', async () => {
+test('after the config is removed, waiting records are still delivered once, even by a new replica, and new ones are not delayed', async () => {
   const { cluster, topicConfigs, send, values, files, partition } = await start({}, { nodes: 2 });
   cluster.kill(2);
   cluster.fence(2);
@@ -279,7 +279,7 @@ for (const hasKey of [false, true]) {
           const options = { marks, baseOffset: log.nextOffset, partitionLeaderEpoch: 0 };
           const builder = builderOf([{ value: 'old', headers: [['retries', '0']] }], cluster.clock.wallMs(), options);
           const batch = await builder.markLast(attributes).buildCompressed(checksum, compression, codec);
-          // As a broker that refuses none of them has appended it.
+          // Appends the batch as a broker that does not reject these bits would.
           log.stage(batch, 0, batch.length);
           stored.push(batch);
         }

@@ -34,7 +34,7 @@ function step(random: SeededRandom, index: WaitingIndex, model: Model, end: numb
   }
 }
 
-test('the index does what a plain list does, while it grows and shrinks', () => {
+test('the index matches a plain list as it grows and shrinks', () => {
   for (let seed = 1; seed <= 4; seed++) {
     const random = new SeededRandom(seed);
     const index = new WaitingIndex();

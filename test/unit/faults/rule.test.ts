@@ -32,14 +32,14 @@ test('an invalid rule is refused with a message that begins with the field', () 
   for (const [rule, message] of cases) assert.throws(() => checkRule(rule), { name: 'RangeError', message });
 });
 
-test('an error has a name or a code, and null is no value', () => {
+test('an error is given by name or code, and null means unset', () => {
   for (const error of ['NOT_LEADER_OR_FOLLOWER', 6]) {
     const { effect, topic } = checkRule({ api: 'Produce', topic: null, effect: { error } });
     assert.deepEqual([effect, topic], [{ kind: 'error', code: 6 }, undefined]);
   }
 });
 
-test('any JSON is a rule or a RangeError', () => {
+test('any JSON yields a rule or a RangeError', () => {
   const names = fc.constantFrom('api', 'topic', 'partition', 'group', 'clientId', 'times', 'effect');
   const effect = fc.dictionary(fc.constantFrom('error', 'delayMs'), fc.jsonValue());
   const value = fc.oneof(fc.jsonValue(), effect, fc.constantFrom('Produce', 'lose-response', 1));

@@ -11,7 +11,7 @@ export class AvroSchemas {
     this.#random = random;
   }
 
-  /** A schema, and another that could follow it. */
+  /** A schema and a candidate for its next version. */
   pair(): { reader: string; writer: string } {
     this.#names = [];
     this.#definitions = [];

@@ -19,7 +19,7 @@ export class JsonSchemas {
     this.random = random;
   }
 
-  /** A schema, and another that could follow it. */
+  /** A schema and a candidate for its next version. */
   pair(): { reader: string; writer: string } {
     this.draft = this.one(drafts);
     const { $schema, definitions } = this.draft;
@@ -65,7 +65,7 @@ export class JsonSchemas {
     };
   }
 
-  /** The usual form of a value that may be missing. Without a type, the same keywords say less. */
+  /** The usual form of a nullable value. Without a type, the same keywords are less restrictive. */
   private nullable(): Json {
     const type = this.one(['string', 'integer', 'boolean']);
     const limits = this.maybe(type === 'string' ? { maxLength: 7 } : { minimum: 1 });

@@ -12,7 +12,7 @@ type Given = string | object;
 
 const textOf = (schema: Given): string => (typeof schema === 'string' ? schema : JSON.stringify(schema));
 
-/** What a schema says of contents, each given as bytes. */
+/** Validates byte payloads against a schema. */
 function misfitsOf(schemaType: SchemaType, schema: Given, others: Readonly<Record<string, Given>> = {}) {
   const dependencies = Object.entries(others).map(
     ([name, text]): Dependency => ({ name, schemaType, schema: textOf(text), references: [] }),
@@ -21,7 +21,7 @@ function misfitsOf(schemaType: SchemaType, schema: Given, others: Readonly<Recor
   return (content: Uint8Array | string, indexes: Buffer | null = null) => find(Buffer.from(content), indexes);
 }
 
-test('an Avro value of every type fits, and no part of it does', () => {
+test('an Avro value of every type is valid, and no truncation of it is', () => {
   const schema = {
     type: 'record',
     name: 'All',
@@ -57,7 +57,7 @@ test('an Avro value of every type fits, and no part of it does', () => {
   assert.equal(find(Buffer.concat([bytes, Buffer.of(0)])), '1 bytes are left over');
 });
 
-test('the reason has the place in an Avro value', () => {
+test('an Avro validation error includes the path', () => {
   const inner = { type: 'record', name: 'Inner', fields: [{ name: 'size', type: 'int' }] };
   const field = (type: unknown) => ({ type: 'record', name: 'R', fields: [{ name: 'a', type }] });
   const cases: [unknown, readonly number[], string][] = [
@@ -75,7 +75,7 @@ test('the reason has the place in an Avro value', () => {
   assert.match(misfitsOf('AVRO', tree)(new Uint8Array(100_000).fill(2))!, /it has more than 500 levels$/);
 });
 
-test('whatever the bytes, the comparison agrees with the decoder, and is only stricter', () => {
+test('for any bytes, validation is at least as strict as the decoder', () => {
   const random = new SeededRandom(7);
   const schemas = new AvroSchemas(random);
   const stricter = /neither 0 nor 1|more than 32 bits|not valid UTF-8/;
@@ -122,18 +122,18 @@ enum Kind { NONE = 0; SOME = 1; }
 message B { A a = 1; }`;
 const other = 'syntax = "proto3"; message Other { uint32 id = 1; }';
 
-test('a Protobuf value of every type fits, and a damaged one does not', () => {
+test('a Protobuf value of every type is valid, and a corrupt one is not', () => {
   const dependency: Dependency = { name: 'other.proto', schemaType: 'PROTOBUF', schema: other, references: [] };
   const find = misfitsOf('PROTOBUF', proto, { 'other.proto': other });
   const value = { name: 'ä', count: '-5', list: [1, -2], others: { x: { id: 7 } }, part: 0.5, kind: 1, fours: [1, 2] };
   const bytes = parseProtobuf(proto, [dependency]).encode({ ...value, next: value });
   assert.equal(find(bytes), null);
-  // The last field is a piece of eight bytes, whose end is the end of the value.
+  // The value ends with an eight-byte field.
   for (let length = 1; length < 10; length++)
     assert.equal(find(bytes.subarray(0, bytes.length - length)), 'unexpected end of data');
 });
 
-test('the place of a Protobuf message is before the value, or in the header', () => {
+test('Protobuf message indexes precede the value or are in the header', () => {
   const find = misfitsOf('PROTOBUF', proto, { 'other.proto': other });
   const yes = Buffer.from([8, 1]);
   assert.equal(find(Buffer.from([4, 0, 0, ...yes])), null);
@@ -143,7 +143,7 @@ test('the place of a Protobuf message is before the value, or in the header', ()
   assert.equal(find(Buffer.from([1])), 'its message index is negative');
 });
 
-test('a Protobuf value may have fields that its schema does not know, and needs those that are required', () => {
+test('a Protobuf value may have unknown fields, and must have the required ones', () => {
   const group =
     'syntax = "proto2"; message M { required int32 id = 1; optional group G = 2 { optional string s = 1; } }';
   const find = misfitsOf('PROTOBUF', group);
@@ -156,7 +156,7 @@ test('a Protobuf value may have fields that its schema does not know, and needs 
   assert.match(find(Buffer.from([0, 8, 1, ...Array(1000).fill(0x53)]))!, /more than 100 levels/);
 });
 
-test('JSON values are compared with their schema, its drafts and its references', () => {
+test('JSON values are validated against their schema, with drafts and references', () => {
   const order = {
     $id: 'http://shop/schemas/order.json',
     type: 'object',
@@ -180,7 +180,7 @@ test('JSON values are compared with their schema, its drafts and its references'
   assert.equal(misfitsOf('JSON', tuple)('["a", 1]'), '/1 must not be present');
 });
 
-test('JSON schemas may name others by their address, and themselves', () => {
+test('JSON schemas may reference other schemas by URL, and themselves', () => {
   const tree = { $id: 'http://a/tree.json', type: 'object', properties: { next: { $ref: 'http://a/tree.json' } } };
   const find = misfitsOf('JSON', { items: { $ref: 'http://a/tree.json#' } }, { 'tree.json': tree });
   assert.equal(find('[{"next": {"next": {}}}]'), null);
@@ -209,7 +209,7 @@ test('each keyword of JSON Schema has its own reason', () => {
     assert.equal(misfitsOf('JSON', { $schema: 'draft/2020-12', ...schema })(value), reason, JSON.stringify(schema));
 });
 
-test('a schema around another one replaces its dynamic anchor', () => {
+test('an outer schema overrides the dynamic anchor of an inner one', () => {
   const tree = {
     $id: 'http://a/tree',
     $dynamicAnchor: 'node',
@@ -226,14 +226,14 @@ test('a schema around another one replaces its dynamic anchor', () => {
   assert.equal(find('{"next": {"other": {}}}'), '/next/other must not be present');
 });
 
-test('a schema with very many properties is no harder than others', () => {
+test('a schema with very many properties is validated like any other', () => {
   const properties = Object.fromEntries(
     Array.from({ length: 10_000 }, (_, index) => [`f${index}`, { type: 'string' }]),
   );
   assert.equal(misfitsOf('JSON', { properties })('{"f7": "", "f9999": 5}'), '/f9999 must be string');
 });
 
-test('contents that clients encrypt as a whole are accepted', () => {
+test('fully encrypted payloads are accepted', () => {
   const encodingRules = [{ name: 'all', type: 'ENCRYPT_PAYLOAD' }];
   const content = { schemaType: 'AVRO', schema: '"int"', references: [], ruleSet: { encodingRules } } as const;
   assert.equal(compileMisfits(content, [])(Buffer.from('secret'), null), null);

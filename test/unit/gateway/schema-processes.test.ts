@@ -27,7 +27,7 @@ test('results and rejections come back from a process', async () => {
   await assert.rejects(processes.run(reading('JSON', '{"type":5}')), refusedWith(42201, /^Invalid schema: .*type/));
 });
 
-test('a task that takes too long is refused, and so are tasks beyond those that may wait', async () => {
+test('a task is rejected on timeout, or when the queue is full', async () => {
   using processes = new SchemaProcesses({ processes: 1, longestMs: 100, maxWaiting: 1 });
   const late = refusedWith(42201, /takes longer than 0.1 seconds/);
   const all = [processes.run(endless), processes.run(endless), processes.run(endless)];
@@ -39,7 +39,7 @@ test('a task that needs too much memory is refused, and the next one is carried 
   using processes = new SchemaProcesses({ processes: 1, heapMb: 32 });
   const wide = `{"enum":[${'{},'.repeat(1_000_000)}1]}`;
   await assert.rejects(processes.run(reading('JSON', wide)), refusedWith(42201, /more than 32 MB/));
-  // Node aborts while it parses this, and no handler of ours can come first.
+  // Node aborts while parsing this, before any of our handlers can run.
   await assert.rejects(
     processes.run(reading('JSON', `{"enum":[${'[],'.repeat(5_000_000)}1]}`)),
     refusedWith(42201, /more than 32 MB/),
@@ -64,7 +64,7 @@ test('processes can be closed while a task runs', async () => {
   await Promise.all(all);
 });
 
-test('a process that cannot start is no fault of the schema', async () => {
+test('a failure to start the process is not blamed on the schema', async () => {
   using processes = new SchemaProcesses({ heapMb: Number.NaN });
   await assert.rejects(processes.run(reading('JSON', '{}')), /^Error: a process for large schemas could not start/);
 });

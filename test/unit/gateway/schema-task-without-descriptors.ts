@@ -1,4 +1,4 @@
-/** Gives a task to a process while no file can be opened, and again afterwards, and prints what became of each. */
+/** Runs a schema task while file descriptors are exhausted and again afterwards, and prints both outcomes. */
 import assert from 'node:assert/strict';
 import { closeSync, openSync } from 'node:fs';
 import { SchemaProcesses } from '../../../gateway/schema-processes.ts';

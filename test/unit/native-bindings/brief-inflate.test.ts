@@ -14,7 +14,7 @@ import fc from '../../support/samples/fast-check.ts';
 const limitBytes = batchLimits.nativeInlineInflateBytes;
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
 
-/** What comes out, or why nothing does. */
+/** The decompressed bytes, or the reason for the failure. */
 function outcome(inflate: () => Uint8Array): Buffer | string {
   try {
     return Buffer.from(inflate());
@@ -24,7 +24,7 @@ function outcome(inflate: () => Uint8Array): Buffer | string {
   }
 }
 
-/** Bytes with repetitions of every length and distance: what decoders copy in steps must overlap well. */
+/** Bytes with repetitions of every length and distance, to exercise overlapping copies in the decoders. */
 const repetitive = fc
   .array(
     fc.oneof(
@@ -35,7 +35,7 @@ const repetitive = fc
   )
   .map((parts) => Buffer.concat(parts.flatMap(({ bytes, times }) => Array.from({ length: times }, () => bytes))));
 
-/** The last are beginnings of another frame of zstd, which a decoder that reads a stream waits to go on. */
+/** The last cases are the start of another zstd frame, for which a streaming decoder would await more input. */
 const behindIt = fc
   .oneof(
     fc.array(fc.constantFrom(0, 1, 9, 255), { maxLength: 3 }),
@@ -43,8 +43,8 @@ const behindIt = fc
   )
   .map((bytes) => Uint8Array.from(bytes));
 
-describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
-  test('it is compiled of the present source, with all codecs', () => {
+describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }, () => {
+  test('the binary is built from the current source, with all codecs', () => {
     assert.ok(!staleNatives().includes('inflate'), 'type `npm run natives`');
     for (const name of codecs) assert.ok(inflatesBriefly(compressionCodec[name]), name);
   });
@@ -53,7 +53,7 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
     const codec = compressionCodec[name];
     const deflaters: readonly Compression[] = [compression, plainCompression];
 
-    test(`${name}: whatever was deflated comes back`, async () => {
+    test(`${name}: all data round-trips`, async () => {
       await fc.assert(
         fc.asyncProperty(repetitive, fc.nat(1), async (bytes, kind) => {
           const deflated = await deflaters[kind]!.compress(codec, bytes, undefined);
@@ -63,7 +63,7 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
       );
     });
 
-    test(`${name}: up to the limit and not a byte beyond`, async () => {
+    test(`${name}: the output limit is exact`, async () => {
       const bytes = Buffer.from('the quick brown fox '.repeat(limitBytes / 20 + 1)).subarray(0, limitBytes + 1);
       for (const one of deflaters) {
         const deflated = await one.compress(codec, bytes.subarray(0, limitBytes), undefined);
@@ -81,7 +81,7 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
         assert.equal(typeof outcome(() => inflateBriefly(codec, bytes)), 'string', what);
     });
 
-    test(`${name}: damaged bytes come to the same as in TypeScript`, async () => {
+    test(`${name}: corrupt input gives the same result as in TypeScript`, async () => {
       const change = fc.record({ at: fc.nat(), byte: fc.nat(255) });
       let good = 0;
       let refused = 0;
@@ -95,7 +95,7 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
           async (bytes, kind, changes, truncateAt, behind) => {
             const whole = await deflaters[kind]!.compress(codec, bytes, undefined);
             const deflated = Buffer.concat([whole, behind]);
-            // The remaining bytes stay: if changed, they could look like such a beginning.
+            // The trailing bytes are not mutated, because they could then look like the start of a frame.
             for (const { at, byte } of changes) deflated[at % whole.length] = byte;
             const damaged = deflated.subarray(0, truncateAt % 4 === 0 ? truncateAt % deflated.length : deflated.length);
             const ours = outcome(() => inflateBriefly(codec, damaged));
@@ -111,14 +111,14 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
     });
   }
 
-  test('lz4: short sequences of every length and distance come to the same as in TypeScript', () => {
+  test('lz4: short sequences of every length and distance decode as in TypeScript', () => {
     const head = Buffer.from([0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0]);
     head[6] = (xxhash32(head, 4, 6) >>> 8) & 0xff;
     const letters = (count: number, first: number) => Array.from({ length: count }, (_, index) => first + index);
     for (let token = 0; token < 0xf0; token++) {
       const literal = letters(token >> 4, 100);
       const more = (token & 15) === 15 ? [0] : [];
-      // Before the sequence lie 18 bytes.
+      // 18 bytes precede the sequence.
       for (let offset = 0; offset <= 19 + literal.length; offset++) {
         const [first, last] = [letters(14, 1), letters(14, 200)];
         const block = [0xe0, ...first, 14, 0, token, ...literal, offset, 0, ...more, 0xe0, ...last];
@@ -133,7 +133,7 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
     }
   });
 
-  test('lz4: checksums of blocks and content are looked at, and frames refused that consumers do not read', () => {
+  test('lz4: block and content checksums are verified, and frames that consumers cannot read are rejected', () => {
     const sum = (bytes: Uint8Array): Uint8Array => {
       const four = Buffer.alloc(4);
       four.writeUInt32LE(xxhash32(bytes, 0, bytes.length));
@@ -153,9 +153,9 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
       [frame(sum(block), sum(content)), content],
       [frame(sum(second), sum(content)), 'corrupt'],
       [frame(sum(block), sum(block)), 'corrupt'],
-      // Blocks that may reach back into others.
+      // Dependent blocks, which may reference earlier ones.
       [frame(sum(block), sum(content), 0x54), 'corrupt'],
-      // To Apache Kafka a block of no bytes is the last one.
+      // Apache Kafka treats an empty block as the end mark.
       [frame(sum(block), sum(content), 0x74, empty), 'corrupt'],
     ] as const) {
       assert.deepEqual(
@@ -169,7 +169,7 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
     }
   });
 
-  test('zstd: a window that consumers refuse is refused, also where all that comes out is known to fit', () => {
+  test('zstd: a window size that consumers reject is rejected, even if the output is known to fit', () => {
     const content = Buffer.alloc(60_000, 'offset ');
     const block = Buffer.alloc(3);
     block.writeUIntLE((content.length << 3) | 1, 0, 3);
@@ -183,7 +183,7 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
       ] as const) {
         const head = [0x28, 0xb5, 0x2f, 0xfd, descriptor, window];
         const frame = Buffer.concat([Buffer.from(head), claimed, block, content]);
-        // Also after another one, and after one that is skipped.
+        // Also when the frame follows another frame and a skippable frame.
         const skipped = Buffer.from([0x5f, 0x2a, 0x4d, 0x18, 2, 0, 0, 0, 7, 7]);
         for (const bytes of [frame, Buffer.concat([zstdCompressSync(Buffer.alloc(0)), skipped, frame])]) {
           for (const inflate of [
@@ -199,7 +199,7 @@ describe('inflate.c and its twins', { skip: skipWithoutPrebuilt }, () => {
   });
 });
 
-test('where inflate.c is missing, what is small is inflated in TypeScript', async () => {
+test('without inflate.c, small batches are decompressed in TypeScript', async () => {
   const small = Buffer.from('offset '.repeat(batchLimits.inlineInflateBytes / 8));
   const large = Buffer.from('offset '.repeat(batchLimits.inlineInflateBytes / 4));
   for (const name of codecs) {

@@ -35,7 +35,7 @@ for (const [name, checksum] of [
       test(what, () => assert.equal(checksum.crc32c(bytes), sum));
     }
 
-    test('any length at any position is what the plain one says', () => {
+    test('matches the plain implementation for any length and position', () => {
       const bytes = Uint8Array.from({ length: 70_000 }, (_, at) => (at * 31) ^ (at >> 5));
       for (const length of [
         95, 96, 191, 192, 255, 256, 767, 768, 769, 1023, 1024, 1025, 1279, 1280, 1535, 4096, 12_287, 12_288, 12_295,

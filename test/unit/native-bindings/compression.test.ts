@@ -42,7 +42,7 @@ function same(actual: Uint8Array, expected: Uint8Array): void {
   assert.equal(Buffer.compare(actual, expected), 0);
 }
 
-test('the natives are installed where tests run', () => {
+test('the native codecs are installed in the test environment', () => {
   assert.deepEqual(chosenCompression, {
     gzip: 'node:zlib',
     snappy: 'snappy',
@@ -56,7 +56,7 @@ for (const name of codecs) {
   for (const [kind, ours] of kinds) {
     describe(`${name}, ${kind}`, () => {
       for (const [what, bytes] of samples) {
-        test(`${what} comes back, from either kind, up to its very size`, async () => {
+        test(`${what} round-trips through either implementation, with a limit of exactly its size`, async () => {
           const deflated = await ours.compress(codec, bytes, undefined);
           for (const [, other] of kinds) {
             same(other.decompress(codec, deflated, bytes.length), bytes);
@@ -68,7 +68,7 @@ for (const name of codecs) {
         });
       }
 
-      test('shared memory is taken', async () => {
+      test('shared memory is accepted', async () => {
         const [, bytes] = samples[4];
         const shared = new Uint8Array(new SharedArrayBuffer(bytes.length));
         shared.set(bytes);
@@ -78,7 +78,7 @@ for (const name of codecs) {
         same(ours.decompress(codec, sharedDeflated, mib), bytes);
       });
 
-      test('rubbish and torn bytes end in CompressionError and nothing else', async () => {
+      test('garbage and truncated input throw only CompressionError', async () => {
         const deflated = await ours.compress(codec, Buffer.from('abcabcabcabcabc,'.repeat(300)), undefined);
         fc.assert(
           fc.property(damaged(deflated), (bytes) => {
@@ -117,14 +117,14 @@ function damaged(good: Uint8Array): fc.Arbitrary<Uint8Array> {
   return fc.oneof(changed, truncated, fc.uint8Array({ maxLength: 200 }));
 }
 
-test('no codec passes bytes on, up to the limit', async () => {
+test('codec none passes bytes through, up to the limit', async () => {
   const bytes = Uint8Array.of(1, 2, 3);
   same(compression.decompress(compressionCodec.none, bytes, 3), bytes);
   assert.throws(() => compression.decompress(compressionCodec.none, bytes, 2), isReason('too-large'));
   same(await compression.compress(compressionCodec.none, bytes, undefined), bytes);
 });
 
-test('levels reach gzip, lz4 and zstd', async () => {
+test('compression levels are passed to gzip, lz4 and zstd', async () => {
   const words = ['offset', 'leader', 'epoch', 'segment', 'index', 'replica', 'fetch', 'produce', 'quorum', 'voter'];
   const bytes = Buffer.from([...noise(20_000)].map((byte) => words[byte % words.length]).join(' '));
   for (const [, ours] of kinds) {
@@ -151,7 +151,7 @@ test('snappy without the stream framing is one raw block', () => {
   }
 });
 
-test('streams of snappy, members of gzip and frames of zstd may follow each other', async () => {
+test('concatenated snappy streams, gzip members and zstd frames are accepted', async () => {
   const one = Buffer.from('one '.repeat(20_000));
   const two = Buffer.from('two '.repeat(20_000));
   for (const [, ours] of kinds) {

@@ -1,6 +1,6 @@
 /**
- * What is inflated holds what the compressed bytes say and nothing else: no memory that was used before (CVE-2025-12183
- * and CVE-2025-66566 of lz4-java), nothing from beyond the input (CVE-2023-34455 of snappy-java).
+ * Decompressed output must not expose reused memory (CVE-2025-12183 and CVE-2025-66566 in lz4-java), or bytes beyond
+ * the input (CVE-2023-34455 in snappy-java).
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -26,7 +26,7 @@ function lz4Frame(blocks: readonly Uint8Array[], flags = 0x60, blockDescriptor =
   return Uint8Array.from(Buffer.concat([head, ...parts, Buffer.alloc(4)]));
 }
 
-/** A match that reaches back to before the first byte, by so many bytes. */
+/** A match whose offset points before the start of the output. */
 const reachingBack = (offset: number): Uint8Array =>
   Uint8Array.of(0x1f, 65, offset & 0xff, offset >> 8, 40, 0x50, 1, 2, 3, 4, 5);
 
@@ -65,7 +65,7 @@ for (const [kind, ours] of kinds) {
       }
     }
 
-    test('a frame within larger memory is read to its own end', async () => {
+    test('a frame inside a larger buffer is read only to its own end', async () => {
       for (const codec of [
         compressionCodec.lz4,
         compressionCodec.snappy,

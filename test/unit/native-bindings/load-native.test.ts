@@ -6,7 +6,7 @@ import { laterNative, loadPrebuilt, missingNatives } from '../../../native-bindi
 
 const require = createRequire(import.meta.url);
 
-test('a package is looked for at once and loaded at its first use', () => {
+test('a package is resolved immediately and loaded on first use', () => {
   const name = 'snappy';
   const path = require.resolve(name);
   const found = laterNative<{ compressSync: unknown }>(name);
@@ -18,10 +18,10 @@ test('a package is looked for at once and loaded at its first use', () => {
   assert.equal(found!.load(), loaded);
 });
 
-test('what is not there is said at once, what does not work when it is first used', async () => {
+test('a missing package is reported immediately, and a broken one on first use', async () => {
   assert.equal(laterNative('no-such-package'), null);
   assert.match(missingNatives().at(-1)!, /^no-such-package: Cannot find module/);
-  // A module, but none that can be required: it is not JavaScript.
+  // This resolves, but cannot be required because it is not JavaScript.
   const broken = laterNative('#native/records.c');
   assert.notEqual(broken, null);
   const warning = once(process, 'warning');
@@ -31,7 +31,7 @@ test('what is not there is said at once, what does not work when it is first use
   assert.equal(broken!.load(), null);
 });
 
-test('C code that is not compiled for this system is said once, however many files there are', () => {
+test('missing native binaries for this platform are reported only once', () => {
   const before = missingNatives().length;
   assert.equal(loadPrebuilt('absent'), null);
   assert.equal(loadPrebuilt('also-absent'), null);

@@ -11,13 +11,13 @@ import { skipWithoutPrebuilt } from '../../support/nodes/prebuilt.ts';
 import fc from '../../support/samples/fast-check.ts';
 import { builderWith, sampleRecord } from '../../support/samples/record-samples.ts';
 
-describe('records.c and its twin', { skip: skipWithoutPrebuilt }, () => {
-  test('it is compiled of the present source', () => {
+describe('records.c and its TypeScript fallback', { skip: skipWithoutPrebuilt }, () => {
+  test('the binary is built from the current source', () => {
     assert.ok(!staleNatives().includes('records'), 'type `npm run natives`');
     assert.ok(recordWalk !== undefined);
   });
 
-  test('both say the same of whole and of broken records, whatever lies around them', () => {
+  test('both agree on valid and corrupt records, whatever bytes surround them', () => {
     const change = fc.record({ at: fc.nat(), byte: fc.oneof(fc.nat(255), fc.constantFrom(0, 1, 2, 0x7f, 0x80, 0xff)) });
     let faults = 0;
     let whole = 0;
@@ -51,7 +51,7 @@ describe('records.c and its twin', { skip: skipWithoutPrebuilt }, () => {
     assert.ok(faults > 500 && whole > 500, `${faults} broken, ${whole} whole`);
   });
 
-  test('timestamps are the same numbers at every size', () => {
+  test('both decode the same timestamps at every magnitude', () => {
     for (const delta of [0, 1, -1, 63, -64, 64, 8191, -8193, 2 ** 31, -(2 ** 31), 2 ** 51, -(2 ** 51) - 1]) {
       const records = Array.from({ length: 9 }, (_, index) => recordOf(index, index === 4 ? BigInt(delta) : 0n));
       const bytes = Uint8Array.from(records.flat());
@@ -62,7 +62,7 @@ describe('records.c and its twin', { skip: skipWithoutPrebuilt }, () => {
     }
   });
 
-  test('positions outside of the array are refused, not followed', () => {
+  test('out-of-bounds positions are rejected', () => {
     const bytes = new Uint8Array(100);
     for (const [start, end] of [
       [0, 101],

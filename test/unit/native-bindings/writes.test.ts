@@ -11,7 +11,7 @@ const forEver = 600_000;
 const writer = openWriterThread(1 << 20);
 const skip = writer === null && 'not built here';
 
-test('each write of a batch has a result of its own: bytes, or the number of an error', { skip }, (t) => {
+test('each write in a batch returns its own byte count or errno', { skip }, (t) => {
   const path = join(tempDirFor(t), 'file');
   const fd = openSync(path, 'w+');
   const table = Float64Array.of(fd, 0, 2, 0, -1, 0, 3, 0, fd, 4, 4, 0);
@@ -23,7 +23,7 @@ test('each write of a batch has a result of its own: bytes, or the number of an 
   closeSync(fd);
 });
 
-test('the caller goes on when a write takes longer than it waits, and hears of the end', { skip }, async (t) => {
+test('the caller stops waiting for a slow write, and is notified when it completes', { skip }, async (t) => {
   const path = join(tempDirFor(t), 'file');
   const fd = openSync(path, 'w+');
   const bytes = new Uint8Array(16 << 20).fill(7);
@@ -44,11 +44,11 @@ for (const [how, write] of [
   ['native', nativeWriteNow],
   ['by Node', writeByNode],
 ] as const) {
-  test(`writes that are made now, ${how}, put everything in its place`, { skip: write === null }, (t) => {
+  test(`synchronous writes, ${how}, put every byte at the right position`, { skip: write === null }, (t) => {
     const directory = tempDirFor(t);
     for (const [name, sizes] of Object.entries({
       one: [100],
-      // More than the kernel takes at a time, in buffers as in bytes.
+      // More buffers and more bytes than one system call accepts.
       many: Array.from({ length: 5000 }, (_, index) => index % 97),
       large: [3_000_000, 1, 0, 2_000_000],
       none: [],
@@ -65,7 +65,7 @@ for (const [how, write] of [
   });
 }
 
-test('a write that cannot be made now returns its errno', { skip: nativeWriteNow === null }, () => {
+test('a failed synchronous write returns its errno', { skip: nativeWriteNow === null }, () => {
   const fd = openSync('/dev/null', 'r');
   assert.equal(nativeWriteNow!(fd, 0, [new Uint8Array(1)], 1 << 20), -constants.errno.EBADF);
   closeSync(fd);

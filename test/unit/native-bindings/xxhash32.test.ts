@@ -11,7 +11,7 @@ const known: readonly (readonly [string, number])[] = [
 ];
 
 for (const [text, sum] of known) {
-  test(`"${text}", wherever it lies`, () => {
+  test(`"${text}", at any position`, () => {
     const bytes = new TextEncoder().encode(`xyz${text}!`);
     assert.equal(xxhash32(bytes, 3, bytes.length - 1), sum);
   });

@@ -40,7 +40,7 @@ test('A package without a licence file passes on those in its modules', () => {
   assert.match(text, /^Copyright 2008 Google Inc\./m);
 });
 
-test('Known holes fail the check, and a registry without advisories does not', () => {
+test('Known vulnerabilities fail the check, and a registry without advisories does not', () => {
   assert.deepEqual(readAudit('{"vulnerabilities":{}}'), {
     failed: false,
     line: 'No installed package has a known hole.',

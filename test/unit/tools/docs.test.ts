@@ -27,7 +27,7 @@ test('paths in backticks on the pages of docs and in the README exist', () => {
   assert.deepEqual(stale, []);
 });
 
-test('links between pages lead somewhere', () => {
+test('links between pages resolve', () => {
   const broken: string[] = [];
   for (const page of pages) {
     // Code blocks have no links, but a Kerberos rule looks like one.
@@ -91,7 +91,7 @@ test('the map in docs/ARCHITECTURE.md names every folder of sources', () => {
   );
 });
 
-test('decisions are numbered without gaps, and each says its status', () => {
+test('decisions are numbered without gaps, and each has a status', () => {
   const names = readdirSync(join(repositoryRoot, 'docs/decisions'))
     .filter((name) => name !== 'README.md')
     .sort();
@@ -101,7 +101,7 @@ test('decisions are numbered without gaps, and each says its status', () => {
   });
 });
 
-test('every dependency has a line that says why', () => {
+test('every dependency has a documented reason', () => {
   const { dependencies, devDependencies } = JSON.parse(readSource('package.json')) as Record<
     'dependencies' | 'devDependencies',
     Record<string, string>
@@ -112,7 +112,7 @@ test('every dependency has a line that says why', () => {
   }
 });
 
-/** What the text says besides its language: what to type, where its links lead, and numbers between its markers. */
+/** The language-independent content of a page: commands, link targets, and the figures between its markers. */
 function factsOf(page: string): Record<'commands' | 'links' | 'figures', readonly string[]> {
   const text = readSource(page);
   const headline = text.split('<!-- headline')[1]!.split('<!-- end of headline')[0]!;
@@ -128,7 +128,7 @@ function factsOf(page: string): Record<'commands' | 'links' | 'figures', readonl
   };
 }
 
-test('the first page has the same commands, links and figures in each language', () => {
+test('the README has the same commands, links and figures in each language', () => {
   const [english, chinese] = [factsOf('README.md'), factsOf('README.zh-CN.md')];
   assert.ok(english.commands.length > 5 && english.links.length > 10 && english.figures.length > 5);
   assert.deepEqual(chinese, english, 'README.zh-CN.md (actual) lacks a change of README.md (expected)');

@@ -49,7 +49,7 @@ test('the tree is tidy', () => {
   );
 });
 
-test('the tidy rules see what they ban', () => {
+test('the tidy rules detect their violations', () => {
   const body = Array.from({ length: 80 }, () => '  step();').join('\n');
   const source = `const now = Date.now();\n// ${'TO'}DO later\nfunction long() {\n${body}\n}\ntry {} catch ${'{}'}\n`;
   assert.deepEqual(
@@ -64,7 +64,7 @@ test('the tidy rules see what they ban', () => {
   assert.equal(tidy('x.ts', 'const maxRows = readResponse(atMost);\n', false).length, 0);
 });
 
-test('types and classes have names of their own', () => {
+test('types and classes have unique names', () => {
   assert.deepEqual(sharedNamesInTree(), []);
 });
 

@@ -13,7 +13,7 @@ test('an expression must match the whole text, and an invalid one gives its erro
   }
 });
 
-test('the time for a hostile expression grows only with the text', async () => {
+test('a hostile expression runs in time linear in the text', async () => {
   const run = async (size: number): Promise<void> => {
     const { matches } = await tryPatterns({ patterns: ['(a|aa|a*)*b'], names: ['a'.repeat(size)] });
     assert.deepEqual(matches, [[]]);

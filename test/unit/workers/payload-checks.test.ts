@@ -105,7 +105,7 @@ test('a schema that cannot be used refuses records with the reason', async () =>
   );
 });
 
-test('a comparison that takes too long is interrupted, and others go on', async () => {
+test('a slow validation is interrupted, and others continue', async () => {
   const checks = new PayloadChecks(100);
   register(7, { type: 'string', pattern: '^(a+)+$' });
   const slow = await check([json(7, `${'a'.repeat(50)}b`)], checks);
@@ -116,7 +116,7 @@ test('a comparison that takes too long is interrupted, and others go on', async 
   assert.equal((await check([json(7, 'aaa')], new PayloadChecks())).status, 'ok');
 });
 
-test('a value with too many levels is refused', async () => {
+test('a deeply nested value is rejected', async () => {
   register(8, { type: 'array', items: { $ref: '#' } });
   const value = withSchema(8, `${'['.repeat(100_000)}${']'.repeat(100_000)}`);
   assert.match((await check([schemaRecord(null, value)])).errorMessage!, /it has more than 1000 levels/);

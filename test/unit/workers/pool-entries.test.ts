@@ -6,8 +6,8 @@ import test from 'node:test';
 
 const workers = join(import.meta.dirname, '../../../workers');
 
-// Seen as an aborted process, with a core dump in place of the reason, when a start was refused while threads booted.
-test('what a pool of threads loads is its function for `require`, too, with nothing wrapped around it', async () => {
+// Regression: if startup failed while threads were booting, the process aborted with a core dump instead of the reason.
+test('`require` returns the function of each thread pool entry point directly, without a wrapper', async () => {
   const require = createRequire(import.meta.url);
   for (const entry of [join(workers, 'shard.ts'), ...globSync(join(workers, 'jobs/*.ts'))]) {
     const { default: run } = (await import(entry)) as { default: unknown };

@@ -9,12 +9,12 @@ function directories(...counts: number[]): LogDirectory[] {
 
 const none = (): boolean => false;
 
-test('a new log goes to the directory with the fewest, the first of equals', () => {
+test('a new log goes to the directory with the fewest logs, or to the first on a tie', () => {
   assert.equal(chooseDirectory(directories(3, 1, 2), none), 1);
   assert.equal(chooseDirectory(directories(1, 1), none), 0);
 });
 
-test('directories that are offline get none, cordoned ones only where there is no other', () => {
+test('offline directories get no new logs, and cordoned ones only as a last resort', () => {
   const three = directories(0, 1, 2);
   three[0]!.disk.fail('test');
   assert.equal(chooseDirectory(three, none), 1);

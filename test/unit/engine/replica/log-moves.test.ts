@@ -42,7 +42,7 @@ async function start(options: ReplicaClusterOptions = {}) {
   return { cluster, partition, source, target, send, batches, begin, moved, logged };
 }
 
-test('a log that is appended to without a pause is moved anyway', async () => {
+test('a log move completes under continuous appends', async () => {
   const cluster = await ReplicaCluster.start({ directories: 2 });
   let acknowledged = 0;
   const send = (): void =>
@@ -66,7 +66,7 @@ test('a log that is appended to without a pause is moved anyway', async () => {
   assert.equal(acknowledged, 50 + sent);
 });
 
-test('a log with batches of the old formats is moved to another directory as it is, and continues there', async () => {
+test('a log with old-format batches is moved unchanged, and stays writable', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 1, directories: 2 });
   const partition = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   const old = [...(await oldRecords(0, 0, 200)), ...(await oldRecords(1, 200, 400))];
@@ -91,7 +91,7 @@ test('batches that are larger than one read are copied whole', async () => {
   assert.deepEqual(await batches(), before);
 });
 
-test('a log that begins within a batch begins there after its move, too', async () => {
+test('a log start offset inside a batch survives the move', async () => {
   const { cluster, partition, send, batches, begin, moved } = await start();
   await send(3, { count: 10 });
   await cluster.finish(new Promise((resolve) => partition().deleteRecordsBefore(15, 1000, resolve)));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NameLocks } from '../../../../engine/replica/name-locks.ts';
 
-test('tasks of one name run one at a time and in order, those of others are not held up', () => {
+test('tasks with the same name run one at a time in order, without blocking other names', () => {
   const locks = new NameLocks();
   const ran: string[] = [];
   const releases = new Map<string, () => void>();

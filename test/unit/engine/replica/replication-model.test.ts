@@ -13,7 +13,7 @@ import { InsistentProducer } from './retrying-producer.ts';
  * was retried until acknowledged is there once; and the replicas have the same logs and producer state.
  */
 const partitions = 2;
-/** Batches are known by their time, counted from here. */
+/** Batches are identified by their timestamps, which start at this value. */
 const firstMark = 1_700_000_000_000;
 const steps = 60;
 const seeds = Number(process.env.MILLRACE_REPLICATION_SEEDS ?? 12);
@@ -34,7 +34,7 @@ class Life {
   moves = 0;
   /** How many log directories have failed. */
   failures = 0;
-  /** Of the nodes that live. */
+  /** The live nodes that have a failed directory. */
   private readonly broken = new Set<number>();
   private readonly hasFailures: boolean;
 
@@ -114,7 +114,7 @@ class Life {
     await this.cluster.restart(id);
   }
 
-  /** One of two; the node serves on with the other. */
+  /** Fails one of a node's two directories. The node keeps serving from the other. */
   private breakDirectory(): void {
     const { nodes, random } = this.cluster;
     const id = 1 + random.below(3);
@@ -133,10 +133,7 @@ class Life {
     });
   }
 
-  /**
-   * Now and then so soon after each other that replicas are still being truncated for one leader when the next is
-   * elected.
-   */
+  /** Elections are sometimes so close together that replicas are still truncating for the previous leader. */
   private async moveLeaders(): Promise<void> {
     const { cluster } = this;
     const { controller, random } = cluster;
@@ -199,7 +196,7 @@ class Life {
   }
 }
 
-/** Of each producer: epoch, last sequence, last offset. */
+/** Each producer's epoch, last sequence and last offset. */
 function lastBatches({ producers }: PartitionLog): Record<string, readonly number[]> {
   const entries = [...producers.entries()].map(([id, { epoch, lastSequence, lastOffset }]) => [
     id,
@@ -230,7 +227,7 @@ async function live(seed: number, directories: number): Promise<Life> {
     ['internal.segment.bytes', '2000'],
     ['min.insync.replicas', String(1 + (seed % 2))],
   ]);
-  // Moves take about as long as what happens meanwhile.
+  // Throttle the moves so that they overlap with the other events.
   const brokerConfigs = new Map([['replica.alter.log.dirs.io.max.bytes.per.second', '50000']]);
   const options = {
     seed,
@@ -267,7 +264,7 @@ test('no acknowledged record is lost, and logs agree, whatever happens to nodes 
   await liveAll(1);
 });
 
-test('nor while logs are moved between the directories of their nodes, and some of these fail', async () => {
+test('no acknowledged record is lost during log moves and directory failures', async () => {
   const lives = await liveAll(2);
   const moves = lives.reduce((sum, life) => sum + life.moves, 0);
   assert.ok(moves > seeds, `only ${moves} moves`);

@@ -21,7 +21,7 @@ interface CatchUp {
   /** From the restart of the third node until its replica of each partition has everything. */
   readonly throttledMs: number;
   readonly freeMs: number;
-  /** A produce of acks=all to the throttled partition, while it is being replicated. */
+  /** The latency of an acks=all produce to the throttled partition during the catch-up. */
   readonly producedMs: number;
 }
 
@@ -44,7 +44,7 @@ async function catchUp(side: 'leader' | 'follower' | 'none'): Promise<CatchUp> {
   for (let i = 0; i < batches; i++) {
     for (const partition of [0, 3]) assert.equal((await cluster.produceAndWait(1, partition, batch))?.errorCode, 0);
   }
-  // One that was just in sync would hold the high watermark back.
+  // A recently in-sync replica would hold back the high watermark.
   await cluster.run(2000);
   const startMs = cluster.clock.monotonicMs();
   await cluster.restart(3);

@@ -8,7 +8,7 @@ import { oldRecords } from '../../../support/samples/old-batches.ts';
 import { readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
-test('what a leader appends is on its followers before acks=all is acknowledged', async () => {
+test('acks=all is acknowledged only after the followers have the records', async () => {
   const cluster = await ReplicaCluster.start();
   const batch = testBatch({ count: 3 });
   assert.deepEqual(await cluster.produceAndWait(1, 0, batch), { errorCode: 0, baseOffset: 0 });
@@ -25,7 +25,7 @@ test('what a leader appends is on its followers before acks=all is acknowledged'
   assert.equal(refused?.errorCode, errorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
-test('a follower that is gone leaves the ISR, and comes back into it when it has caught up', async () => {
+test('a dead follower leaves the ISR, and rejoins once it has caught up', async () => {
   const properties = new Map([['replica.lag.time.max.ms', '2000']]);
   const cluster = await ReplicaCluster.start({ properties });
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
@@ -58,7 +58,7 @@ test('all replicas of a killed node come back into the ISR, although retention o
   await cluster.until(() => all.every((partition) => cluster.state(partition).isr.includes(3)), 'all are in sync');
 });
 
-test('records do not wait for a replica whose directory has failed, and no leader takes it back', async () => {
+test('produces do not wait for a replica whose directory has failed, and no leader re-adds it to the ISR', async () => {
   const cluster = await ReplicaCluster.start({ directories: 2, partitions: 4, shards: 1 });
   const all = [0, 1, 2, 3];
   const produceTo = async (partitions: readonly number[]): Promise<void> => {
@@ -162,7 +162,7 @@ test('with too few in-sync replicas, acks=all is rejected before the append or f
   await cluster.until(() => log.highWatermark === 2, 'what was written is committed with the second replica');
 });
 
-test('later batches of a new producer are refused until its refused first batch comes again', async () => {
+test('later batches of a new producer are rejected until it retries its rejected first batch', async () => {
   const properties = new Map([['replica.lag.time.max.ms', '2000']]);
   const topicConfigs = new Map([['min.insync.replicas', '2']]);
   const cluster = await ReplicaCluster.start({ properties, topicConfigs });
@@ -172,7 +172,7 @@ test('later batches of a new producer are refused until its refused first batch 
   };
   cluster.kill(3);
   cluster.kill(2);
-  // The followers of a sleeping partition are missed when a record needs them.
+  // A sleeping partition notices dead followers only when a record is produced.
   assert.equal((await cluster.produceAndWait(1, 0, testBatch(), { acks: 1 }))?.errorCode, 0);
   await cluster.until(() => cluster.state(0).isr.length === 1, 'no follower is in sync');
   await cluster.run(20);
@@ -198,10 +198,10 @@ test('later batches of a new producer are refused until its refused first batch 
   for (const sequence of [0, 1]) assert.equal(await produce(2, 0, 9n, sequence), 0);
 });
 
-test('what only a lost leader had is truncated when it comes back as a follower', async () => {
+test('a former leader truncates its unreplicated records when it returns as a follower', async () => {
   const cluster = await ReplicaCluster.start();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 2 })))?.errorCode, 0);
-  // Its followers hear nothing any more of what it appends.
+  // Cut the leader off from its followers.
   cluster.network.cut('1', '2');
   cluster.network.cut('1', '3');
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 5 }), { acks: 1 }))?.baseOffset, 2);
@@ -323,7 +323,7 @@ test('consumers fetch committed records from the follower in their rack when the
   const read = await cluster.fetchAndWait(3, 0, 0, 'rack-3');
   assert.deepEqual([read.errorCode, read.highWatermark, read.preferredReadReplica], [0, 4n, -1]);
   assert.equal(splitBatches(read.records!).length, 1);
-  // Not committed yet: its followers don't get to say that they have it.
+  // The record stays uncommitted, because a follower cannot acknowledge it.
   cluster.network.cut('1', '2');
   assert.equal((await cluster.produceAndWait(1, 0, testBatch(), { acks: 1 }))?.errorCode, 0);
   await cluster.run(20);

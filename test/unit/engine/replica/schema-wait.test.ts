@@ -14,7 +14,7 @@ import { validationConfig } from '../../../support/samples/validation-config.ts'
 import { appendSink } from '../../../support/worlds/append-sink.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
-/** A queue whose topic has schema 1, and what becomes of its batches: the id of each that is staged or refused. */
+/** An append queue whose topic has schema 1. Records the schema ID of each staged or rejected batch. */
 function fixture() {
   const memory = SchemaIds.allocate();
   const ids = new SchemaIds(memory);
@@ -69,7 +69,7 @@ test('a batch waits for its schema, and those after it keep their order', () => 
   assert.deepEqual([staged, refused], [[1, 2, 1], []]);
 });
 
-test('a schema that does not come is awaited once, until there are new ones', () => {
+test('a missing schema is awaited only once, until new schemas arrive', () => {
   const { ids, staged, refused, push, pass } = fixture();
   push(2);
   push(1);

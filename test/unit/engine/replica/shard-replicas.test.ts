@@ -51,7 +51,7 @@ test('a partition whose row is written while its shard reads it is led only in i
   assert.ok(epoch > 10);
 });
 
-test('a client that has a log moved back and forth causes a few lines a minute', async () => {
+test('repeatedly moving a log back and forth logs only a few lines per minute', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 1, shards: 1, partitions: 1, directories: 2 });
   const node = cluster.nodes.get(1)!;
   const from = node.partition(clusterTopic, 0).logDirectory;
@@ -84,7 +84,7 @@ test('a log that is still closing when its topic is deleted does not write to a 
   let isClosed = false;
   assert.ok(replicas.dropIdle(partition, () => void (isClosed = true)));
   replicas.remove({ topic, topicId, partition: 0, row, topicDeleted: true });
-  // As the row is when the next partition gets it.
+  // Simulates the reuse of the row by another partition.
   runtime.setRecoveryPoint(row, 0);
   await cluster.until(() => isClosed, 'the log is closed');
   assert.equal(runtime.recoveryPoint(row), 0);

@@ -14,7 +14,7 @@ import type { RpcClient } from '#engine/rpc/rpc-client.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, type Produced, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
-/** Longer than anything that is waited for here, and shorter than a follower is given to catch up. */
+/** Longer than any wait in these tests, but shorter than the maximum follower lag time. */
 const timeoutMs = 25_000;
 
 interface Load {
@@ -114,21 +114,21 @@ test('after the wait each partition of a request has its own outcome', async () 
   }
 });
 
-test('more requests than queued.max.requests wait for a follower, and others are served', async () => {
+test('other requests are served while more than queued.max.requests wait for a follower', async () => {
   const load = { producers: 8, requestsEach: 5, valueBytes: 10 };
   const { cluster, responses } = await stall(load, new Map([['queued.max.requests', '4']]));
   await assertServes(cluster, 10);
   await assertAllCommitted(cluster, responses, load);
 });
 
-test('more bytes than there is memory for wait for a follower, and others are served', async () => {
+test('other requests are served while more bytes than fit in memory wait for a follower', async () => {
   const load = { producers: 50, requestsEach: 2, valueBytes: 900_000 };
   const { cluster, responses } = await stall(load);
   await assertServes(cluster, 900_000);
   await assertAllCommitted(cluster, responses, load);
 });
 
-test('more requests than two shards may have in flight between them wait for a follower, and others are served', async () => {
+test('other requests are served while more than the cross-shard in-flight limit wait for a follower', async () => {
   const load = { producers: 8, requestsEach: 300, valueBytes: 10 };
   const { cluster, responses } = await stall(load, new Map([['queued.max.requests', '5000']]));
   await assertServes(cluster, 10);

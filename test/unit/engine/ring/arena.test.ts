@@ -26,7 +26,7 @@ test('a chunk is at least as large as asked for, in sizes of powers of four', ()
   assert.equal(made.alloc(65_537, ingress), -1);
 });
 
-test('the last count frees the chunk, whoever held it, and the chunk used last is used next', () => {
+test('the last release by any holder frees a chunk, and the most recently used chunk is reused first', () => {
   const made = arena();
   const before = made.stats();
   const ref = made.alloc(5000, ingress);
@@ -44,7 +44,7 @@ test('the last count frees the chunk, whoever held it, and the chunk used last i
   assert.notEqual(again, ref);
 });
 
-test('a freed chunk is poisoned, and its ref is good for nothing', () => {
+test('a freed chunk is poisoned, and its ref becomes invalid', () => {
   const made = arena();
   const kept = made.alloc(1024, ingress);
   const ref = made.alloc(1024, ingress);
@@ -81,7 +81,7 @@ test('generations wrap without a negative ref', () => {
   }
 });
 
-test('client classes leave replication and control their slabs, and each other theirs', () => {
+test('client classes cannot use the slabs reserved for replication, control or each other', () => {
   const made = arena(8);
   const takeAll = (klass: ArenaClass) => {
     const refs: number[] = [];
@@ -112,7 +112,7 @@ test('a class without a slab for small chunks takes a larger one that it has', (
   assert.equal(made.stats().usedBytesByClass[control], 0);
 });
 
-test('few pages are touched: chunks go out from the start of few slabs', () => {
+test('chunks are allocated from the start of few slabs, so few pages are touched', () => {
   const made = arena();
   let highest = 0;
   for (let i = 0; i < 1000; i++) {
@@ -123,7 +123,7 @@ test('few pages are touched: chunks go out from the start of few slabs', () => {
   assert.ok(highest <= 3 * 65_536);
 });
 
-test('a dead holder is swept: only what it held alone is freed', () => {
+test('sweeping a dead holder frees only the chunks that it held alone', () => {
   const made = arena();
   const [mine, theirs, both] = [1, 2000, 20_000].map((bytes) => made.alloc(bytes, ingress));
   made.hold(theirs, 3, 5);
@@ -159,7 +159,7 @@ test('another thread sees the same bytes, and bounds are checked', () => {
   assert.throws(() => view.sizeOf(ref), /not in use/);
 });
 
-test('any order of allocations, holds and releases agrees with a model, and ends where it began', () => {
+test('any sequence of allocations, holds and releases matches a model, and leaks nothing', () => {
   const step = fc.record({
     what: fc.constantFrom('alloc', 'alloc', 'hold', 'release', 'release', 'sweep'),
     bytes: fc.constantFrom(100, 1024, 3000, 16_000, 65_536),
@@ -209,8 +209,8 @@ test('any order of allocations, holds and releases agrees with a model, and ends
   }
 });
 
-// Where this is not so, some CPUs copy what is received many times slower.
-test('chunks of a page and more start at pages', { skip: placesBlocksLikeGlibc() }, () => {
+// Without this alignment, some CPUs copy received data many times more slowly.
+test('chunks of at least one page are page-aligned', { skip: placesBlocksLikeGlibc() }, () => {
   const made = arena(640);
   const mark = crypto.getRandomValues(new Uint8Array(32));
   made.bytes.set(mark, made.offsetOf(made.alloc(4096, ingress)));
@@ -222,7 +222,7 @@ function placesBlocksLikeGlibc(): string | false {
   return header.glibcVersionRuntime === undefined && 'only of the GNU C library is it known where it puts large blocks';
 }
 
-/** Looks through the memory that this process may write. */
+/** Searches the writable memory of this process. */
 function isAtStartOfPage(mark: Uint8Array): boolean {
   const memory = openSync('/proc/self/mem', 'r');
   const page = new Uint8Array(mark.length);
@@ -238,7 +238,7 @@ function isAtStartOfPage(mark: Uint8Array): boolean {
   }
 }
 
-/** Other threads give memory back while it is looked through. */
+/** Other threads may unmap memory during the search. */
 function readIfThere(memory: number, into: Uint8Array, at: number): boolean {
   try {
     return readSync(memory, into, 0, into.length, at) === into.length;

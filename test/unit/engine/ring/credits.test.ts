@@ -13,7 +13,7 @@ test('at most the capacity is outstanding, each in a slot of its own', () => {
   assert.equal(credits.acquire(), -1);
 });
 
-test('a token is good for one release: a slot that was given out again has another generation', () => {
+test('a token can be released only once, because a reused slot has a new generation', () => {
   const credits = new CreditWindow(1);
   const first = credits.acquire();
   credits.release(first);
@@ -39,7 +39,7 @@ test('generations wrap without a negative token', () => {
   assert.equal(seen.size, 32_768);
 });
 
-test('what is outstanding at a dead peer can be visited and released', () => {
+test("a dead peer's outstanding credits can be visited and released", () => {
   const credits = new CreditWindow(8);
   const tokens = Array.from({ length: 5 }, () => credits.acquire());
   credits.release(tokens[1]);

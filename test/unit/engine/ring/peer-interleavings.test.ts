@@ -94,7 +94,7 @@ function bothFull(module: PeerModule): Execution {
   return { threads: [peer(0), peer(1)], settled: () => {} };
 }
 
-test('credits: a completion always fits, whoever is full when', (context) => {
+test('credits: a completion always fits in the ring, in any interleaving', (context) => {
   const module = load();
   const result = explore(() => bothFull(module), { maxSteps: 40 });
   assertAllHold(context, result, 1000);
@@ -116,8 +116,8 @@ test('credits: the explorer finds slots that a consumer keeps longer than the li
   assert.match(String(result.failure?.error.message), /full in spite of its credits/);
 });
 
-// The chunk's bytes are steps of their own, so the arena does not poison here: a fill would be a step unseen.
-// --- a chunk shared with a peer and returned: not a byte changes while it is shared
+// Each access to the chunk is an explicit step. Poisoning is off, because the explorer would not see its fill.
+// --- a chunk that is shared with a peer must not change until it is returned
 
 function sharingChunks(module: PeerModule): Execution {
   const rings = [module.createRing(8), module.createRing(8)];
@@ -185,7 +185,7 @@ function sharingChunks(module: PeerModule): Execution {
   return { threads: [owner(), borrower()], settled };
 }
 
-test('arena: a shared chunk keeps its bytes until its last count is back', (context) => {
+test('arena: a shared chunk keeps its bytes until its last reference is released', (context) => {
   const module = load();
   const result = explore(() => sharingChunks(module), { maxSteps: 80 });
   assertAllHold(context, result, 300);

@@ -70,7 +70,7 @@ test('two peers that fill both rings with requests and control still respond to 
   assert.ok(a.completed > 200 && b.completed > 200 && a.controls > 50 && b.controls > 50);
 });
 
-test('in any order of turns no push of a completion meets a full ring, and every request completes in the end', () => {
+test('in any turn order, a completion never finds the ring full, and every request eventually completes', () => {
   const step = fc.record({
     who: fc.integer({ min: 0, max: 1 }),
     what: fc.constantFrom('ask', 'turn', 'turn', 'stick', 'loosen'),
@@ -99,7 +99,7 @@ test('a ring too small for its credits is refused at start', () => {
   assert.throws(() => new PeerSender(createRing(32), 12, 5), /ring slots must cover/);
 });
 
-test('counts go back many to a descriptor, and what does not fit goes later', () => {
+test('chunk returns are batched into descriptors, and any overflow is sent later', () => {
   const ring = createRing(16);
   const sender = new PeerSender(ring, 1, 2);
   const inbound = new RingConsumer(ring);
@@ -130,7 +130,7 @@ test('counts go back many to a descriptor, and what does not fit goes later', ()
   );
 });
 
-test('more counts than can be held is a bug of ours', () => {
+test('too many pending chunk returns violate an invariant', () => {
   const returns = new ChunkReturns(1);
   returns.add(1);
   assert.throws(() => returns.add(2), /more counts/);

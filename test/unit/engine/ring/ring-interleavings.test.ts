@@ -91,7 +91,7 @@ function ringExecution(module: RingModule): Execution {
 
 const ringOptions: ExploreOptions = { maxSteps: 60 };
 
-test('ring: no interleaving loses, doubles, reorders or tears a descriptor', (context) => {
+test('ring: no interleaving loses, duplicates, reorders or tears a descriptor', (context) => {
   const module = load();
   const result = explore(() => ringExecution(module), ringOptions);
   assertHolds(result, 100);

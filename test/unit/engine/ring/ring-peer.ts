@@ -38,7 +38,7 @@ const kind = {
   completion: descriptorKind.firstOwn + 1,
   done: descriptorKind.firstOwn + 2,
 } as const;
-/** Of a request: the chunk's checksum, its number, and whether the chunk comes back by itself. */
+/** A request's arguments: the chunk's checksum, its number, and whether the chunk is returned separately. */
 const word = {
   checksum: descriptorWord.argument,
   number: descriptorWord.argument + 1,
@@ -132,7 +132,7 @@ class RingPeer {
         return;
       }
       case kind.completion: {
-        // Most counts ride on the completion, the others in a chunk return.
+        // Most references are released with the completion, and the others by a chunk return.
         if (words[at + word.apart] === 0) this.arena.release(this.sharedRefs[slotOf(token)], this.peer);
         this.sender.release(token);
         this.counts.completed++;
@@ -148,7 +148,7 @@ class RingPeer {
 
   private send(): boolean {
     let some = false;
-    // Few or many at a time, so that rings are met both empty and full.
+    // Vary the burst size, so that the rings are sometimes empty and sometimes full.
     for (let n = this.random.below(12); n > 0 && this.sent < this.setup.requests; n--) {
       if (this.sender.credits.outstanding === this.sender.credits.capacity) break;
       const length = 4 + this.random.below(6000);

@@ -8,7 +8,7 @@ function pair(slots: number, firstIndex = 0) {
   return { producer: new RingProducer(ring), consumer: new RingConsumer(ring) };
 }
 
-test('nothing is seen before it is published, and everything afterwards', () => {
+test('descriptors become visible exactly when they are published', () => {
   const { producer, consumer } = pair(8);
   for (let i = 0; i < 3; i++) producer.words[producer.reserve()] = 100 + i;
   assert.equal(consumer.peek(), -1);
@@ -79,7 +79,7 @@ test('any order of batches arrives as it was sent, wherever the int32 index wrap
   );
 });
 
-test('advance without a descriptor, and an index out of range, are our own bugs', () => {
+test('advancing an empty ring and an out-of-range index violate invariants', () => {
   const { producer, consumer } = pair(8);
   assert.throws(() => consumer.advance(), /advance without peek/);
   consumer.words[0] = 100;

@@ -74,7 +74,7 @@ function oneColumn(module: TableModule, writes: number): Execution {
 const every: ExploreOptions = { maxSteps: 60, reduce: false };
 const bounded: ExploreOptions = { maxSteps: 60 };
 
-test('a row is read whole or not at all, whatever its writer does meanwhile', (context) => {
+test('a row read is never torn by a concurrent write', (context) => {
   const module = load();
   const all = explore(() => wholeRow(module, 1), every);
   assert.equal(all.failure, null, all.failure?.error.message);
@@ -87,7 +87,7 @@ test('a row is read whole or not at all, whatever its writer does meanwhile', (c
   context.diagnostic(`${all.schedules} and, reduced, ${twice.schedules} schedules; longest ${twice.longest}`);
 });
 
-test('an int64 column is read whole, and never goes back', (context) => {
+test('an int64 column read is never torn, and never goes backwards', (context) => {
   const module = load();
   const result = explore(() => oneColumn(module, 2), every);
   assert.equal(result.failure, null, result.failure?.error.message);
@@ -95,7 +95,7 @@ test('an int64 column is read whole, and never goes back', (context) => {
   context.diagnostic(`${result.schedules} schedules, longest ${result.longest}`);
 });
 
-test('a reader that met its writer in every try says so', () => {
+test('a reader that collides with the writer on every attempt reports failure', () => {
   const module = load();
   const seen = new Set<string>();
   explore(() => {

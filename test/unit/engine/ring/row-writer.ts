@@ -1,13 +1,13 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { SharedTable, type TableDescription } from '#engine/ring/shared-columns.ts';
 
-/** A thread that writes row 1 as fast as it can, until word 0 of `stop` says so. Its columns always agree. */
+/** A thread that keeps writing consistent values to row 1 until word 0 of `stop` is set. */
 export interface RowWriterSetup {
   readonly table: TableDescription;
   readonly stop: SharedArrayBuffer;
 }
 
-/** The int64 that goes with the number in column 1: it moves the high word with the low. */
+/** The int64 paired with the number in column 1. Its high and low words both change with `n`. */
 export function companion(n: number): number {
   return n * 0x1_0000_0001;
 }

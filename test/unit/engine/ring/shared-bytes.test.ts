@@ -38,7 +38,7 @@ test('bytes, names and lists are read as they were added', () => {
   assert.ok(reader.equalsAscii(noBytes, '') && reader.equals(noBytes, new Uint8Array(0), 0, 0));
 });
 
-test('an entry may fill a segment and not more; a reader without the segment is told', () => {
+test('an entry is limited to one segment, and a reader can detect a missing segment', () => {
   const { writer, reader, sync } = pair();
   const full = writer.add(new Uint8Array(1020).fill(9));
   assert.throws(() => writer.add(new Uint8Array(1021)), /larger than a segment/);
@@ -61,7 +61,7 @@ test('dropped bytes stay until the image that dropped them is acknowledged', () 
   assert.equal(writer.addAscii('third'), first);
 });
 
-test('entries never overlap, sizes are reused, and all comes back', () => {
+test('entries never overlap, freed space is reused, and nothing leaks', () => {
   const step = fc.record({ size: fc.integer({ min: 0, max: 900 }), drop: fc.boolean(), pick: fc.nat() });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
@@ -91,7 +91,7 @@ test('entries never overlap, sizes are reused, and all comes back', () => {
   );
 });
 
-test('deferred reuse hands out in order, up to what is acknowledged, and forgets what it handed out', () => {
+test('deferred reuse returns each entry once, in order, up to the acknowledged point', () => {
   const deferred = new DeferredReuse();
   for (let i = 0; i < 20_000; i++) deferred.add(i, i >> 1);
   const out: number[] = [];

@@ -30,7 +30,7 @@ test('an int64 within 2^53 is read as it was written, by one column or with its 
   assert.throws(() => made.setInt64(2, 2, 0.5), /beyond 2\^53/);
 });
 
-test('a row whose writer is at work is not read; a writer that died in it is succeeded', () => {
+test('a row is unreadable during a write, and a new writer can take over from one that died midway', () => {
   const made = table();
   made.begin(1);
   made.setInt32(1, 1, 5);
@@ -60,7 +60,7 @@ test('the sequence wraps', () => {
   assert.ok(made.read(0, new Int32Array(4)));
 });
 
-test('segments are handed over in order; rows beyond them are not there', () => {
+test('segments are handed over in order, and rows beyond them do not exist', () => {
   const writer = table();
   const reader = new SharedTable(writer.describe());
   const second = writer.grow();
@@ -78,7 +78,7 @@ test('segments are handed over in order; rows beyond them are not there', () => 
   assert.equal(reader.has(-1), false);
 });
 
-test('two threads: a row is never read torn, while its writer does nothing but write', async () => {
+test('two threads: a row read is never torn by continuous writes', async () => {
   const made = table();
   const stop = new SharedArrayBuffer(4);
   const workerData: RowWriterSetup = { table: made.describe(), stop };

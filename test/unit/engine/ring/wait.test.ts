@@ -37,7 +37,7 @@ test('a bell that rang between the flag and the sleep keeps the thread awake', (
   assert.equal(sleeper.sleep(), false);
 });
 
-test('turns begun by other events use the pending wait again, and it still wakes', async () => {
+test('turns started by other events reuse the pending wait, which still wakes the thread', async () => {
   const doorbells = createDoorbells(1);
   const words = new Int32Array(doorbells);
   let rings = 0;

@@ -59,7 +59,7 @@ describe('RpcClient', () => {
     assert.equal(responses.length, 1);
   });
 
-  it('connects with the first request, sends what waited, and pipelines', () => {
+  it('connects on the first request, sends queued requests, and pipelines', () => {
     const { transports, responses, send } = fixture();
     assert.equal(transports.length, 0);
     send('a');
@@ -88,7 +88,7 @@ describe('RpcClient', () => {
     assert.equal(transports.length, 1);
   });
 
-  it('takes frames however the stream is split', () => {
+  it('reassembles frames however the stream is split', () => {
     for (const chunkBytes of [1, 3, 4, 5, 9]) {
       const { transports, responses, send } = fixture();
       send('a');
@@ -119,7 +119,7 @@ describe('RpcClient', () => {
     assert.deepEqual(gaps, [0, 1, 50, 100, 200, 400, 800, max]);
   });
 
-  it('forgets its failures with the first response', () => {
+  it('resets its backoff on the first response', () => {
     const { clock, transports, responses, send } = fixture();
     send('a');
     transports[0]!.events.closed(undefined);
@@ -154,7 +154,7 @@ describe('RpcClient', () => {
     assert.ok(transports.length <= 4, `${transports.length} connections in 200 ms`);
   });
 
-  it('gives up after the time-out, also while it connects or waits to, and drops the connection', () => {
+  it('times out and drops the connection, even while connecting or backing off', () => {
     const { clock, transports, responses, send } = fixture();
     send('a', 100);
     send('b', 5000);
@@ -231,13 +231,13 @@ function listening(t: TestContext, serve: (socket: Socket) => void, port: number
 }
 
 describe('RpcClient over sockets', () => {
-  it('asks, loses the server, and finds the next one on its port', async (t) => {
+  it('reconnects when the server is replaced on the same port', async (t) => {
     const sockets = new Set<Socket>();
     const echo = (socket: Socket): void => {
       sockets.add(socket);
       socket.on('error', () => {});
       socket.on('data', (bytes) => {
-        // Whole requests in one read each: enough for what this test sends.
+        // Assumes that each read holds one whole request, which is true in this test.
         const correlationId = bytes.readInt32BE(8);
         socket.write(frame(correlationId, bytes.subarray(4 + 8 + 2 + 'client'.length + 1).toString()));
       });

@@ -77,7 +77,7 @@ test(`CVE-2024-27309: after adding and removing, ACLs are enforced as a plain li
   assert.deepEqual(seen, new Set([true, false, null]));
 });
 
-test('the time for ACLs and decisions about them grows with their number', async () => {
+test('adding ACLs and authorizing against them takes linear time', async () => {
   await assertProportional(500, (count) => {
     const index = new AclIndex();
     const asker = requesterAt('User:ann', '10.0.0.1');

@@ -31,7 +31,7 @@ test('before the ACLs are read, only super users may do anything', () => {
   assert.equal(access.allows('Write', 'Topic', 'orders'), true);
 });
 
-test('a cached decision ends with the ACL that it came from', () => {
+test('a cached decision is invalidated when its ACL is deleted', () => {
   const authorizer = new Authorizer(settings);
   authorizer.apply({ all: true, set: [rule('1')], removed: [] });
   const access = authorizer.accessOf(userAt('ann', '10.0.0.1'));

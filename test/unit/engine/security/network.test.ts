@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { addressBytes } from '../../../../engine/base/host-address.ts';
 import { isInNetwork, parseNetwork } from '../../../../engine/security/network.ts';
 
-test('a network has the addresses that begin like its own', () => {
+test('a network contains the addresses that share its prefix', () => {
   const cases: readonly (readonly [network: string, inside: readonly string[], outside: readonly string[]])[] = [
     ['10.1.0.0/15', ['10.0.0.0', '10.1.255.255'], ['10.2.0.0', '11.0.0.0', '::10.1.0.0']],
     ['10.0.0.7/32', ['10.0.0.7'], ['10.0.0.6']],
@@ -19,7 +19,7 @@ test('a network has the addresses that begin like its own', () => {
   }
 });
 
-test('an impossible network has a reason', () => {
+test('an invalid network is rejected with a reason', () => {
   for (const text of ['10.0.0.0/33', '10.0.0.256/8', '10.0.0.0/', '::/129', '::ffff:10.0.0.0/104', 'host/8', '*/8']) {
     assert.equal(typeof parseNetwork(text), 'string', text);
   }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ConfigError } from '../../../../engine/metadata/config/types.ts';
 import { principalRules } from '../../../../engine/security/principal-mapping.ts';
 
-test('a client that gets no name is refused with the reason', () => {
+test('a client that maps to no principal is rejected with the reason', () => {
   const errors: readonly (readonly [rules: string, reason: RegExp])[] = [
     ['RULE:CN=bob/bob/', /^no rule of ssl.principal.mapping.rules matches$/],
     ['RULE:CN=.*/$1/,DEFAULT', /^the replacement \$1 in .* refers to an unknown group: 1$/],
@@ -16,7 +16,7 @@ test('a client that gets no name is refused with the reason', () => {
   }
 });
 
-test('a pattern that cannot be carried out is refused at start', () => {
+test('an unsupported pattern is rejected at startup', () => {
   const refused = (rules: string, message: RegExp): void =>
     assert.throws(
       () => principalRules(rules),

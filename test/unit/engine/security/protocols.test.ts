@@ -27,7 +27,7 @@ test('each listener has the protocol of the map, whatever its case', () => {
   assert.deepEqual(protocols.map(usesSasl), [false, false, true, true]);
 });
 
-test("a listener's own settings come before the general ones, and a mechanism's before both", () => {
+test('listener settings override general ones, and mechanism settings override both', () => {
   const config = resolveBroker(fixed, noDynamicConfigs);
   assert.equal(listenerValues(config, 'CONTROLLER').text('ssl.client.auth'), 'required');
   assert.equal(listenerValues(config, 'OUTER').text('ssl.client.auth'), 'requested');
@@ -36,7 +36,7 @@ test("a listener's own settings come before the general ones, and a mechanism's 
   assert.equal(listenerValues(config, 'CONTROLLER', 'SCRAM-SHA-256').textOrNull('sasl.jaas.config'), null);
 });
 
-test('ssl.client.auth without a name of a listener is not for clients that use SASL', () => {
+test('ssl.client.auth without a listener prefix does not apply to SASL clients', () => {
   assert.equal(listenerValues(resolveBroker(fixed, noDynamicConfigs), 'OTHER').text('ssl.client.auth'), 'none');
   const [warning, ...others] = protocolWarnings(fixed);
   assert.match(
@@ -46,7 +46,7 @@ test('ssl.client.auth without a name of a listener is not for clients that use S
   assert.deepEqual(others, []);
 });
 
-test('rules for certificates that cannot be read keep no other clients out', () => {
+test('invalid certificate mapping rules do not lock out other clients', () => {
   const config = resolveBroker(
     parseBrokerConfig(
       new Map([

@@ -58,7 +58,7 @@ test('the most specific quota applies to a client', () => {
   assert.equal(table.has(key), false);
 });
 
-test('a limit for an address holds in every spelling, and a named host has one too', () => {
+test('an IP quota applies to any notation of the address, and to host names', () => {
   const found = new Map<string, (address: string) => void>();
   const table = new QuotaTable((host, call) => found.set(host, call));
   const change = (entityName: string | null, value: number): void => {

@@ -12,7 +12,7 @@ import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 const version = 12;
 const topic = { name: 'orders', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 4 };
 
-/** Three transactions of one record, aborted in the order of their producers, and a record that is in none. */
+/** Writes three single-record transactions, aborted in producer order, and one non-transactional record. */
 async function fill(disk: SimulatedDisk, partition: number): Promise<void> {
   const log = await openTestLog(disk, logFixture(), { topic: topic.name, partition, topicId: topic.id });
   for (const producerId of [7n, 8n, 9n]) {

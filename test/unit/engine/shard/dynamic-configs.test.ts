@@ -260,7 +260,7 @@ const plainNode: readonly (readonly [string, string])[] = [
   ['controller.listener.names', 'CONTROLLER'],
 ];
 
-test('exceptions for invalid addresses are ignored', () => {
+test('overrides for invalid addresses are ignored', () => {
   const group = new ShardGroup(1, []);
   const [shard] = group.shards as [Shard];
   configureShard(shard, [['max.connections.per.ip.overrides', '10.0.0.1:5']]);

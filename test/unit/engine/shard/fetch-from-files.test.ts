@@ -17,7 +17,7 @@ import { FakeClient, type GroupTopic, ShardGroup } from '../../../support/worlds
 const topic: GroupTopic = { name: 'orders', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 6 };
 const versions = { produce: 9, fetch: 12 };
 
-/** A client whose connection takes parts of files: they are read when the kernel would. */
+/** A client whose connection accepts file regions, and reads them when the kernel would. */
 class FileClient extends FakeClient {
   fileBytes = 0;
 
@@ -60,7 +60,7 @@ async function filledGroup(t: TestContext, shards: number, replicas = [1]): Prom
   return group;
 }
 
-/** Real files take their time. */
+/** Polls, because real file I/O is asynchronous. */
 async function responseTo(group: ShardGroup, client: FakeClient): Promise<Uint8Array> {
   for (;;) {
     await group.settle();
@@ -72,7 +72,7 @@ async function responseTo(group: ShardGroup, client: FakeClient): Promise<Uint8A
 const recordsIn = (response: Uint8Array): (Uint8Array | null)[] =>
   decodeFetchResponse(new Reader(response, 5), versions.fetch).responses[0]!.partitions.map(({ records }) => records);
 
-test('what is sent from files and what is sent from memory are the same, in one response too', async (t) => {
+test('records sent from files equal those sent from memory, even within one response', async (t) => {
   for (const shards of [1, 2]) {
     const group = await filledGroup(t, shards);
     const plain = group.connect(0);
@@ -91,7 +91,7 @@ test('what is sent from files and what is sent from memory are the same, in one 
   }
 });
 
-test('a reader that takes its time holds no memory, and gets what was there when it asked', async (t) => {
+test('a slow reader holds no memory, and gets the records as of its request', async (t) => {
   const group = await filledGroup(t, 1);
   const client = group.connect(0, new FileClient());
   client.send(fetch(0));
@@ -136,13 +136,13 @@ test('a lagging follower gets committed records from files, and everything else 
     return { offsets, isFromFiles: follower.fileBytes > before };
   };
   assert.deepEqual(await copy(0), { offsets: [0, 1, 2, 3], isFromFiles: false });
-  // That it asks for these tells that it has those before, and so they are committed.
+  // Fetching at this offset acknowledges the earlier records, which commits them.
   assert.deepEqual(await copy(7), { offsets: [7, 8, 9], isFromFiles: false });
   assert.deepEqual(await copy(0), { offsets: [0, 1, 2, 3], isFromFiles: true });
   assert.deepEqual(await copy(5), { offsets: [5, 6, 7, 8], isFromFiles: false });
 });
 
-test('a follower that takes no bytes at all gets the first batch, committed or not', async (t) => {
+test('a follower with a limit of zero bytes gets the first batch, committed or not', async (t) => {
   const group = await filledGroup(t, 1, [1, 2]);
   const follower = group.connect(0, new FileClient());
   for (const offset of [0, 1]) {

@@ -1,4 +1,4 @@
-/** Producers that sent large requests and are quiet now, or stopped in the middle of one: what they hold, others lack. */
+/** Producers that go idle after large requests, or stall in the middle of one, must not starve others of memory. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -14,7 +14,7 @@ import { FakeClient, ShardGroup } from '../../../support/worlds/shard-group.ts';
 
 const topic = { name: 'orders', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 2 };
 const version = 9;
-/** Each with a chunk of 1 MB they would have more than the arena of a shard here. */
+/** If each producer held a 1 MB chunk, they would exhaust a shard's arena. */
 const producers = 50;
 
 /** To a partition of each shard, or of one. */
@@ -53,7 +53,7 @@ test('producers that have gone quiet hold no memory', async () => {
   assert.equal(group.shards[0]!.stats().arena.heldCounts, before);
 });
 
-test('those whose last request waited for the one before hold none either', async () => {
+test('idle producers whose last request was queued hold no memory', async () => {
   const group = new ShardGroup(2, [topic]);
   const before = group.shards[0]!.stats().arena.heldCounts;
   const writer = new Writer();
@@ -69,7 +69,7 @@ test('those whose last request waited for the one before hold none either', asyn
   assert.equal(group.shards[0]!.stats().arena.heldCounts, before);
 });
 
-test('while half-sent requests hold all memory of a shard, others send theirs, to each shard', async () => {
+test("while partial requests hold all of a shard's memory, other producers can still write to every shard", async () => {
   const group = new ShardGroup(2, [topic]);
   const half = produce(group, 900_000).subarray(0, 600_000);
   for (let n = 0; n < producers; n++) connect(group).send(half, 100_000);
@@ -93,7 +93,7 @@ test('while partial requests hold all memory of a shard, its records can be fetc
   const producer = connect(group);
   producer.send(produce(group, 100_000));
   await assertResponded(group, producer);
-  // These wait with lists that lie in the memory of their own shard.
+  // These fetches wait with partition lists in their own shard's memory.
   for (const partition of [0, 1]) connect(group).send(fetch(new Map([[partition, 1]]), 60_000));
   await group.settle();
   const half = produce(group, 900_000).subarray(0, 600_000);
@@ -121,7 +121,7 @@ test('a client that stalls in a request larger than any chunk blocks other such 
   assert.ok(sentBytes < request.length, 'it waits for memory');
   for (let second = 0; second < 30 && sentBytes < request.length; second++) {
     group.clock.advance(1000);
-    // A byte now and then is no reason to wait longer.
+    // An occasional byte does not extend the timeout.
     if (!stopped.isDestroyed) stopped.send(Buffer.alloc(1));
     for (const shard of group.shards) shard.tick();
     await group.settle();

@@ -32,7 +32,7 @@ function produceTo(partition: number, nowMs: number): Uint8Array {
   return produceFrame(request, produceVersion);
 }
 
-test('more partitions of another shard than a list has room for are fetched, and each of them is waited for', async () => {
+test('a fetch with more remote partitions than fit in one list reads and waits for all of them', async () => {
   const group = new ShardGroup(2, [topic]);
   const consumer = group.connect(0);
   consumer.send(fetchAll());

@@ -1,4 +1,4 @@
-/** A shard serves other requests while it makes a response about very many topics and partitions. */
+/** A shard serves other requests while it builds a response with very many topics and partitions. */
 
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
@@ -54,7 +54,7 @@ function steppedGroup(): ShardGroup {
   return group;
 }
 
-/** The response as it is made in one turn. */
+/** The response when it is built in a single turn. */
 async function wholeResponse(group: ShardGroup, request: Uint8Array): Promise<Uint8Array> {
   const client = group.connect(0);
   client.send(request);
@@ -124,7 +124,7 @@ const requests = {
   'a page of topics': describePage(),
 };
 
-test('a response about very many partitions is made over many turns, between which other requests are served', async () => {
+test('a response with very many partitions is built over many turns, and other requests are served in between', async () => {
   const group = steppedGroup();
   for (const [what, request] of Object.entries(requests)) {
     bounds.describedAtOnce = Number.MAX_SAFE_INTEGER;
@@ -173,7 +173,7 @@ test('a long response describes each topic as it is when its turn comes', async 
   assert.ok(length > 0 && length < 300 && length % 16 === 0, `${length} partitions`);
 });
 
-test('long responses are made one after the other, and those for closed connections are skipped', async () => {
+test('long responses are built one at a time, and skipped for closed connections', async () => {
   const group = steppedGroup();
   // One response has not begun when its connection closes, the other has.
   for (const request of [describeTopics(), describeLogDirs()]) {

@@ -101,7 +101,7 @@ test('a produce to partitions of every shard is appended, and gets one response'
   }
 });
 
-test('requests split at every byte are the same requests', async () => {
+test('requests are reassembled when split at any byte', async () => {
   const group = new ShardGroup(2, [topic]);
   const client = group.connect(1);
   const nowMs = group.clock.wallMs();
@@ -149,7 +149,7 @@ test('a produce that waits for replicas on a shard that dies gets an error, beca
   const group = new ShardGroup(2, [{ ...topic, replicas: [1, 2] }]);
   const client = group.connect(0);
   const nowMs = group.clock.wallMs();
-  // Of some the shard was told that they wait, and of others nothing yet.
+  // Some requests are already known to be waiting, and the others have had no reply yet.
   const requests = 2 * limits.pendingWaitsPerPeer + 1;
   for (let id = 0; id < requests; id++) {
     client.send(produce(id, oneRecordEach([0, 1, 2, 3], nowMs)));
@@ -158,7 +158,7 @@ test('a produce that waits for replicas on a shard that dies gets an error, beca
   assert.deepEqual(client.respondsTo(), []);
   group.memory.renew(1);
   group.shards[0]!.renewLink(group.memory.link(0, 1));
-  // Those on its own shard wait until their time is over.
+  // The appends on the connection's own shard wait until they time out.
   group.clock.advance(1000);
   await group.settle();
   const responses = client.respondsTo();
@@ -258,7 +258,7 @@ test('a fetch with a partition limit of 0 bytes still gets the first batch', asy
   }
 });
 
-test('a connection that goes while its fetch waits leaves nothing behind', async () => {
+test('a disconnect during a delayed fetch leaks nothing', async () => {
   const group = new ShardGroup(2, [topic]);
   const producer = group.connect(0);
   for (const shard of [0, 1]) {

@@ -1,4 +1,4 @@
-/** Clients that all behave well, and together send more than there is memory for. */
+/** Well-behaved clients that together send more than fits in memory. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeFetchRequest } from '#engine/protocol/generated/fetch-request.js';

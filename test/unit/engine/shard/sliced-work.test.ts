@@ -1,4 +1,4 @@
-/** What a shard does with all of its partitions, one partition at a time, while other things happen in between. */
+/** Work that a shard does on all its partitions in slices, interleaved with other events. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { shardDelta } from '../../../support/nodes/configure-shard.ts';
@@ -28,7 +28,7 @@ function startOne() {
   return { group, shard, rows, elect, roles };
 }
 
-test('changes of the metadata are applied in their order, and acknowledged when they are', async () => {
+test('metadata changes are applied in order, and acknowledged once applied', async () => {
   const { group, shard, rows, elect, roles } = startOne();
   shard.recover();
   await group.settle();
@@ -58,7 +58,7 @@ test('thousands of changes may wait while one is applied', async () => {
   assert.equal(applied, 20_001);
 });
 
-test('a leader that changes while a shard starts its partitions is known afterwards', async () => {
+test('a leader change is not lost while a shard starts its partitions', async () => {
   const { group, shard, rows, elect, roles } = startOne();
   shard.recover();
   assert.ok(roles().includes('none'), 'only a part was started at once');
@@ -70,7 +70,7 @@ test('a leader that changes while a shard starts its partitions is known afterwa
   assert.deepEqual(roles(), ['follower', ...rows.slice(2).map(() => 'leader'), 'follower']);
 });
 
-test('a topic that is deleted while a shard closes its logs does not hold up the end', async () => {
+test('deleting a topic while a shard closes its logs does not block shutdown', async () => {
   const { group, shard, rows, roles } = startOne();
   shard.recover();
   await group.settle();

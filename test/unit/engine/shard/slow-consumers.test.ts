@@ -1,4 +1,4 @@
-/** Consumers that do not read what they asked for, or read it slowly: what they hold of memory, others lack. */
+/** Consumers that read their responses slowly or not at all must not starve others of memory. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -68,7 +68,7 @@ test('a dozen consumers that do not read leave memory for another one', async ()
   assert.ok(bytes !== undefined && bytes > 900_000, `${bytes} bytes`);
 });
 
-test('consumers that do not read are let go when others find no memory, and followers do without it', async () => {
+test('consumers that do not read are disconnected under memory pressure, and followers are unaffected', async () => {
   const group = await filledGroup();
   const deaf = await deafConsumers(group, 30);
   const consumer = group.connect(0);

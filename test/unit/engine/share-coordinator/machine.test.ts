@@ -26,7 +26,7 @@ function accept(partition: number, offset: number, startOffset = -1): StateStep 
   return { op: 'write', key: keyOf(partition), change };
 }
 
-/** A machine with a log, whose appends end when the test says so. */
+/** A state machine with a log whose appends the test completes. */
 class Host {
   readonly log: StateRecord[] = [];
   readonly responses = new Map<number, readonly StateResult[]>();
@@ -54,7 +54,7 @@ class Host {
     return machine;
   }
 
-  /** Returns what tells the error codes of the response, once there is one. */
+  /** Returns a function that yields the response's error codes once it has arrived. */
   call(...steps: StateStep[]): () => number[] | undefined {
     const waiter = ++this.calls;
     this.machine.call(steps, waiter, this.now);
@@ -107,7 +107,7 @@ test('steps that arrive during an append are written together, and no response i
   ]);
 });
 
-test('a failed append changes nothing, and a late one counts although its callers were refused', () => {
+test('a failed append changes nothing, and a late one takes effect although its callers got an error', () => {
   const host = new Host();
   const failed = host.call(initialize(0), read(0));
   host.end(errorCode.NOT_ENOUGH_REPLICAS);
@@ -147,7 +147,7 @@ test('calls wait for records beyond the high watermark, and are refused when the
   );
 });
 
-test('an idle share partition is repeated once, so that the log can be pruned; a deleted topic leaves no state', () => {
+test('an idle share partition is rewritten once so that the log can be pruned, and a deleted topic leaves no state', () => {
   const host = new Host();
   host.run(initialize(0), initialize(1));
   for (let offset = 0; offset < 8; offset++) host.run(accept(1, offset));

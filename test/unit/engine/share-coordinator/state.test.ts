@@ -13,7 +13,7 @@ function snapshot(stateEpoch: number, startOffset: number): StateRecord {
 
 const update = (startOffset: number): StateRecord => ({ kind: 'update', key, value: { ...common, startOffset } });
 
-test('the share coordinator writes no record that takes a share partition back', () => {
+test('the share coordinator writes no record that moves a share partition backwards', () => {
   const state = stateAfter(undefined, snapshot(3, 10), 500);
   assertFollows(state, update(10));
   // An offset reset.

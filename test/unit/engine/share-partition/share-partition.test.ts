@@ -109,7 +109,7 @@ test('one bad batch leaves all records as they were', () => {
   assert.equal(queue.settle('a', [0, 4, accept]), 'NONE');
 });
 
-test('a poisoned record is isolated by halving its batch, and takes no other record with it', () => {
+test('a poison record is isolated by halving its batch, without affecting other records', () => {
   const queue = new Queue('0-15');
   const seen: string[] = [];
   const accepted: number[] = [];
@@ -137,7 +137,7 @@ test('suspects behind half an in-flight batch of other records come with those, 
   assert.equal(queue.take(), '0-2x2 3-5x4');
 });
 
-test('at the limit of locks only records that came back are handed out', () => {
+test('at the lock limit, only released records are delivered', () => {
   const queue = new Queue('0-49 50-99 100-149');
   assert.equal(queue.take(), '0-99x1');
   queue.settle('a', [1, 98, accept], [99, 99, release]);
@@ -147,7 +147,7 @@ test('at the limit of locks only records that came back are handed out', () => {
   assert.equal(queue.take(), '100-149x1');
 });
 
-test('a lowered limit of deliveries holds for records that have come back already', () => {
+test('a lowered delivery limit applies to records that are already released', () => {
   const queue = new Queue('0-0');
   for (const count of [1, 2]) {
     assert.equal(queue.take(), `0-0x${count}`);
@@ -183,7 +183,7 @@ class Stored {
   }
 }
 
-/** One record, as its members can know it. */
+/** The state of one record, as members can observe it. */
 interface Known {
   count: number;
   holder: string | null;
@@ -191,7 +191,7 @@ interface Known {
   end: 'done' | 'dead letter' | null;
 }
 
-/** Random steps of members and leaders, beside a model with one object for each record. */
+/** Random member and leader actions, checked against a per-record model. */
 class Scenario {
   private readonly random: SeededRandom;
   private readonly queue: Queue;

@@ -16,7 +16,7 @@ function setUp() {
   return { clock, logger, one, two, written };
 }
 
-test('a client that fails in a loop gets one line a minute for all threads, and the number of the others is logged', () => {
+test('a repeatedly failing client is logged once a minute across all threads, with a count of suppressed lines', () => {
   const { clock, one, two, written } = setUp();
   const line = { client: '10.0.0.1', reason: 'TLS' };
   for (let n = 0; n < 5000; n++) for (const log of [one, two]) log.warn(line, 'a connection was closed');
@@ -29,7 +29,7 @@ test('a client that fails in a loop gets one line a minute for all threads, and 
   assert.deepEqual(written(), [line]);
 });
 
-test('a client that fails in thousands of ways uses up a few lines, and none of other clients', () => {
+test('a client with thousands of distinct failures gets a few lines, without suppressing other clients', () => {
   const { one, written } = setUp();
   for (let n = 0; n < 20_000; n++) one.warn({ client: '10.0.0.1', reason: `way ${n}` }, 'a connection was closed');
   assert.equal(written().length, 6);
@@ -39,7 +39,7 @@ test('a client that fails in thousands of ways uses up a few lines, and none of 
   assert.equal(written().length, 4, 'and thousands of clients have 20 lines together');
 });
 
-test('lines without a client have a few lines for each message, at each level, and all are logged at the debug level', () => {
+test('lines without a client are limited per message and level, and all are logged at debug level', () => {
   const { logger, one, written } = setUp();
   for (let n = 0; n < 50; n++) {
     one.info({ group: `g${n}`, reason: 'a member joins' }, 'rebalancing a group');

@@ -28,7 +28,7 @@ function setUp() {
   };
 }
 
-test('a shard that falls silent is said to be late once, with what it was at, then stuck, then going on', () => {
+test('an unresponsive shard is logged once as late with its activity, then as stuck, and then as resumed', () => {
   const { watch, pulses, pass, said } = setUp();
   watch.begin(0);
   watch.begin(1);
@@ -52,7 +52,7 @@ test('a shard that falls silent is said to be late once, with what it was at, th
   );
 });
 
-test('a shard that is dead or not there yet is not late, and what the coordinator slept through is not held against any', () => {
+test('a dead or starting shard is not late, and a pause of the coordinator does not count against any shard', () => {
   const { clock, watch, pass, said } = setUp();
   watch.begin(0);
   watch.begin(1);

@@ -5,7 +5,7 @@ import { SharedRate } from '#engine/threads/shared-rate.ts';
 
 const windows = SharedRate.windows(3, 1);
 
-test('the rate is over the time since the oldest window that counts, and at least over one window', () => {
+test('the rate is measured since the oldest live window, and over at least one window', () => {
   let nowMs = 5000;
   const rate = new SharedRate(SharedRate.allocate(1, windows), 0, () => nowMs);
   assert.equal(rate.bytesPerSecond(), 0);
@@ -24,7 +24,7 @@ test('the rate is over the time since the oldest window that counts, and at leas
   assert.equal(rate.bytesPerSecond(), 0);
 });
 
-test('all shards count for one rate, and one that is started again goes on where its predecessor was', () => {
+test("all shards share one rate, and a restarted shard continues its predecessor's counts", () => {
   let nowMs = 0;
   const description = SharedRate.allocate(2, windows);
   const [first, second] = [0, 1].map((shard) => new SharedRate(description, shard, () => nowMs)) as [

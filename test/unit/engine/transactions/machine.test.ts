@@ -49,20 +49,20 @@ function end(
   return host.call({ api: 'endTransaction', ...producer, isCommit, clientVersion, freshProducerId: null });
 }
 
-/** The identity that the response to InitProducerId or EndTxn brings. */
+/** The producer ID and epoch from an InitProducerId or EndTxn response. */
 function following({ transactionalId }: Producer, reply: ProducerReply | undefined): Producer {
   assert.equal(reply?.errorCode, 0);
   return { transactionalId, producerId: reply!.producerId, epoch: reply!.epoch };
 }
 
-/** As if the producer had raised its epoch that often. */
+/** Starts a producer whose epoch has already reached `epoch`. */
 function begunAt(host: TransactionHost, transactionalId: string, epoch: number): Producer {
   const producer = begun(host, transactionalId);
   storeWithEpoch(host, transactionalId, epoch);
   return { ...producer, epoch };
 }
 
-/** The next leader finds the id as it is, but with this epoch. */
+/** Fails over to a coordinator that loads the same transaction state with this epoch. */
 function storeWithEpoch(host: TransactionHost, transactionalId: string, epoch: number): void {
   const { transaction } = host.machine.entries.get(transactionalId)!;
   host.log.push(encodeTransactionRecord({ transactionalId, value: { ...transaction, epoch } }, true));
@@ -104,7 +104,7 @@ test('clients of older versions keep their epoch', () => {
   assert.ok(host.markers.every(({ epoch }) => epoch === 0));
 });
 
-test('a second client with the id ends the open transaction of the first, which is fenced', () => {
+test("a second producer with the same transactional ID aborts the first's transaction and fences it", () => {
   const host = new TransactionHost();
   const first = begun(host, 'a');
   add(host, first);
@@ -133,7 +133,7 @@ test('a fenced client does not get the epoch of a successor that speaks the olde
   }
 });
 
-test('requests that come while a transaction is being ended wait for its end, but not for long', () => {
+test('requests that arrive while a transaction is completing wait for a limited time', () => {
   const host = new TransactionHost();
   host.writesMarkers = false;
   const first = begun(host, 'a');
@@ -173,7 +173,7 @@ test('while a transaction is being ended, requests of the next one wait, under a
   }
 });
 
-test('a client continues with its identity after the time-out of its transaction, in the last epoch too', () => {
+test('a producer can continue after its transaction times out, even in the last epoch', () => {
   for (const lastEpoch of [0, lastOfClients]) {
     for (const way of ['end', 'init'] as const) {
       const host = new TransactionHost();
@@ -201,14 +201,14 @@ test('a transaction whose epoch an earlier version made negative is ended after 
   host.writesMarkers = false;
   const next = following(producer, end(host, producer, true));
   host.writesMarkers = true;
-  // It had raised the last epoch to 32768.
+  // The earlier version overflowed the last epoch to 32768.
   storeWithEpoch(host, 'a', -32_768);
   assert.deepEqual([host.markers.at(-1)!.epoch, host.markers.at(-1)!.isCommit], [32_767, true]);
   assert.equal(stateOf(host, 'a'), 'CompleteCommit');
   assert.equal(add(host, next), 0);
 });
 
-test('a transaction that runs over its time is aborted, and cannot be committed any more', () => {
+test('a transaction that times out is aborted, and can no longer be committed', () => {
   const host = new TransactionHost();
   const producer = begun(host, 'a');
   add(host, producer);
@@ -220,7 +220,7 @@ test('a transaction that runs over its time is aborted, and cannot be committed 
   assert.equal(add(host, producer), errorCode.PRODUCER_FENCED);
 });
 
-test('a transaction ends after its time, wherever the wall clock is set', () => {
+test('a transaction times out regardless of wall clock changes', () => {
   const host = new TransactionHost();
   const hourMs = 3_600_000;
   add(host, begun(host, 'a'));
@@ -248,7 +248,7 @@ test('a client that cannot fence its predecessor gets an error, and the machine 
   assert.equal(init(host, 'a')?.epoch, producer.epoch + 2);
 });
 
-test('an end that is recorded is carried out by the next leader', () => {
+test('the next coordinator completes a prepared transaction', () => {
   const host = new TransactionHost();
   host.writesMarkers = false;
   const producer = begun(host, 'a');
@@ -340,7 +340,7 @@ test('a late report of markers does not end the next transaction', () => {
   assert.deepEqual(host.markers.map(stateAfter), ['PrepareCommit', 'CompleteCommit']);
 });
 
-test('no more than so many requests wait for one id', () => {
+test('the number of requests waiting for one transactional ID is limited', () => {
   const host = new TransactionHost();
   const producer = begun(host, 'a');
   host.commitsAtOnce = false;
@@ -358,7 +358,7 @@ test('a change that would lose a decided transaction, or give an epoch out again
   assertFollows(complete, { ...complete, state: 'Empty', producerId: 8n, epoch: 0 });
 });
 
-test('a hold for a backup delays commits, and no aborts, until it is ended or its time is over', () => {
+test('a backup hold delays commits but not aborts, until it is released or expires', () => {
   const host = new TransactionHost();
   const hold = (holdCommitsMs: number) =>
     host.call({ api: 'listTransactions', states: ['Ongoing'], producerIds: [], longerThanMs: -1, holdCommitsMs });
@@ -400,21 +400,21 @@ test('partitions count as added only when that record is committed, also for the
   assert.deepEqual(verify(), { errorCode: 0, codes: [0, 0] });
 });
 
-test('other ids are served meanwhile, and their records commit those before them', () => {
+test('other IDs are served while a record is uncommitted, and their appends commit it', () => {
   const host = new TransactionHost();
   const again = host.send({ api: 'addPartitions', ...addedInTail(host), topics, clientVersion: 0 });
   begun(host, 'b');
   assert.deepEqual(host.reply(again), { errorCode: 0 });
 });
 
-test('a call that waits too long for such a record is told to retry', () => {
+test('a call that waits too long for an uncommitted record gets a retriable error', () => {
   const host = new TransactionHost();
   const again = host.send({ api: 'addPartitions', ...addedInTail(host), topics, clientVersion: 0 });
   host.pass(transactionLimits.longestWaitMs);
   assert.deepEqual(host.reply(again), { errorCode: errorCode.CONCURRENT_TRANSACTIONS });
 });
 
-test('a call that waits for such a record is decided after the time-out that commits it', () => {
+test('a call that waits for an uncommitted record is decided after the timeout that commits it', () => {
   const host = new TransactionHost();
   const producer = addedInTail(host);
   host.commitsAtOnce = false;

@@ -29,11 +29,11 @@ export class TransactionHost {
   readonly markers: TransactionMarkers[] = [];
   /** Appends that are not committed yet. */
   readonly appends: { readonly id: number; readonly records: readonly TransactionRecord[] }[] = [];
-  /** False: the test commits them by `commit`. */
+  /** If false, the test commits appends by calling `commit`. */
   commitsAtOnce = true;
   /** If this is not 0, appends fail at once with this code. */
   failsWith = 0;
-  /** False: the test says when they are written. */
+  /** If false, the test decides when markers are written. */
   writesMarkers = true;
   now: Moment = { monotonicMs: 1000, wallMs: 1_700_000_000_000 };
   private readonly replies = new Map<number, unknown>();

@@ -19,7 +19,7 @@ test('a time without a zone is UTC, whatever the zone of the server', () => {
   }
 });
 
-test('no other text is taken for a time', () => {
+test('other strings are not parsed as times', () => {
   for (const text of ['', '-1', '1', '99', 'foo 1', '2026-13-45T99:99', '24 Dec 2026', '2026-12-24T03:10 or so'])
     assert.equal(timeIn(text), undefined, text);
 });

@@ -4,7 +4,7 @@ import { progressOf, totalLag } from '../../../../gateway/console/groups/progres
 
 const place = (partition: number) => ({ topic: 'orders', partition });
 
-test('a group has lag in partitions that it reads and has committed nothing of', () => {
+test('a group has lag in assigned partitions without a committed offset', () => {
   const group = { members: [[place(0), place(1)]], committed: [{ ...place(0), offset: 90 }] };
   const ranges = new Map([
     ['orders-0', { start: 0, end: 100 }],
@@ -21,7 +21,7 @@ test('a group has lag in partitions that it reads and has committed nothing of',
   assert.equal(totalLag(progress), 310);
 });
 
-test('a partition without a range makes the lag unknown, and a commit beyond the end counts nothing', () => {
+test('a partition without an offset range makes the lag unknown, and a commit beyond the end adds no lag', () => {
   const group = {
     members: null,
     committed: [

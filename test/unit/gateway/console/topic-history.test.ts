@@ -38,14 +38,14 @@ test('the timeline of a topic shows rates, lags and changes of leaders', () => {
   assert.deepEqual(describedTimeline(history.of('unknown'), new Set()).atMs, []);
 });
 
-test('a topic that was created again does not write backwards', () => {
+test('a recreated topic shows no negative write rate', () => {
   const history = new TopicHistory();
   for (const [index, written] of [1000, 0, 30].entries())
     history.note(index * everyMs, new Map([['a', state(written)]]));
   assert.deepEqual(describedTimeline(history.of('a'), new Set()).written, [null, 0, 1]);
 });
 
-test('with very many busy topics the memory has a limit, and the hours stay', () => {
+test('memory is bounded with very many busy topics, and the history still covers hours', () => {
   const maxValues = 20_000;
   const history = new TopicHistory({ maxValues });
   const moments = 3000;

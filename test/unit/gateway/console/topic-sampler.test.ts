@@ -7,7 +7,7 @@ import { type Script, ScriptedBroker } from '../../../support/clients/scripted-b
 import { freePort } from '../../../support/nodes/free-port.ts';
 import { eventually } from '../../../support/nodes/until.ts';
 
-test('the history goes on while a node is away', async () => {
+test('sampling continues while a node is down', async () => {
   const awayPort = await freePort();
   let isAway = false;
   let end = 0n;

@@ -19,7 +19,7 @@ const readers: readonly [what: string, read: (call: Call) => Promise<unknown>][]
 ];
 
 for (const [what, read] of readers) {
-  test(`${what} that arrive at the same time have a limit together`, async () => {
+  test(`concurrent ${what} share one limit`, async () => {
     const respond = makeApplication({
       groups: [
         {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { HttpError } from '../../../../gateway/http/http-error.ts';
 import { readJsonText, WrittenNumber, withPlainNumbers, writeJson } from '../../../../gateway/http/json-text.ts';
 
-test('numbers are written as they came', () => {
+test('numbers keep their original text', () => {
   const numbers = [
     '9007199254740993',
     '-9223372036854775808',
@@ -22,28 +22,28 @@ test('numbers are written as they came', () => {
   }
 });
 
-test('code that calculates gets numbers and bigints', () => {
+test('numbers convert to number or bigint for arithmetic', () => {
   const value = readJsonText('{"a":[9007199254740993,1.0,1.5],"b":"1.0"}');
   assert.deepEqual(withPlainNumbers(value), { a: [9_007_199_254_740_993n, 1, 1.5], b: '1.0' });
   assert.throws(() => withPlainNumbers(readJsonText('[1e400]')), /the number 1e400 is too large/);
   assert.ok(new WrittenNumber('1.50') > new WrittenNumber('1.0'));
 });
 
-test('a number with a million digits is only written again, not calculated', () => {
+test('a million-digit number is written back without being evaluated', () => {
   const long = '9'.repeat(1_000_000);
   const value = readJsonText(long);
   assert.ok(value instanceof WrittenNumber);
   assert.equal(writeJson(value), long);
 });
 
-test('values can be laid out in lines', () => {
+test('values can be pretty-printed', () => {
   assert.equal(
     writeJson(readJsonText('{"a":[1.0,9007199254740993]}'), 2),
     '{\n  "a": [\n    1.0,\n    9007199254740993\n  ]\n}',
   );
 });
 
-test('brackets in texts are no levels', () => {
+test('brackets inside strings do not count as nesting', () => {
   const text = JSON.stringify({ a: '['.repeat(2000), 'b\\': `\\"${'{'.repeat(2000)}`, c: '\\' });
   assert.equal(writeJson(readJsonText(text)), text);
   const deep = (levels: number) => `${'['.repeat(levels)}${']'.repeat(levels)}`;

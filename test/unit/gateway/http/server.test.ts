@@ -15,7 +15,7 @@ function statusOf(port: number, method: string, headers: Record<string, string>)
   });
 }
 
-it('lets no page of another site change anything, on any address', async () => {
+it('rejects cross-site changes on any address', async () => {
   for (const host of ['127.0.0.1', '0.0.0.0']) {
     await using service = await listen({ host, port: 0 }, () => Promise.resolve(new Response('done')));
     const post = (headers: Record<string, string>) => statusOf(service.port, 'POST', headers);
@@ -34,7 +34,7 @@ it('lets pages use an address behind a proxy that changes the host', async () =>
   assert.equal(await statusOf(service.port, 'POST', headers), 200);
 });
 
-it('responds under the names that the configuration allows, and lets no other page reach an open address', async () => {
+it('serves the configured host names, and blocks other pages from an open address', async () => {
   const rules = [
     { host: '127.0.0.1', isOpen: false },
     { host: '0.0.0.0', isOpen: true },

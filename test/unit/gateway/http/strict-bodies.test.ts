@@ -1,6 +1,6 @@
 /**
- * Every route with a body refuses what it does not understand, so that nothing of it is lost without a word. Only the
- * registry ignores unknown fields, as Confluent's does.
+ * Every route rejects unknown fields in its body, so that no input is silently dropped. Only the registry ignores them,
+ * as Confluent's does.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -104,7 +104,7 @@ async function statusOf(route: Route, body: Uint8Array | string, contentType = '
 
 const withBodies = routes.flatMap((route) => (route.body === undefined ? [] : [{ ...route, body: route.body }]));
 
-test('routes that change something by a body have a schema for it', () => {
+test('mutating routes have a schema for their body', () => {
   assert.ok(withBodies.length > 30);
 });
 

@@ -59,7 +59,7 @@ test('a browser that comes back from the provider gets a session, and the page t
   assert.equal(await sessions.tokenOf(session), null);
 });
 
-test('a login counts once, for ten minutes, and in the browser where it began', async () => {
+test('a login is valid once, for ten minutes, and only in the browser that started it', async () => {
   const { state } = await sessions.begin('/', returnTo);
   const response = new URLSearchParams({ state, code: 'c' });
   await assert.rejects(sessions.finish(response, undefined), /began in another browser/);
@@ -71,14 +71,14 @@ test('a login counts once, for ten minutes, and in the browser where it began', 
   await assert.rejects(sessions.finish(new URLSearchParams({ state: late.state }), late.state), /has expired/);
 });
 
-test('a token is renewed shortly before it ends, once for all requests', async () => {
+test('a token is refreshed shortly before it expires, once for all requests', async () => {
   const { session } = await login();
   nowMs += 9.75 * minute;
   const tokens = await Promise.all([1, 2, 3].map(() => sessions.tokenOf(session)));
   assert.deepEqual(tokens, ['token-2', 'token-2', 'token-2']);
 });
 
-test('while the provider is away, the old token counts until it ends', async () => {
+test('during a provider outage, the old token is used until it expires', async () => {
   const { session } = await login();
   isReachable = false;
   nowMs += 9.75 * minute;
@@ -97,7 +97,7 @@ test('a session ends with its token if the provider gives no way to renew it, an
   assert.equal(await sessions.tokenOf(used), null);
 });
 
-test('sessions have a limit, and the one that was unused longest ends first', async () => {
+test('sessions are limited, and the least recently used is evicted first', async () => {
   const { session: first } = await login();
   const { session: second } = await login();
   for (let index = 0; index < 1998; index++) await login();
@@ -107,7 +107,7 @@ test('sessions have a limit, and the one that was unused longest ends first', as
   assert.equal(await sessions.tokenOf(first), 'token-1');
 });
 
-test('the logins of one address, and the sessions of one user, end none of others', async () => {
+test('the logins of one address and the sessions of one user cannot evict those of others', async () => {
   sessions = new OpenIdSessions(
     provider,
     () => nowMs,

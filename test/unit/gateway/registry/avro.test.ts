@@ -30,7 +30,7 @@ test('the defaults of an Avro schema keep their digits', () => {
     assert.throws(() => canonical(record(field(type, value))), InvalidSchema, value);
 });
 
-test('an Avro schema may begin with a licence, and a mark of its encoding', () => {
+test('an Avro schema may start with a licence comment and a BOM', () => {
   const schema = '\uFEFF/* Licensed {\r\n */\r\n{"type": "int", // "a" \r\n "doc": "http://x /* */"}';
   assert.equal(canonical(schema), '"int"');
   assert.throws(() => canonical(`${'/*'.repeat(100_000)}`), InvalidSchema);
@@ -48,7 +48,7 @@ test('a type may be defined twice in the same way, and used before its definitio
   assert.throws(() => canonical(two(node('"N"'), node('"R"'))), /cannot define N again/);
 });
 
-/** Texts of one schema. */
+/** Equivalent spellings of one schema. */
 const same: readonly (readonly [what: string, stored: string, sent: string])[] = [
   ['attributes in another order', '{"type":"int","x":1,"y":2}', '{"type":"int","y":2,"x":1}'],
   ['a name on a type that has none', '"int"', '{"type":"int","name":"x"}'],

@@ -1,4 +1,4 @@
-/** Other names of subjects: a context as a part of the registry's address, and aliases. */
+/** Alternative subject names: contexts in the registry URL, and aliases. */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import { decodeRecord, encodeRecord, type StoredRecord } from '../../../../gateway/registry/stored-records.ts';
@@ -56,7 +56,7 @@ test('a context is listed from its first schema until it is deleted', async () =
   assert.deepEqual(await ask('GET', '/contexts'), ['.', '.b']);
 });
 
-test('global settings are those of the default context, and `:.__GLOBAL:` has those of all', async () => {
+test('global settings apply to the default context, and those of `:.__GLOBAL:` to all contexts', async () => {
   for (const subject of ['s', ':.ctx:s']) await ask('POST', `/subjects/${subject}/versions`, { schema: '"string"' });
   const codes = () => Promise.all(['s', ':.ctx:s'].map((each) => codeOf('POST', `/subjects/${each}/versions`, int)));
   const int = { schema: '"int"' };
@@ -67,7 +67,7 @@ test('global settings are those of the default context, and `:.__GLOBAL:` has th
   assert.deepEqual(await codes(), [undefined, undefined]);
 });
 
-test('a client that does not know contexts finds the subjects of all, and its own first', async () => {
+test('a context-unaware client finds subjects in all contexts, preferring its own', async () => {
   await ask('POST', '/subjects/:.ctx:there/versions', { schema: '"string"' });
   await ask('POST', '/subjects/here/versions', { schema: '"int"' });
   assert.equal(await ask('GET', '/schemas/ids/1/schema?subject=there'), 'string');

@@ -1,4 +1,4 @@
-/** Small schemas that could take for ever, or end as an error of the server. */
+/** Small schemas that could cause unbounded work or an internal server error. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HttpError } from '../../../../gateway/http/http-error.ts';
@@ -41,7 +41,7 @@ test('JSON Schemas whose alternatives double at each level are compared', () => 
   assert.notDeepEqual(compared(doubling(60, 'string'), doubling(60, 'integer')), []);
 });
 
-test('alternatives that are all new, or all the same, are compared in time that grows with their number', () => {
+test('alternatives that are all new or all identical are compared in linear time', () => {
   const wide = (name: string, count: number) => ({
     oneOf: Array.from({ length: count }, (_, index) => ({
       properties: { [name]: { const: index } },
@@ -60,7 +60,7 @@ test('a schema that is an alternative of itself is compared', () => {
 test('schemas with very many alternatives, or very many levels, are refused', () => {
   const texts = Array.from({ length: 501 }, (_, index) => ({ type: 'string', maxLength: index }));
   const numbers = Array.from({ length: 500 }, (_, index) => ({ type: 'number', maximum: index }));
-  // The shortest text has lost its place, and each of the others must be asked whether it can give way.
+  // The shortest string has lost its match, so the matcher must try to reassign each of the others.
   assert.throws(() => compared({ anyOf: [...texts.slice(1), ...numbers] }, { anyOf: texts }), isRefused);
   const ring = (length: number) => {
     const definitions = Array.from({ length }, (_, index) => [
@@ -104,7 +104,7 @@ test('an Avro record whose defaults contain each other is written, or refused if
   assert.throws(() => parse('AVRO', endless), isRefused);
 });
 
-test('what belongs to a schema must have its types', () => {
+test('fields that accompany a schema must have the right types', () => {
   const read = (fields: object) => registrationOf(schemaShape.read({ schema: '"int"', ...fields }, 'the body'));
   const wrong: object[] = [
     { metadata: { properties: { a: 5 } } },

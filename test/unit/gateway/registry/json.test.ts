@@ -5,7 +5,7 @@ import { type Dependency, InvalidSchema } from '../../../../gateway/registry/sch
 
 const parse = (schema: unknown, dependencies: Dependency[] = []) =>
   parseJsonSchema(typeof schema === 'string' ? schema : JSON.stringify(schema), dependencies, true);
-/** The types of reasons why the second schema cannot follow the first. */
+/** The error types that make `after` incompatible with `before`. */
 const reasons = (before: unknown, after: unknown) =>
   parse(after)
     .unreadable(parse(before))
@@ -69,7 +69,7 @@ const follows: readonly [string, unknown, unknown, string[]][] = [
   ['a limit above a constant', { const: 1 }, { type: 'integer', exclusiveMinimum: 1 }, ['TYPE_CHANGED']],
   ['a field for a constant', { const: { a: ['b'] } }, { properties: { a: { items: text } }, required: ['a'] }, []],
   ['a field against a constant', { const: { a: ['b'] } }, { properties: { a: { items: number } } }, ['TYPE_CHANGED']],
-  // From here on, Confluent's registry judges otherwise, and docs/features/schema-registry.md says so.
+  // Confluent's registry differs in the remaining cases, as docs/features/schema-registry.md explains.
   [
     'a pattern for names that were free',
     { type: 'object' },
@@ -106,10 +106,10 @@ const follows: readonly [string, unknown, unknown, string[]][] = [
 ];
 
 for (const [what, before, after, expected] of follows) {
-  test(`a JSON Schema that follows another: ${what}`, () => assert.deepEqual(reasons(before, after), expected));
+  test(`JSON Schema compatibility: ${what}`, () => assert.deepEqual(reasons(before, after), expected));
 }
 
-test('a schema that holds itself is compared once', () => {
+test('a recursive schema is compared once', () => {
   const tree = (type: string) => ({
     type: 'object',
     properties: { value: { type }, left: { $ref: '#' }, right: { $ref: '#' } },
@@ -118,7 +118,7 @@ test('a schema that holds itself is compared once', () => {
   assert.deepEqual(reasons(tree('string'), tree('number')), ['TYPE_CHANGED']);
 });
 
-test('a change that only a schema within itself meets is found', () => {
+test('a change that is reachable only through recursion is found', () => {
   const twice = (type: string) => ({
     properties: { a: { $ref: '#/$defs/a' }, b: { $ref: '#/$defs/b' } },
     $defs: {
@@ -136,7 +136,7 @@ test('long numbers are compared by all of their digits', () => {
   assert.deepEqual(reasons(limited('9223372036854775807'), limited('9223372036854775806')), ['MAXIMUM_DECREASED']);
 });
 
-test('a reference to nothing is refused, wherever it is', () => {
+test('a dangling reference is rejected anywhere in a schema', () => {
   const wrong = [
     { $ref: '#/definitions/none' },
     { properties: { a: { $ref: 'other.json' } } },
@@ -151,7 +151,7 @@ test('a reference to nothing is refused, wherever it is', () => {
   assert.ok(parse({ $id: 'http://a/b', properties: { default: { $ref: '#/$defs/x' } }, definitions: { x: text } }));
 });
 
-test('with a lenient policy, properties may come and go', () => {
+test('a lenient policy allows adding and removing properties', () => {
   const [a, b] = [{ a: text }, { b: text }].map((properties) => parse({ properties, additionalProperties: false }));
   assert.notDeepEqual(b!.unreadable(a!), []);
   assert.deepEqual(b!.unreadable(a!, undefined, true), []);
@@ -166,7 +166,7 @@ test('a schema with very many properties is read and compared like others', () =
   assert.equal(reasons(wide('number'), wide('integer')).length, 20);
 });
 
-test('schemas that use each other many times are compared in time that grows with their size', () => {
+test('schemas with many mutual references are compared in linear time', () => {
   const chain = (length: number, type: string) => ({
     $ref: '#/$defs/0',
     $defs: Object.fromEntries(
@@ -180,7 +180,7 @@ test('schemas that use each other many times are compared in time that grows wit
   assert.notDeepEqual(reasons(chain(60, 'string'), chain(60, 'number')), []);
 });
 
-test('another schema is found by its name', () => {
+test('a referenced schema is resolved by name', () => {
   const other = (schema: object): Dependency => ({
     name: 'other.json',
     schemaType: 'JSON',
@@ -195,7 +195,7 @@ test('another schema is found by its name', () => {
   );
 });
 
-test('a text keeps its numbers and its order, and loses its layout', () => {
+test('a schema keeps its numbers and key order, but not its whitespace', () => {
   assert.equal(parse('{ "b" : 1.0,\r\n "a": " x " }').canonical, '{"b":1.0,"a":" x "}');
   assert.equal(parse('{ "b" : 1, "a": 2 }').normalized(), '{"a":2,"b":1}');
 });
@@ -223,7 +223,7 @@ test('a schema is checked by the rules of its draft', () => {
     const within = (inner: object) => parse({ $schema, properties: { a: { items: { not: inner } } } });
     assert.ok(within({ type: 'string', enum: [{ a: 1 }, { a: 2 }] }));
     assert.throws(() => within({ type: 'text' }), /data\/properties\/a\/items\/not\/type must be/, $schema);
-    // Confluent's registry takes equal names and values, too.
+    // Confluent's registry also accepts duplicate names and values.
     assert.ok(within({ required: ['a', 'a'], enum: [1, 1] }), $schema);
   }
   const lists = { items: [{ type: 'string' }] };

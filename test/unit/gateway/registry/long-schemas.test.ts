@@ -1,4 +1,4 @@
-/** Schemas that take long are read and compared elsewhere, while the registry goes on. */
+/** Expensive schemas are parsed and compared in another process, while the registry keeps serving. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SchemaType } from '../../../../gateway/registry/types.ts';
@@ -27,7 +27,7 @@ const schemas: Readonly<Record<SchemaType, (fields: number) => string>> = {
 };
 
 for (const schemaType of ['AVRO', 'JSON', 'PROTOBUF'] as const) {
-  test(`only long schemas are sent elsewhere, and none that is known: ${schemaType}`, async () => {
+  test(`only long schemas that are not yet known are offloaded: ${schemaType}`, async () => {
     const { registry, register, longTasks } = registryWith();
     const schema = schemas[schemaType];
     assert.equal(await register('short', schemaType, schema(20)), 1);
@@ -58,7 +58,7 @@ test('others register schemas while a long one is being read, and clients that s
   assert.equal(longTasks.filter(({ kind }) => kind === 'canonical').length, 1);
 });
 
-test('short schemas with very many pairs of alternatives are compared elsewhere', async () => {
+test('short schemas with very many pairs of alternatives are offloaded', async () => {
   const { register, longTasks } = registryWith();
   const texts = names(80).map((_, index) => ({ type: 'string', maxLength: index }));
   const wide = (type: 'AVRO' | 'JSON', name: string) =>
@@ -96,7 +96,7 @@ test('a schema that another program has stored in its own layout is found', asyn
   assert.equal(await register('s', 'JSON', '{ "type": "string" }').catch(() => 'another type'), 'another type');
 });
 
-test('many long schemas with references are compared with one that is written out in one task', async () => {
+test('an inlined schema is compared with many long schemas with references in one task', async () => {
   const { registry, register, longTasks } = registryWith();
   await register('part', 'AVRO', '{"type":"enum","name":"Part","symbols":["A"]}');
   const references = [{ name: 'Part', subject: 'part', version: 1 }];

@@ -9,7 +9,7 @@ import type { LongWork } from '../../../../gateway/registry/schemas.ts';
 import { RegistryState } from '../../../../gateway/registry/state.ts';
 import type { SchemaType } from '../../../../gateway/registry/types.ts';
 
-/** A registry in memory. `longTasks` are those that it did not carry out itself. */
+/** An in-memory registry. `longTasks` records the tasks that it offloaded. */
 export function registryWith(longWork: LongWork = elsewhere) {
   const state = new RegistryState();
   const longTasks: SchemaTask[] = [];

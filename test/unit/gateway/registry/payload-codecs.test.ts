@@ -36,12 +36,12 @@ const value = {
   next: null,
 };
 
-test('a value of every Avro type comes back as it was', () => {
+test('a value of every Avro type round-trips', () => {
   const nested = { ...value, next: { 'a.All': value } };
   assert.deepEqual(everything.decode(everything.encode(nested)), nested);
 });
 
-test('bytes are those of Avro: small numbers of either sign are short, and a default fills in', () => {
+test("the encoding is Avro's, with zigzag varints and defaults for missing fields", () => {
   const schema = avro({
     type: 'record',
     name: 'R',
@@ -54,7 +54,7 @@ test('bytes are those of Avro: small numbers of either sign are short, and a def
   assert.deepEqual([...schema.encode({ a: -3, b: 'hi' })], [5, 4, 104, 105, 0]);
 });
 
-test('values that do not fit their schema are refused with their place', () => {
+test('values that do not match their schema are rejected with their path', () => {
   assert.throws(() => everything.encode({ ...value, list: [1, 'x'] }), /\/list\/1 is not a whole number/);
   assert.throws(() => everything.encode({ ...value, whole: 2n ** 63n }), /\/whole is not a number of type long/);
   assert.throws(() => everything.encode({}), /\/whole is missing/);
@@ -72,7 +72,7 @@ test('damaged bytes are refused, whatever they claim', () => {
   assert.throws(() => tree.decode(new Uint8Array(100_000).fill(2)), /more than 500 levels/);
 });
 
-test('a protobuf value is written after the place of its message', () => {
+test('a Protobuf value is prefixed with its message indexes', () => {
   const schema = parseProtobuf(
     'syntax = "proto3"; message A { string name = 1; int64 count = 2; message In { int32 id = 1; } } message B { bool yes = 1; }',
     [],
@@ -92,7 +92,7 @@ test('JSON keeps the digits of large numbers', () => {
   assert.equal(Buffer.from(schema.encode(schema.decode(Buffer.from(text)))).toString(), text);
 });
 
-test('the check of a value against a JSON Schema ends, whatever the schema is', () => {
+test('JSON Schema validation terminates for any schema', () => {
   const encode = (schema: object, value: unknown) => parseJsonSchema(JSON.stringify(schema), [], false).encode(value);
   assert.throws(() => encode({ pattern: '^(a+)+\\1$' }, `${'a'.repeat(60)}b`), {
     code: 42203,

@@ -1,4 +1,6 @@
-/** A Protobuf schema comes as text, as compiled file and as text that clients print of that. All are the same schema. */
+/**
+ * A Protobuf schema may arrive as source, as a compiled descriptor, or as source printed from that. All are equivalent.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromBinary } from '@bufbuild/protobuf';
@@ -21,7 +23,7 @@ const dependency = (name: string, schema: string): Dependency => ({
   references: [],
 });
 
-/** As Confluent's registry returns it; it has a file's part in each section. */
+/** Formatted as Confluent's registry returns it, with an entry in every section. */
 const wellLaidOut = `syntax = "proto3";
 package shop;
 
@@ -105,7 +107,7 @@ test('a compiled file has the oneofs of optional fields after all others, and ea
   assert.equal(order!.field[1]!.typeName, '.Order.PriceByDayEntry');
 });
 
-test('options of one’s own are in the compiled file, and come back from it', () => {
+test('custom options round-trip through the compiled file', () => {
   const schema = `syntax = "proto3"; package shop; import "google/protobuf/descriptor.proto";
     extend google.protobuf.FieldOptions { string note = 50001; repeated Owner owners = 50002; bytes raw = 50003; }
     message Owner { string name = 1; sint64 level = 2; }
@@ -129,7 +131,7 @@ test('options that no known file defines stay in the text, as in the registry of
   assert.deepEqual(compiled(schema).dependency, []);
 });
 
-test('all files that clients take as known can be imported', () => {
+test('all files that clients treat as well-known can be imported', () => {
   const names = [...knownFiles().files.keys()];
   assert.equal(names.length, 30);
   const imports = names.map((name) => `import "${name}";`).join(' ');
@@ -156,7 +158,7 @@ test('a schema has one normal form, however it is written', () => {
   assert.equal(parseProtobuf(normal, []).normalized(), normal);
 });
 
-test('a map and the list that compilers make of it follow each other', () => {
+test('a map is compatible with its compiled list of entries, in both directions', () => {
   const [now, before] = [parseProtobuf(shop, []), parseProtobuf(sameShop, [])];
   assert.deepEqual([now.unreadable(before), before.unreadable(now)], [[], []]);
   const other = parseProtobuf(shop.replace('map<string, Line>', 'map<int32, Line>'), []);
@@ -203,7 +205,7 @@ test('a value of a type that the schema does not know shows its name', () => {
   assert.deepEqual(parsed.decode(Buffer.concat([Buffer.of(0, 10, any.length), any])), { any: { '@type': 'x/B' } });
 });
 
-test('values have the JSON form of Protobuf, and times also that of earlier releases', () => {
+test("values use Protobuf's JSON mapping, and times also accept the form of earlier releases", () => {
   const schema = `syntax = "proto3"; import "google/protobuf/timestamp.proto"; import "google/protobuf/struct.proto";
     message A { google.protobuf.Timestamp at = 1; google.protobuf.Struct any = 2; int64 n = 3; map<string, google.protobuf.Timestamp> more = 4; }`;
   const parsed = parseProtobuf(schema, []);
@@ -228,7 +230,7 @@ test('a registered text is found as the compiled file of a client that asks for 
   await assert.rejects(registry.find('orders', content, false, 'without'), { code: 40403 });
 });
 
-test('a compiled file is found where Confluent’s registry has stored it without its own options', async () => {
+test('a compiled file is found even if Confluent’s registry stored it without its custom options', async () => {
   const { registry, register } = registryWith();
   const schema = (option: string) =>
     `syntax = "proto3"; package shop; import "rules.proto"; message A { string a = 1${option}; }`;

@@ -5,7 +5,7 @@ interface Field {
   number: number;
   label: '' | 'optional' | 'repeated' | 'required';
   type: string;
-  /** Of a map. */
+  /** The key type, if the field is a map. */
   key: string;
 }
 
@@ -20,7 +20,7 @@ interface File {
   syntax: 'proto2' | 'proto3';
   package: string;
   messages: Message[];
-  /** Whether maps are written as the lists that compilers make of them. */
+  /** Whether maps are written in their compiled form, as lists of entries. */
   isExpanded: boolean;
   /** Types of the fields of the imported message. */
   imported: string[];
@@ -37,7 +37,7 @@ const others = ['fixed32', 'sfixed32', 'fixed64', 'sfixed64', 'float', 'double',
 const scalars = [...numbers, ...others];
 const elsewhere = ['Kind', 'Kind', 'shop.shared.Part', 'google.protobuf.Timestamp'];
 
-/** Random Protobuf schemas, each with another that could follow it. */
+/** Random Protobuf schemas, each with a candidate for its next version. */
 export class ProtobufPairs {
   private readonly random: SeededRandom;
   private lastNumber = 0;
@@ -140,7 +140,7 @@ export class ProtobufPairs {
     this.one(edits)();
   }
 
-  /** Into a oneof, or out of one. */
+  /** Moves a field into or out of a oneof. */
   private move(message: Message, field: Field): void {
     const isWithin = message.oneofs.some(({ fields }) => fields.includes(field));
     if (!remove(message, field)) return;

@@ -1,7 +1,6 @@
 /**
- * What Confluent's registry says of 5,000 pairs of Protobuf schemas: whether the second one can follow the first
- * (BACKWARD). Its class `SchemaDiff`, as of August 2026, gave the verdicts in protobuf-verdicts.txt, a sign for each pair:
- * a dot for yes.
+ * The BACKWARD compatibility verdicts of Confluent's registry for 5,000 pairs of Protobuf schemas. They come from its
+ * `SchemaDiff` class as of August 2026. protobuf-verdicts.txt has one character per pair, and a dot means compatible.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -22,7 +21,7 @@ const parse = ({ schema, references }: Sample) => {
   return parseProtobuf(schema, dependencies, true);
 };
 
-test('Protobuf schemas can follow each other where they can in Confluent’s registry', () => {
+test('Protobuf compatibility verdicts match Confluent’s registry', () => {
   const pairs = new ProtobufPairs(new SeededRandom(1));
   assert.equal(verdicts.length, 5000);
   const max = byLength(1000, verdicts.length);

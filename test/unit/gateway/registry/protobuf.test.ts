@@ -47,8 +47,7 @@ const follows: readonly [string, string, string, string[]][] = [
 ];
 
 for (const [what, before, after, expected] of follows) {
-  test(`a protobuf schema that follows another: ${what}`, () =>
-    assert.deepEqual(reasons(message(before), message(after)), expected));
+  test(`Protobuf compatibility: ${what}`, () => assert.deepEqual(reasons(message(before), message(after)), expected));
 }
 
 test('fields that become required, or cease to be, are reported as by Confluent’s registry', () => {
@@ -87,7 +86,7 @@ test('well-known types need no reference', () => {
   assert.deepEqual(reasons(schema, schema), []);
 });
 
-test('the layout of a text and its comments do not count', () => {
+test('whitespace and comments are ignored', () => {
   const short = 'syntax="proto3";message A{string a=1;/* one */ map<string,int32> b=2 [deprecated=true];}';
   const long = `// People write it
 syntax = "proto3";\r\n
@@ -117,7 +116,7 @@ test('an invalid schema is refused with the reason', () => {
     assert.throws(() => parseProtobuf(text, []), InvalidSchema, text);
 });
 
-test('texts with very many levels, and compiled files with names that are none, are refused', () => {
+test('deeply nested schemas and compiled files with invalid names are rejected', () => {
   const deep = `syntax = "proto3"; ${'message A { '.repeat(90_000)}${'}'.repeat(90_000)}`;
   const lists = `syntax = "proto3"; option (a) = ${'['.repeat(90_000)};`;
   const parts = `syntax = "proto3"; package ${'a.'.repeat(90_000)}a;`;
@@ -127,7 +126,7 @@ test('texts with very many levels, and compiled files with names that are none, 
   assert.throws(() => parseProtobuf(schema, []), InvalidSchema);
 });
 
-test('schemas that no program could use are refused when they are new, and read if they are stored', () => {
+test('unusable schemas are rejected on registration, but still load if already stored', () => {
   const unusable = [
     'int32 a = 1; int32 b = 1;',
     'int32 a = 1; string a = 2;',

@@ -5,7 +5,7 @@ import { HttpError } from '../../../../gateway/http/http-error.ts';
 import { registryRoutes } from '../../../../gateway/registry/routes.ts';
 import { registryWith } from './memory-registry.ts';
 
-test('the types of schemas, which tell nothing of a cluster, need no authentication', async () => {
+test('listing schema types reveals nothing about the cluster, and needs no authentication', async () => {
   const respond = makeApplication({
     groups: [{ routes: registryRoutes(async () => registryWith().registry), contentType: 'application/json' }],
     maxBodyBytes: 1000,

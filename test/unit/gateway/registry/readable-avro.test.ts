@@ -40,7 +40,7 @@ test('a value is readable within records, lists, maps and unions', () => {
   );
 });
 
-test('what a logical type does not allow stays as it is', () => {
+test('a value that is invalid for its logical type is left unchanged', () => {
   assert.equal(shown({ type: 'bytes', logicalType: 'decimal', precision: 4 }, ''), '');
   assert.equal(shown({ type: 'string', logicalType: 'decimal' }, 'a'), 'a');
   assert.equal(shown({ type: 'int', logicalType: 'time-millis' }, -5), -5);

@@ -1,4 +1,4 @@
-/** Schemas with references are found in each form, and what they refer to stays as long as records may need it. */
+/** Schemas with references are found in any form, and referenced schemas are kept while records may need them. */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import type { Registry } from '../../../../gateway/registry/registry.ts';
@@ -23,7 +23,7 @@ const register = (subject: string, schema: string, references?: readonly Referen
 const part = { name: 'Part', subject: 'part', version: 1 };
 const whole = '{"type":"record","name":"Whole","fields":[{"name":"part","type":"Part"}]}';
 
-test('a schema stays while a softly deleted one refers to it', async () => {
+test('a schema is kept while a soft-deleted schema references it', async () => {
   await register('whole', whole, [part]);
   await assert.rejects(registry.deleteSubject('part', false), isReferenced);
   await registry.deleteSubject('whole', false);
@@ -42,7 +42,7 @@ test('a subject whose versions refer to each other can be deleted', async () => 
   assert.deepEqual(await registry.deleteSubject('part', true), [1, 2]);
 });
 
-test('a schema is found when its references are written out, or name the newest version', async () => {
+test('a schema is found when its references are inlined, or point to the latest version', async () => {
   const stored = await register('whole', whole, [part]);
   const newest = [{ ...part, version: -1 }];
   const writtenOut = whole.replace('"type":"Part"', '"type":{"type":"enum","name":"Part","symbols":["A"]}');
@@ -54,7 +54,7 @@ test('a schema is found when its references are written out, or name the newest 
   await assert.rejects(registry.find('whole', other, false, 'without'), { code: 40403 });
 });
 
-test('a new schema cannot reference a softly deleted one, but a stored one that does stays usable', async () => {
+test('a new schema cannot reference a soft-deleted one, but a stored schema that does stays usable', async () => {
   await registry.deleteSubject('part', false);
   for (const version of [1, -1])
     await assert.rejects(register('whole', whole, [{ ...part, version }]), { code: 42201, message: /is deleted/ });

@@ -81,7 +81,7 @@ test('a subject with settings of its own does not get the global additions', asy
   assert.deepEqual(registry.settings.configFor('b'), { compatibilityLevel: 'NONE', normalize: true });
 });
 
-test('a number that metadata notes is that of the version, and makes no other schema', async () => {
+test('a version number in the metadata tracks the version, and does not create a new schema', async () => {
   const noted = (version: string) => ({ properties: { 'confluent:version': version } });
   const first = await register({ schema: person('ssn'), metadata: noted('1'), ruleSet });
   assert.equal(await register({ schema: person('ssn') }), first);
@@ -92,7 +92,7 @@ test('a number that metadata notes is that of the version, and makes no other sc
   assert.equal((await register({ schema: person('ssn'), metadata: noted('2'), ruleSet })).version, 3);
 });
 
-test('clients that send two schemas in turn find both, whatever number the newest version notes', async () => {
+test('clients that alternate between two schemas find both, whatever version number the latest metadata has', async () => {
   const owned = (version: string) => ({ properties: { owner: 'ada', 'confluent:version': version } });
   await register({ schema: person('ssn'), metadata: owned('1') });
   await register({ schema: person('ssn', 'name'), metadata: owned('2') });
@@ -116,7 +116,7 @@ test('settings that an older release stored with wrong types are named when they
   });
 });
 
-test('a value that must be encrypted is not written in clear', async () => {
+test('a value that must be encrypted is not written in plaintext', async () => {
   const payloads = new Payloads(async () => registry);
   const value = { ssn: '123' };
   const stored = await register({ schema: person('ssn'), ruleSet });

@@ -12,14 +12,14 @@ const record = (...fields: object[]) => JSON.stringify({ type: 'record', name: '
 const f = { name: 'f', type: 'string' };
 const g = { name: 'g', type: 'string', default: 'd' };
 
-test('global settings can be reset although none was made', async () => {
+test('global settings can be reset even if none was set', async () => {
   assert.deepEqual(await ask('DELETE', '/config'), { compatibilityLevel: 'BACKWARD' });
   assert.deepEqual(await ask('DELETE', '/mode'), { mode: 'READWRITE' });
   for (const path of ['/config/none', '/mode/none']) assert.equal(await codeOf('DELETE', path), 40401);
   assert.deepEqual([await codeOf('GET', '/config/none'), await codeOf('GET', '/mode/none')], [40408, 40409]);
 });
 
-test('a change of settings keeps the others, and null takes one back', async () => {
+test('a settings update keeps the other settings, and null removes one', async () => {
   await ask('PUT', '/config/s', { compatibility: 'full', normalize: true, compatibilityGroup: 'major' });
   const after = await ask('PUT', '/config/s', { normalize: null, alias: 'a' });
   assert.deepEqual(after, { compatibility: 'FULL', compatibilityGroup: 'major', alias: 'a' });
@@ -36,7 +36,7 @@ test('a change of settings keeps the others, and null takes one back', async () 
   assert.deepEqual(await ask('GET', '/config/s'), { compatibilityLevel: 'FORWARD', normalize: true });
 });
 
-test('settings that are invalid, or that the registry does not carry out, are refused', async () => {
+test('invalid or unsupported settings are rejected', async () => {
   const errors: [object, number][] = [
     [{ normalize: 'yes' }, 400],
     [{ compatibility: 'SOME' }, 42203],
@@ -102,7 +102,7 @@ test('a read-only subject keeps its schemas and settings', async () => {
   assert.equal(await codeOf('POST', '/subjects/s/versions', { schema: '"long"' }), undefined);
 });
 
-test('modes of all subjects in a context can be taken back at once', async () => {
+test('the modes of all subjects in a context can be reset at once', async () => {
   for (const scope of ['a', 'b', ':.ctx:', ':.ctx:a']) await ask('PUT', `/mode/${scope}`, { mode: 'READONLY' });
   assert.deepEqual(await ask('DELETE', '/mode?recursive=true'), { mode: 'READWRITE' });
   assert.deepEqual([await codeOf('GET', '/mode/a'), await codeOf('GET', '/mode/:.ctx:a')], [40409, undefined]);
@@ -112,7 +112,7 @@ test('modes of all subjects in a context can be taken back at once', async () =>
   assert.equal(await codeOf('PUT', '/mode/:.__GLOBAL:', { mode: 'FORWARD' }), undefined);
 });
 
-test('a check with reasons also says why a schema is invalid', async () => {
+test('a verbose compatibility check also explains why a schema is invalid', async () => {
   await ask('POST', '/subjects/a/versions', { schema: '"int"' });
   const check = '/compatibility/subjects/a/versions';
   const { is_compatible: isCompatible, messages } = (await ask('POST', `${check}?verbose=true`, { schema: '{' })) as {

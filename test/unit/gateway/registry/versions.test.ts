@@ -12,7 +12,7 @@ const register = (body: object, subject = 's') => ask('POST', `/subjects/${subje
 const idOf = async (body: object) => ((await register(body)) as { id: number }).id;
 const schema = '{"type":"record","name":"R","fields":[{"name":"f","type":"string"}]}';
 
-test('a request can name the version that it makes, which the metadata then notes', async () => {
+test('a request can specify its version number, which is recorded in the metadata', async () => {
   const noted = (version: string) => ({ schema, metadata: { properties: { 'confluent:version': version } } });
   // In this order, each with the id that it gets. -1 stands for the newest version or the next one.
   const requests: [object, number][] = [
@@ -33,7 +33,7 @@ test('a request can name the version that it makes, which the metadata then note
   for (const version of [3, 8]) assert.equal(await codeOf('POST', '/subjects/s/versions', { schema, version }), 42201);
 });
 
-test('a deleted version says so, and gives way to a new one with the same schema', async () => {
+test('a deleted version is marked as deleted, and is superseded by a new version with the same schema', async () => {
   await register({ schema });
   await register({ schema: '"string"' }, 'other');
   await ask('DELETE', '/subjects/s/versions/1');
@@ -45,7 +45,7 @@ test('a deleted version says so, and gives way to a new one with the same schema
   assert.deepEqual(await ask('GET', '/subjects/s/versions?deleted=true'), [2]);
 });
 
-test('settings of a subject stay until its last version is deleted for good', async () => {
+test("a subject's settings are kept until its last version is permanently deleted", async () => {
   for (const [subject, path] of Object.entries({ s: '/subjects/s', t: '/subjects/t/versions/1' })) {
     await register({ schema }, subject);
     await ask('PUT', `/config/${subject}`, { compatibility: 'FULL' });
@@ -89,7 +89,7 @@ test('normalized schemas are found whatever the order of their references', asyn
   assert.deepEqual(stored, references);
 });
 
-test('requests with invalid fields, and names that no subject can have, are refused', async () => {
+test('invalid fields and invalid subject names are rejected', async () => {
   const rule = { name: 'r', type: 'ENCRYPT', mode: 'WRITEREAD' };
   const wrong: [object, number][] = [
     [{ ruleSet: { domainRules: [{ ...rule, mode: 'WRITREAD' }] } }, 400],
@@ -105,7 +105,7 @@ test('requests with invalid fields, and names that no subject can have, are refu
     assert.equal(await codeOf('POST', `/subjects/${subject}/versions`, { schema }), 42208, subject);
 });
 
-test('a client that names a subject with an id gets the version, too', async () => {
+test('a lookup by ID with a subject also returns the version', async () => {
   await register({ schema });
   const { subject, version } = (await ask('GET', '/schemas/ids/1?subject=s')) as Record<string, unknown>;
   assert.deepEqual([subject, version], ['s', 1]);
@@ -117,7 +117,7 @@ test('unknown fields are ignored, as in earlier releases and in Confluent’s re
     assert.equal(await codeOf('POST', path, { schema, comment: 'mine' }), undefined, path);
 });
 
-test('empty metadata finds a version whose metadata only notes its number', async () => {
+test('empty metadata matches a version whose metadata holds only its version number', async () => {
   assert.equal(await idOf({ schema, version: 1 }), 1);
   for (const metadata of [{}, { properties: {} }]) assert.equal(await idOf({ schema, metadata }), 1);
   assert.deepEqual(await ask('GET', '/subjects/s/versions'), [1]);

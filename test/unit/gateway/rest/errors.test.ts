@@ -18,7 +18,7 @@ test('errors of the cluster have the codes of the REST proxy', () => {
   assert.equal(errorOf(new Error('a mistake of ours')), undefined);
 });
 
-test('version 3 responds to a missing field as to one of a wrong type', () => {
+test('v3 treats a missing field like a field of the wrong type', () => {
   for (const body of [{}, { name: 5 }]) {
     assert.throws(
       () => object({ name: text }).read(body, 'the body'),
@@ -27,7 +27,7 @@ test('version 3 responds to a missing field as to one of a wrong type', () => {
   }
 });
 
-test('a text is only taken for base64 if nothing of it gets lost', () => {
+test('a string is accepted as base64 only if it decodes losslessly', () => {
   const decoded = (given: string) => Buffer.from(bytesOfBase64(given)).toString();
   for (const given of ['aGk=', 'aGk', ' aG\nk= ', '']) assert.equal(decoded(given), given === '' ? '' : 'hi');
   assert.deepEqual(bytesOfBase64('-_8='), bytesOfBase64('+/8='));

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { responsesInOrder } from '../../../../gateway/rest/v3/responses-in-order.ts';
 
-/** Work whose responses come when the test says so. */
+/** Work items whose responses the test controls. */
 function workOf(count: number) {
   const begun: PromiseWithResolvers<number>[] = [];
   let isRead = false;
@@ -49,7 +49,7 @@ test('items begin without waiting for responses, which come in the order of the 
   assert.equal((await responses.next()).done, true);
 });
 
-test('items that are large together wait for each other', async () => {
+test('items wait when their total size is too large', async () => {
   const { items, begin, begun } = workOf(5);
   const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 15 });
   const first = responses.next();
@@ -61,7 +61,7 @@ test('items that are large together wait for each other', async () => {
   assert.equal(begun.length, 3);
 });
 
-test('an error comes after the responses before it, and ends the work', async () => {
+test('an error follows the earlier responses and stops further work', async () => {
   const { items, begin, begun, isRead } = workOf(9);
   const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 1000 });
   const first = responses.next();

@@ -44,7 +44,7 @@ const found: readonly [string, boolean][] = [
 for (const [text, expected] of found)
   test(`a filter: ${text}`, () => assert.equal(parseFilter(text)(record), expected));
 
-test('a very long number takes no time', () => {
+test('a very long number is handled quickly', () => {
   const long = { value: '9'.repeat(1_000_000) };
   assert.equal(parseFilter('value > 5')(long), true);
   assert.equal(parseFilter('value == 5')(long), false);

@@ -7,7 +7,7 @@ import { checksum } from '../../../../native-bindings/checksum.ts';
 import { oldRecords } from '../../../support/samples/old-batches.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
-/** It has two records. */
+/** A batch of two records. */
 const batch = (baseOffset: number): Uint8Array =>
   new BatchBuilder({ baseOffset }).append(1, null, null).append(1, null, null).build(checksum);
 

@@ -23,7 +23,7 @@ test('under a steady load the lag is the age of the last high watermark that was
   assert.deepEqual([partition.lagMs(70_000, 69_500), partition.lagMs(70_000)], [500, 61_000]);
 });
 
-test('after a restart, a partition that is behind lags since its newest record', () => {
+test('after a restart, a lagging partition measures its lag from its newest record', () => {
   const partition = partitionOf({ 'cleanup.policy': 'compact', 'delete.retention.ms': String(hourMs) }, 5 * hourMs);
   partition.described(0, 10, 3 * hourMs);
   partition.sourceResponded(0, 11, 5 * hourMs);
@@ -33,7 +33,7 @@ test('after a restart, a partition that is behind lags since its newest record',
   assert.equal(partition.mayMissTombstones(5 * hourMs), false);
 });
 
-test('a first copy that is restarted lags since its start, however old its records are', () => {
+test('a restarted initial copy measures its lag from its start, however old its records are', () => {
   const configs = {
     'cleanup.policy': 'compact',
     'delete.retention.ms': String(hourMs),
@@ -48,7 +48,7 @@ test('a first copy that is restarted lags since its start, however old its recor
   );
 });
 
-test('a first copy has a minute even if tombstones are not retained at all', () => {
+test('an initial copy is allowed a minute even with zero tombstone retention', () => {
   const partition = partitionOf({ 'cleanup.policy': 'compact,delete', 'delete.retention.ms': '0' });
   partition.beginsCopy(hourMs);
   partition.sourceResponded(0, 100, hourMs);

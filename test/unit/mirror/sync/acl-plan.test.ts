@@ -35,7 +35,7 @@ const unrelated = [
   'allow User:a Describe DelegationToken *',
 ].map(acl);
 
-test("only ACLs of the mirror's resources concern it", () => {
+test('a mirror considers only the ACLs of its own resources', () => {
   for (const each of concerning) assert.ok(concernsMirror(each, scope), aclKey(each));
   for (const each of unrelated) assert.ok(!concernsMirror(each, scope), aclKey(each));
   assert.ok(concernsMirror(acl('allow User:a Read Group *'), scope));
@@ -56,7 +56,7 @@ test('ACLs that could lock out the brokers are neither created nor deleted', () 
   ]);
 });
 
-test("over any history with failed runs and new coordinators, revoked ACLs go and an operator's own stay", () => {
+test("across failed runs and coordinator changes, revoked ACLs are deleted and an operator's own are kept", () => {
   const wildcard = acl('allow User:a Read Topic *');
   const own = acl('allow User:standby Read Topic orders');
   const step = fc.record({ source: fc.subarray([...concerning, wildcard, ...unrelated]), isApplied: fc.boolean() });
@@ -95,7 +95,7 @@ test("no ACL is created that applies to this cluster's own topics or their appli
   assert.match(skipped, /Group \* is copied only for.*\n.*TransactionalId \* is not copied/);
 });
 
-test("an operator's DENY is copied, a fence is not, and what else is left out is listed", () => {
+test("an operator's DENY is copied, a fence is not, and other skipped ACLs are listed", () => {
   const [own, fence] = ['orders', 'orders-eu'].map((name) => `deny User:* Write Topic ${name}`);
   const source = [
     own,

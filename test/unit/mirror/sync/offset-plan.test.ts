@@ -69,14 +69,14 @@ test('over any history, a copy follows the source, and an offset that was commit
   );
 });
 
-test('a replay here stays, but an offset that a truncation has lowered follows the source again', () => {
+test('a local rewind is kept, but an offset lowered by truncation follows the source again', () => {
   const copied = new CopiedOffsets(new MemoryMirrorStore());
   copied.remember('g', [at(9)]);
   assert.deepEqual(copied.plan('g', [at(9)], [at(3)], 'differences'), { write: [], kept: [at(9)] });
   assert.deepEqual(copied.plan('g', [at(9)], [at(3, truncatedOffsetMetadata)], 'differences').write, [at(9)]);
 });
 
-test('offsets are final when they have stood still, and for longer if nobody joins their group', () => {
+test('offsets are final once they stop changing, with a longer wait if no member joins their group', () => {
   const activity = new OffsetActivity();
   const isFinal = (protocolType: string, offset: number, nowMs: number) => {
     activity.observe('g', [at(offset)], nowMs);

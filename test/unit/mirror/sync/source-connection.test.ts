@@ -9,7 +9,7 @@ import { TrialCertificates } from '../../../support/nodes/trial-certificates.ts'
 
 const plain = { 'security.protocol': 'SASL_PLAINTEXT', 'sasl.mechanism': 'PLAIN' };
 
-test('stores become PEM texts, and keys that do not matter are dropped', async () => {
+test('key stores are converted to PEM, and irrelevant configs are dropped', async () => {
   const certificates = new TrialCertificates();
   const stores = certificates.properties(certificates.keyStore('mirror'));
   const others = { 'ssl.endpoint.identification.algorithm': '', 'sasl.jaas.config': 'unused', 'linger.ms': '5' };

@@ -35,7 +35,7 @@ test("patterns match whole names, and never the brokers' own topics", () => {
   assert.equal(groupSelection({ groupsInclude: [], groupsExclude: [] })('a'), false);
 });
 
-test('the configs of the topic and its brokers are copied, and of the defaults only those of retention', () => {
+test('topic and broker configs are copied, but defaults only for retention', () => {
   const { configs, leftOut } = copiedConfigs({ topicPropertiesExclude: ['flush\\..*'] }, [
     ...described('default', { 'retention.ms': '604800000', 'cleanup.policy': 'delete', 'segment.ms': '604800000' }),
     ...described('file', { 'max.message.bytes': '5000000', 'message.format.version': '2.1-IV2', 'flush.ms': '1' }),
@@ -80,7 +80,7 @@ test('a config that the source removes is removed, but excluded ones and the ret
   });
 });
 
-test('a topic is created, adopted or left out, by who has it', () => {
+test('a topic is created, adopted or skipped, depending on its owner', () => {
   const forward: PlanningMirror = { name: 'm', isReverse: false, opposingMirrors: new Set(['back']) };
   const reverse = { ...forward, isReverse: true };
   const blind = { ...reverse, opposingMirrors: null };

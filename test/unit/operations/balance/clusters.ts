@@ -46,13 +46,13 @@ export function shuffled<Item>(random: SeededRandom, items: readonly Item[]): It
 export interface DrawnShape {
   readonly brokers: number;
   readonly partitions: number;
-  /** 0: none. */
+  /** The number of racks, or 0 for none. */
   readonly racks: number;
-  /** The heaviest topic has about so many times the load of the lightest. */
+  /** The approximate load ratio between the heaviest and the lightest topic. */
   readonly spread: number;
 }
 
-/** Some brokers have much and some nothing, racks are ignored, and size and traffic of a topic have little in common. */
+/** Generates a skewed cluster whose placement ignores racks, with little correlation between topic size and traffic. */
 export function drawCluster(random: SeededRandom, shape: DrawnShape): WeighedCluster {
   const brokers = Array.from({ length: shape.brokers }, (_, at) =>
     broker(at + 1, { rack: shape.racks === 0 ? null : `r${at % shape.racks}` }),
@@ -89,7 +89,9 @@ export function racksOf({ brokers }: Pick<WeighedCluster, 'brokers'>, replicas: 
   return new Set(replicas.map((id) => brokers.find((each) => each.id === id)!.rack)).size;
 }
 
-/** The greatest distance of a broker from the mean in any measure, as a part of the mean. Counted apart from the planner. */
+/**
+ * The largest relative deviation of any broker from the mean, in any measure. Computed independently of the planner.
+ */
 export function worstDistance({ brokers, partitions }: WeighedCluster): number {
   const loads = new Map(brokers.map(({ id }) => [id, [0, 0, 0, 0, 0]]));
   for (const { replicas, leader, sizeBytes, inBytesPerSecond, outBytesPerSecond } of partitions) {

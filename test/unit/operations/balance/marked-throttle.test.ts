@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { markedList, markedRate } from '../../../../operations/balance/marked-throttle.ts';
 
-test("a run's entries come and go, and an operator's stay", () => {
+test("a run adds and removes its own throttle entries, and keeps an operator's", () => {
   for (const own of ['', '*', '0:1,7:2']) {
     const first = markedList(own, ['0:1', '3:4']);
     const second = markedList(first, ['5:6']);

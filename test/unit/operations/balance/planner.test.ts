@@ -18,7 +18,7 @@ const plan = (cluster: WeighedCluster, goals: Partial<BalanceGoals> = {}) =>
 const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
   Array.from({ length: count }, (_, at) => make(at));
 const three = [1, 2, 3].map((id) => broker(id));
-/** Evenly on the brokers 1 to 3. */
+/** Spreads replicas evenly over brokers 1 to 3. */
 const ring = (at: number, factor: number): number[] => times(factor, (more) => ((at + more) % 3) + 1);
 
 test('leaders are evened out without copying anything', () => {
@@ -55,7 +55,7 @@ for (const [key, measure] of [
   ['inBytesPerSecond', 'bytesIn'],
   ['outBytesPerSecond', 'bytesOut'],
 ] as const) {
-  test(`heavy partitions change places with light ones where only ${measure} is uneven`, () => {
+  test(`heavy and light partitions are swapped if only ${measure} is uneven`, () => {
     const partitions = times(9, (at) => partition(at, ring(at, 1), { [key]: at % 3 === 0 ? 1e8 : 1e6 }));
     const { brokers, moves } = plan({ brokers: three, partitions });
     assert.deepEqual(
@@ -89,7 +89,7 @@ test('a larger disk gets more bytes, and a full one none', () => {
   assert.match(shortcomings(tight).join('\n'), /No move was found that helps: broker 3 would hold .* on disk/);
 });
 
-test('the brokers of a rack get the same, also where racks differ in size', () => {
+test('the brokers of a rack get equal load, even if racks differ in size', () => {
   const brokers = ['a', 'b', 'c', 'c'].map((rack, at) => broker(at + 1, { rack }));
   const found = plan({ brokers, partitions: times(60, (at) => partition(at, ring(at, 3))) });
   const [a, b, c, d] = found.brokers.map(({ after }) => after.replicas);
@@ -97,7 +97,7 @@ test('the brokers of a rack get the same, also where racks differ in size', () =
   assert.ok(Math.abs(c - d) <= 2);
 });
 
-test('two replicas in one rack are parted', () => {
+test('two replicas in one rack are separated', () => {
   const brokers = ['a', 'a', 'b'].map((rack, at) => broker(at + 1, { rack }));
   const { moves } = plan({ brokers, partitions: [partition(0, [1, 2])] });
   assert.deepEqual(moves.map(moveSentence), [
@@ -114,7 +114,7 @@ test('a cordoned broker gets nothing, and keeps what it has', () => {
   );
 });
 
-test('partitions with a replica out of sync stay, and all stay while a broker is down', () => {
+test('under-replicated partitions do not move, and nothing moves while a broker is down', () => {
   const partitions = times(12, (at) => partition(at, [1, 2], at < 10 ? { inSync: [1] } : {}));
   const { moves } = plan({ brokers: three, partitions });
   assert.deepEqual(
@@ -126,7 +126,7 @@ test('partitions with a replica out of sync stay, and all stay while a broker is
   assert.deepEqual(shortcomings(withDead), ['Broker 2 is down. Nothing is balanced until it is back, or drained.']);
 });
 
-test('a preferred leader gets the lead back', () => {
+test('leadership returns to the preferred leader', () => {
   const partitions = times(3, (at) => partition(at, ring(at, 3), { leader: 1 }));
   assert.deepEqual(plan({ brokers: three, partitions }).moves.map(moveSentence), [
     't-1 gets broker 2 as its leader, because that is its preferred leader.',
@@ -134,7 +134,7 @@ test('a preferred leader gets the lead back', () => {
   ]);
 });
 
-test('a dead broker is emptied as far as it can be, and the rest is named', () => {
+test('a dead broker is drained as far as possible, and the remaining partitions are reported', () => {
   const brokers = [broker(1), broker(2, { roomBytes: 10 }), broker(3, { isUp: false })];
   const partitions = [
     partition(0, [3, 1], { inSync: [1], leader: 1 }),
@@ -153,13 +153,13 @@ test('a dead broker is emptied as far as it can be, and the rest is named', () =
   ]);
 });
 
-test('a cluster without partitions, or without a broker that takes any, has a plan', () => {
+test('planning succeeds without partitions, or without any eligible broker', () => {
   assert.deepEqual(plan({ brokers: three, partitions: [] }).moves, []);
   const alone = plan({ brokers: [broker(1)], partitions: [partition(0, [1])] }, { leaving: [1] });
   assert.deepEqual([alone.moves, alone.stuck.length], [[], 1]);
 });
 
-test('any start ends in balance, in one plan, whatever the order of the lists', () => {
+test('one plan balances any cluster, regardless of input order', () => {
   for (let seed = 1; seed <= byLength(12, 200); seed++) {
     const random = new SeededRandom(seed);
     const racks = [0, 0, 2, 3][random.below(4)];
@@ -185,7 +185,7 @@ test('any start ends in balance, in one plan, whatever the order of the lists', 
   }
 });
 
-test('a leaving broker is emptied within its rack, and nothing else moves', () => {
+test('a leaving broker is drained within its rack, and nothing else moves', () => {
   for (let seed = 1; seed <= byLength(4, 50); seed++) {
     const drawn = drawCluster(new SeededRandom(seed), { brokers: 6, partitions: 300, racks: 3, spread: 30 });
     const cluster = afterPlan(drawn, plan(drawn));

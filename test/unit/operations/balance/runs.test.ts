@@ -52,7 +52,7 @@ test('a run takes as long as its plan says, also while producers write more than
   assertTidy(cluster);
 });
 
-test('the estimate goes by the real speed where that is below the throttle', async () => {
+test('the estimate uses the measured rate if that is below the throttle', async () => {
   const cluster = lopsided();
   cluster.networkBytesPerSecond = 2e6;
   const ends: number[] = [];
@@ -62,11 +62,11 @@ test('the estimate goes by the real speed where that is below the throttle', asy
   };
   await balanceOnce(cluster, runOf({ say }).settings);
   assert.ok(ends.length > 100);
-  // The time that the first batch took beyond its throttle is no overhead of the others.
+  // The first batch's extra time must not be counted as overhead for the later batches.
   for (const endMs of ends) assert.ok(Math.abs(endMs - cluster.nowMs()) < 1.2 * minuteMs, `${endMs}`);
 });
 
-test('slow responses lower the throttle, which comes back when they are over', async () => {
+test('slow responses lower the throttle, and it recovers afterwards', async () => {
   const cluster = lopsided();
   cluster.responseTimeMs = () =>
     cluster.rate > 5e6 && cluster.nowMs() < minuteMs && cluster.moving.size > 0 ? 1500 : 1;
@@ -105,7 +105,7 @@ for (const [reason, happen] of troubles) {
   });
 }
 
-test('a move is not cancelled if its new replica keeps the partition at its minimum in sync', async () => {
+test('a move is not cancelled if its new replica is needed for the minimum ISR', async () => {
   const brokers = [1, 2, 3, 4, 5].map((id) => broker(id));
   const partitions = [partition(0, [1, 2, 3], { sizeBytes: 1e9, minInSync: 2 })];
   const cluster = new SimulatedCluster({ brokers, partitions }, new SeededRandom(1));
@@ -190,7 +190,7 @@ async function aDay(cluster: SimulatedCluster): Promise<string[]> {
   return cluster.begun.filter(({ atMs }) => atMs > startMs + 12 * 60 * minuteMs).map(({ name }) => name);
 }
 
-test('auto comes to rest under noisy loads, with many small partitions and with a few huge ones', async () => {
+test('auto converges under noisy loads, with many small partitions and with a few huge ones', async () => {
   let late = 0;
   const seeds = byLength(8, 100);
   for (let seed = 1; seed <= seeds; seed++) {
@@ -211,7 +211,7 @@ test('auto comes to rest under noisy loads, with many small partitions and with 
   assert.ok(late <= seeds, `${late} late moves`);
 });
 
-test('auto lets a short peak pass, and follows a lasting change', async () => {
+test('auto ignores a short spike, and follows a lasting change', async () => {
   const partitions = Array.from({ length: 40 }, (_, at) => partition(at, [1 + (at % 2)], { outBytesPerSecond: 1e6 }));
   const cluster = new SimulatedCluster({ brokers: [broker(1), broker(2)], partitions }, new SeededRandom(1));
   const setFirstBroker = (outBytesPerSecond: number) => (): void => {

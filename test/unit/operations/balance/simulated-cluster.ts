@@ -31,10 +31,10 @@ export class SimulatedCluster implements ReassignableCluster {
   rate = Infinity;
   /** What a broker can copy in a second. */
   networkBytesPerSecond = Infinity;
-  /** Each measurement is up to this part too high or too low. */
+  /** The maximum relative error of each measurement. */
   noise = 0;
   responseTimeMs: () => number = () => 1;
-  /** The command's process is dead, or the cluster out of its reach: no call arrives. */
+  /** No call arrives, as if the command's process had died or could not reach the cluster. */
   isCutOff = false;
   private readonly brokers: WeighedCluster['brokers'];
   private readonly random: SeededRandom;

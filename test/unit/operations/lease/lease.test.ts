@@ -14,7 +14,7 @@ class World {
   /** Reads still work, as at a broker whose controller is down. */
   hasQuorum = true;
   isFaulty = false;
-  /** By command: until when it is paused. */
+  /** The end of each command's pause. */
   readonly pausedUntilMs = new Map<string, number>();
   readonly random: SeededRandom;
   /** The claims after each write. */

@@ -33,7 +33,7 @@ test('the first difference is named by its offset and its kind', async () => {
   assert.equal(await differenceOf([a], [a, b]), '1: only this cluster has the record');
 });
 
-test('compaction on either side is no difference, but a lost or revived key is one', async () => {
+test('compaction on either side does not count as a difference, but a lost or resurrected key does', async () => {
   const entries = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.option(fc.constant('v'))), { maxLength: 12 });
   await fc.assert(
     fc.asyncProperty(entries, fc.nat(12), fc.nat(12), async (written, cleanedThere, cleanedHere) => {

@@ -1,4 +1,4 @@
-/** The checkers against histories that are made up: a good one, and the same with one thing broken. */
+/** Tests the checkers on synthetic histories: a valid one, and variants with one violation each. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkHistory } from '../../../chaos/checkers/all.ts';
@@ -55,14 +55,14 @@ test('a good history has no findings', () => {
   assert.deepEqual(checkHistory(good), []);
 });
 
-test('what was acknowledged and is not there is lost, or unseen at the end', () => {
+test('a missing acknowledged record is reported as lost, or as unseen if it is at the end', () => {
   found({ ...withoutReplicas, sends: [...good.sends, send(3, 0, ['q'], 1)] }, 'lost', 'inconsistent-offset');
   found({ ...withoutReplicas, sends: [...good.sends, send(3, 0, ['q'], 4)] }, 'unseen');
   found({ ...withoutReplicas, sends: [...good.sends, send(3, 7, ['q'], 0)] }, 'unseen');
   found({ ...withoutReplicas, sends: [...good.sends, send(3, 0, ['q'], -1)] }, 'lost');
 });
 
-test('an unknown outcome may be there or not', () => {
+test('a record with an unknown outcome may be present or absent', () => {
   found({ ...withoutReplicas, finalReads: finalReads('a', 'b', 'x') });
 });
 
@@ -75,14 +75,14 @@ test('two values at one offset are inconsistent, wherever they were seen', () =>
   found({ sends: good.sends.with(1, send(2, 0, ['x'], 3)) }, 'inconsistent-offset');
 });
 
-test('order within a producer is kept, between producers there is none', () => {
+test('order is checked within a producer, but not across producers', () => {
   const told = { kind: 'acknowledged', offset: -1 } as const;
   const sends = good.sends.map((each) => ({ ...each, outcome: each.values[0] === 'y' ? each.outcome : told }));
   found({ ...withoutReplicas, sends, finalReads: finalReads('a', 'c', 'x', 'b') }, 'reordered');
   found({ ...withoutReplicas, sends, finalReads: finalReads('x', 'a', 'b', 'c') });
 });
 
-test('a consumer neither goes back nor passes over what is there', () => {
+test('a consumer neither rewinds nor skips records', () => {
   found({ polls: [poll(1, 0, [0, 'a'], [1, 'b']), poll(1, 0, [1, 'b'])] }, 'poll-back');
   found({ polls: [poll(1, 0, [0, 'a']), poll(1, 0, [2, 'x'])] }, 'poll-skip');
   found({ polls: [poll(1, 0, [0, 'a'], [1, 'b']), poll(2, 0, [1, 'b']), poll(3, 0, [2, 'x'])] });
@@ -93,13 +93,13 @@ test('a consumer neither goes back nor passes over what is there', () => {
   found({ sends, finalReads: holes, polls: [poll(1, 0, [0, 'a'], [2, 'x'])] });
 });
 
-test('nothing is there that was not sent, or that was refused', () => {
+test('unsent and rejected records must not appear', () => {
   found({ ...withoutReplicas, finalReads: finalReads('a', 'b', 'x', 'c', 'nobody') }, 'phantom');
   found({ ...withoutReplicas, finalReads: finalReads('a', 'b', 'x', 'c', 'y') }, 'refused-but-written');
   found({ polls: [poll(1, 1, [0, 'z'], [1, 'a'])] }, 'phantom');
 });
 
-test('replicas hold the same, up to the same end', () => {
+test('replicas must have the same records and end offset', () => {
   found({ replicas: [log(1, { 0: 'd', 2: 'e' }), log(2, { 0: 'd', 2: 'f' })] }, 'diverged');
   found({ replicas: [log(1, { 0: 'd', 2: 'e' }), log(2, { 0: 'd' }, 2)] }, 'diverged');
   found({ replicas: [log(1, { 0: 'd', 2: 'e' }), log(2, { 0: 'd', 1: 'g', 2: 'e' })] }, 'diverged');

@@ -10,7 +10,7 @@ import { until } from '../../../support/nodes/until.ts';
 interface Pair {
   readonly network: Network;
   readonly client: Socket;
-  /** The connection as the other end has it. */
+  /** The server's end of the connection. */
   readonly server: Socket;
   text(socket: Socket): string;
 }
@@ -41,7 +41,7 @@ async function connected(t: TestContext): Promise<Pair> {
   return { network, client, server, text: (socket) => texts.get(socket) ?? '' };
 }
 
-test('bytes pass both ways, and who connects is known', async (t) => {
+test('bytes pass in both directions, and the connecting node is identified', async (t) => {
   const { network, client, server, text } = await connected(t);
   client.write('there');
   server.write('back');

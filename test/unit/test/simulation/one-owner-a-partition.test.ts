@@ -26,7 +26,7 @@ test('the earlier owner of a partition commits nothing more for it', () => {
   );
 });
 
-test('a member that hears late of a partition does not own what another has had since', () => {
+test('a late assignment does not give a member a partition that another has owned since', () => {
   const checker = new OneOwnerAPartition();
   checker.owned(member('b', 5), [1]);
   checker.owned(member('a', 4), [1]);

@@ -12,7 +12,7 @@ import { nothing } from '#engine/security/checks/authorization.ts';
 import { onCluster } from '#engine/security/checks/cluster.ts';
 import { apisPage, apisWithoutCheck, renderApisPage } from '../../../../tools/generate/apis.ts';
 
-test('docs/reference/apis.md is what the tables of APIs say', () => {
+test('docs/reference/apis.md matches the API tables', () => {
   assert.equal(readFileSync(apisPage, 'utf8'), renderApisPage());
 });
 
@@ -46,7 +46,7 @@ test('an API whose handler would not run its check is found', () => {
   assert.equal(missingAuthorization({ authorize: 'atController', handler: forwards }), null);
 });
 
-test("each private API has one row, and a key for metrics that is none of Kafka's", () => {
+test('each private API has one row, and a metrics key that Kafka does not use', () => {
   assert.deepEqual(privateApis.map(({ name }) => name).sort(), Object.keys(privateApiKey).sort());
   const keys = Object.values(privateApiKey);
   assert.equal(new Set(keys).size, keys.length);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { guardProblem } from '../../../../engine/metadata/config/guard-classes.ts';
 import { configurationPage, renderConfiguration } from '../../../../tools/generate/configuration.ts';
 
-test('docs/reference/configuration.md is what the tables of keys say', () => {
+test('docs/reference/configuration.md matches the config tables', () => {
   assert.equal(readFileSync(configurationPage, 'utf8'), renderConfiguration());
 });
 

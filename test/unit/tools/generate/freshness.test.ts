@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { generate, outputDirectory, readSchema, writeChanged } from '../../../../tools/generate/output.ts';
 import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
 
-test('the generated codecs are what the schemas say', () => {
+test('the generated codecs match the schemas', () => {
   const files = generate(readSchema());
   const isFresh = (name: string): boolean => readFileSync(join(outputDirectory, name), 'utf8') === files.get(name);
   const names = readdirSync(outputDirectory);
@@ -17,7 +17,7 @@ test('the generated codecs are what the schemas say', () => {
   );
 });
 
-test('only files that a change of a schema concerns are written or removed', () => {
+test('only files affected by a schema change are written or removed', () => {
   const directory = join(makeTempDir(), 'generated');
   const files = new Map([
     ['fetch-request.js', 'one'],

@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import { currentMetricDefinitions } from '#engine/metrics/catalog.ts';
 import { metricsPage, renderMetricsPage } from '../../../../tools/generate/metrics.ts';
 
-test('docs/reference/metrics.md is what the table of metrics says', () => {
+test('docs/reference/metrics.md matches the metrics table', () => {
   assert.equal(readFileSync(metricsPage, 'utf8'), renderMetricsPage());
 });
 
-test('every metric has its place on the page, once', () => {
+test('every metric appears on the page exactly once', () => {
   const page = renderMetricsPage();
   for (const { name, type } of currentMetricDefinitions) {
     const shown = type === 'info' ? `${name}_info` : name;

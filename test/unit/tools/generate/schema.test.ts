@@ -49,7 +49,7 @@ request SomeRequest versions 0-2 flexible 2+
   });
 });
 
-test('what is not understood is refused, with file and line', () => {
+test('invalid syntax is rejected with its file and line', () => {
   const head = 'data D versions 0 flexible none\n';
   const cases: readonly (readonly [text: string, message: RegExp])[] = [
     ['thing D versions 0 flexible none\n', /x\.schema:1: unknown kind/],
@@ -103,7 +103,7 @@ test('versions', () => {
   assert.deepEqual(conditions, ['false', 'false', 'true', 'true', 'v >= 5', 'v <= 5', 'v >= 4 && v <= 6', 'v === 4']);
 });
 
-test('every message of Kafka 4.4 is there', () => {
+test('every Kafka 4.4 message has a schema', () => {
   const { apis, messages } = readSchema();
   const count = (kind: string) => messages.filter((message) => message.kind === kind).length;
   assert.equal(apis.length, 91);

@@ -5,7 +5,7 @@ import { stripProgram } from '../../../../tools/release/strip-program.ts';
 
 const headerBytes = 64;
 
-/** An ELF file with an empty section, these that are loaded, these that are not, and one with names. */
+/** An ELF file with a null section, the loaded sections, the other sections, and a section name table. */
 function programOf(loaded: readonly Uint8Array[], others: readonly Uint8Array[], names: Uint8Array): Buffer {
   const contents = [new Uint8Array(0), ...loaded, ...others, names];
   let at = headerBytes;
@@ -46,6 +46,6 @@ test('a stripped program has its loaded sections and their names, and no others'
   fc.assert(property, { seed: 1 });
 });
 
-test('a file that is no 64-bit program is refused', () => {
+test('a file that is not a 64-bit executable is rejected', () => {
   assert.throws(() => stripProgram(Buffer.from('#!/bin/sh\n')), /no 64-bit ELF program/);
 });

@@ -23,7 +23,7 @@ function project(t: TestContext, files: Readonly<Record<string, string>>) {
     spawnSync(process.execPath, [join(root, 'tools/test/main.ts'), ...parameters], { env, encoding: 'utf8' });
 }
 
-test('npm test says what it runs and what it leaves out, and the rest is just that', (t) => {
+test('npm test reports what it runs and skips, and --rest runs exactly the skipped files', (t) => {
   const runner = project(t, {
     'test/support/nodes/skip.ts': 'export {};\n',
     'test/support/nodes/run-length.ts': readSource('test/support/nodes/run-length.ts'),

@@ -28,7 +28,7 @@ function runSources(t: TestContext, sources: Readonly<Record<string, string>>, d
   return { directory, path, stdout, outcomes, found };
 }
 
-test('what came of each file of tests: well, wrong, broken off, and ended badly after its tests', (t) => {
+test('each test file is reported as passed, failed, aborted, or failed after its tests', (t) => {
   const sources = {
     'well.test.mjs': `import test from 'node:test'; test('well', () => {}); test('later', { todo: true }, () => {});`,
     'wrong.test.mjs': `import test from 'node:test'; test('wrong', () => { throw new Error('x'); });`,

@@ -8,7 +8,7 @@ function costs(rows: Readonly<Record<string, readonly [number, number]>>): FileC
   return new Map(Object.entries(rows).map(([file, [wallSeconds, cpuSeconds]]) => [file, { wallSeconds, cpuSeconds }]));
 }
 
-test('the longest files start first, and those that nobody knows at last', () => {
+test('the longest files start first, and files of unknown cost last', () => {
   const table = costs({ short: [3, 3], long: [9, 9], gone: [99, 99] });
   const schedule = new Schedule(['unknown', 'short', 'long'], table, 1);
   for (const file of ['long', 'short', 'unknown']) {
@@ -33,7 +33,7 @@ test('more files start while cores are idle, one at a time and up to a limit', (
   assert.deepEqual(schedule.take(0), ['e']);
 });
 
-test('no two files run at once where that is asked for', () => {
+test('files run one at a time on request', () => {
   const schedule = new Schedule(['a', 'b'], costs({ a: [10, 1], b: [9, 1] }), 2, 1);
   assert.deepEqual(schedule.take(2), ['a']);
   assert.deepEqual(schedule.take(2), []);

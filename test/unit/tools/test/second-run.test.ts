@@ -8,7 +8,7 @@ function outcome(file: string, passed: number, ...failures: string[]): Outcome {
   return { file, counts, wallSeconds: 0, cpuSeconds: 0, failures };
 }
 
-test('a few files that failed are run again, and many are not', () => {
+test('failed files are rerun only if there are few', () => {
   const failed = ['a', 'b', 'c'].map((file) => outcome(file, 1, 'x'));
   const well = outcome('d', 1);
   assert.deepEqual(filesToRunAgain([...failed, well]), ['a', 'b', 'c']);

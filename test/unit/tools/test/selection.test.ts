@@ -11,7 +11,7 @@ function costs(rows: Readonly<Record<string, number>>): FileCosts {
   return new Map(Object.entries(rows).map(([file, seconds]) => [file, { wallSeconds: seconds, cpuSeconds: seconds }]));
 }
 
-test('the short run takes what needs only Node, the cheapest first, until five minutes on two cores are full', () => {
+test('the short run selects Node-only files, cheapest first, up to five minutes on two cores', () => {
   const [always] = alwaysShort;
   const files = ['cheap', 'dear', 'java', 'middling', 'dearest', always!];
   const table = costs({ cheap: 1, dear: 200, java: 1, middling: 120, dearest: 300, [always!]: 200 });
@@ -22,7 +22,7 @@ test('the short run takes what needs only Node, the cheapest first, until five m
   });
 });
 
-test('a file needs a program if it imports what skips tests without one, directly or through others', () => {
+test('a file needs a program if it imports the skip helper, directly or indirectly', () => {
   const needing = filesNeedingPrograms();
   for (const file of [
     'clients/kcat',
@@ -53,7 +53,7 @@ test('no test is lost, and every kind that needs only Node is in the short run',
   assert.ok(expectedMinutes(short, table, 2) <= 5);
 });
 
-test('a run lasts as long as its longest file at least', () => {
+test('a run lasts at least as long as its longest file', () => {
   const table = costs({ a: 100, b: 100, c: 310 });
   assert.equal(expectedMinutes(['a', 'b'], table, 2), 2);
   assert.equal(expectedMinutes(['a', 'b', 'c'], table, 16), 5);

@@ -69,7 +69,7 @@ test('a large compressed batch with a bad record is rejected, with the errors of
   );
 });
 
-test('every codec to every other', async () => {
+test('batches are recompressed from every codec to every other', async () => {
   const records = plainRecords(300);
   const expected = values(builderWith(records).build(checksum));
   for (const source of codecs) {
@@ -97,7 +97,7 @@ test('a recompressed batch must still fit', async () => {
   assert.equal((await deep({ batch, config: short, nowMs })).errorCode, errorCode.RECORD_LIST_TOO_LARGE);
 });
 
-test('more than may be inflated at all is too large', async () => {
+test('a batch over the decompression limit is rejected as too large', async () => {
   const part = new Uint8Array(16 * 1024 * 1024);
   for (const [codec, deflated] of [
     [compressionCodec.gzip, gzipSync(part)],

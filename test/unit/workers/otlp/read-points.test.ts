@@ -56,7 +56,7 @@ test('gauges and sums are read as they were written', () => {
   );
 });
 
-test('whatever a client pushes, damaged or not, the page can be read in both formats and has no name of the node', () => {
+test("after any push, even a corrupt one, the page parses in both formats and uses none of the node's metric names", () => {
   const damages = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
   fc.assert(
     fc.property(families, damages, (written, changes) => {
@@ -96,7 +96,7 @@ test('long texts are truncated, and a series with many of them is left out', () 
   assert.deepEqual([kept.map((sample) => sample.labels.label0), clients.pushes.partial], [[long.slice(0, 200)], 1]);
 });
 
-test('changes are added up, the series of all clients are limited, and those of a silent client make room', () => {
+test("deltas are summed, total series are limited, and an idle client's series are evicted", () => {
   const point = (name: string, value: number, isDelta: boolean): PushedPoint => ({
     name,
     attributes: [],

@@ -5,7 +5,7 @@ import fc from '../../../../support/samples/fast-check.ts';
 
 const step = fc.tuple(fc.constantFrom('add', 'add', 'delete', 'shift'), fc.nat(12));
 
-test('a row queue has the members of a set, and gives out each of them once', () => {
+test('a row queue behaves like a set, and dequeues each member once', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const queue = new RowQueue();

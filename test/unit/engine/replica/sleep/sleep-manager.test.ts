@@ -6,7 +6,7 @@ import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
 import { SessionConsumer } from '../../../../support/worlds/session-consumer.ts';
 
-/** Fetches wait so long that nothing below can have waited for one to end. */
+/** Fetch waits are so long that a test cannot pass by waiting for a fetch to expire. */
 const longWaits = { 'replica.fetch.wait.max.ms': '20000' };
 const shortIdle = { 'millrace.partition.idle.ms': '500', 'replica.fetch.wait.max.ms': '100' };
 const stepMs = 10;
@@ -20,7 +20,7 @@ function openOn(cluster: ReplicaCluster, index = 0): number[] {
   return open.map(({ id }) => id).sort();
 }
 
-/** In larger steps than usual, which still meet the moments at which the nodes tick. */
+/** Advances time in larger steps than usual, aligned with the nodes' ticks. */
 async function pass(cluster: ReplicaCluster, ms: number): Promise<void> {
   await cluster.run(stepMs - (cluster.clock.monotonicMs() % stepMs));
   await cluster.run(ms, stepMs);
@@ -50,7 +50,7 @@ async function produce(cluster: ReplicaCluster, to: number, count = 1, index = 0
 test('a first record wakes its partition and no other, and waits for no fetch to end', async () => {
   const cluster = await start(longWaits, 13);
   await pass(cluster, 500);
-  // These have the same leader, shard and fetchers, which wait there from the first record on.
+  // These partitions share a leader, a shard and fetchers, whose fetches are delayed after the first record.
   for (const index of [0, 6, 12]) {
     assert.deepEqual(openOn(cluster, index), []);
     const beganMs = cluster.clock.monotonicMs();
@@ -62,7 +62,7 @@ test('a first record wakes its partition and no other, and waits for no fetch to
   assert.deepEqual(openOn(cluster, 3), []);
 });
 
-test('an idle partition falls asleep, changes its leader while it sleeps, and wakes where it was', async () => {
+test('an idle partition goes to sleep, changes leader while asleep, and wakes with its state intact', async () => {
   const cluster = await start(shortIdle);
   await produce(cluster, 1, 3);
   await untilAsleep(cluster);
@@ -134,7 +134,7 @@ test('a follower that could not be woken catches up when it can', async () => {
   assert.deepEqual([code, logOf(cluster, 3).logEndOffset], [0, 1]);
 });
 
-test('a node that is back joins the ISRs of partitions without records, and opens none of them', async () => {
+test('a restarted node rejoins the ISRs of empty partitions without opening them', async () => {
   const cluster = await start({}, 6);
   await produce(cluster, 2, 4, 1);
   cluster.kill(3);

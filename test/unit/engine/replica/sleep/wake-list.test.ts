@@ -36,7 +36,7 @@ function listening() {
     refused: () => {},
   });
   const sent = () => decodeOffsetForLeaderEpochRequest(new Reader(requests[0]!.body), 4).fetchWakeList;
-  /** Without `said`: as Apache Kafka responds. */
+  /** Without `said`, responds like Apache Kafka. */
   const respond = (said?: FetchWakeListResponse): void => {
     const writer = new Writer();
     encodeOffsetForLeaderEpochResponse(writer, { wakeList: said }, 4);

@@ -1,4 +1,6 @@
-/** Compares every check, in every version, with the permissions that its row names, which docs/reference/apis.md has. */
+/**
+ * Compares every version of every check with the permissions that its row declares and docs/reference/apis.md lists.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '../../../../../engine/base/brands.ts';

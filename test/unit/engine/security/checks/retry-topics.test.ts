@@ -36,7 +36,7 @@ function altered(value: string | null, denied: string, resourceType: number = co
 
 const passed = [1, []];
 
-test('only a client that may read a topic and write its dead-letter topic may join the two', () => {
+test('attaching a dead-letter topic needs Read on the source topic and Write on the dead-letter topic', () => {
   const refused = [0, [[errorCode.TOPIC_AUTHORIZATION_FAILED, deadLetterError]]];
   for (const change of [created, altered]) {
     assert.deepEqual(change('dlq.a', 'Write dlq.b'), passed);

@@ -1,4 +1,7 @@
-/** What test/clients/permissions-differential.test.ts cannot ask, because its client has the broker's own permissions. */
+/**
+ * Cases that test/clients/permissions-differential.test.ts cannot cover, because its client has the broker's
+ * permissions.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -14,7 +17,7 @@ function allowing(...permissions: readonly string[]): CheckContext {
   return { access: { ...freeAccess, isFree: false, allows }, version: 1 } as unknown as CheckContext;
 }
 
-test('only nodes of the cluster reach share state', () => {
+test('only cluster nodes may access share state', () => {
   const request = {
     groupId: 'g',
     topics: [{ topicId: 't', partitions: [{ partition: 3, ...noTags }], ...noTags }],

@@ -8,7 +8,7 @@ function options(text: string): Record<string, string> {
   return Object.fromEntries(parseJaas(text)[0]!.options);
 }
 
-test('login modules are read as users save them', () => {
+test('login modules are parsed in the forms that users write', () => {
   const texts: readonly (readonly [text: string, options: Record<string, string>])[] = [
     [`${plain} required username="admin" password="admin-secret";`, { username: 'admin', password: 'admin-secret' }],
     [`${plain} REQUIRED username='admin' password='a b';`, { username: 'admin', password: 'a b' }],

@@ -142,7 +142,7 @@ async function authenticateWithOldLibrdkafka(users: StoredScramUsers): Promise<S
   return server.next(utf8(`${withoutProof},p=${toBase64(proof)}`));
 }
 
-test('a message of SCRAM with an extension that must be known is refused', async () => {
+test('a SCRAM message with a mandatory extension is rejected', async () => {
   const server = new ScramServer(sha256, await usersWith('alice', 'a'), digests);
   assert.equal((await server.next(utf8('n,,m=x,n=alice,r=mine'))).kind, 'refused');
 });
@@ -240,7 +240,7 @@ test('the client refuses servers that do not know the credential, or ask for too
   await assert.rejects(async () => fooled.next(utf8('v=AAAA')), /could not prove/);
 });
 
-test('OAUTHBEARER tells the client that its token is invalid, and then ends', async () => {
+test('OAUTHBEARER reports an invalid token to the client, and then fails', async () => {
   const server = new OauthServer({ check: async () => 'it has expired' });
   const first = await server.next(oauthClient('a.b.c', new Map([['logicalCluster', 'lkc']])).first());
   assert.deepEqual(first, { kind: 'challenge', bytes: utf8('{"status":"invalid_token"}') });

@@ -11,7 +11,7 @@ import type { Forwarder } from '#engine/shard/controller/forwarder.ts';
 import { createTopicsFor } from '#engine/shard/controller/topic-creation.ts';
 import { serverProperties } from '../../../../support/worlds/controller-fixture.ts';
 
-/** What the controller is asked for when a client names two missing topics at a broker with these properties. */
+/** The CreateTopics sizes that a broker with these properties sends for two missing topics. */
 async function asked(properties: Readonly<Record<string, string>>): Promise<unknown[]> {
   const sizes: unknown[] = [];
   const forwarder: Pick<Forwarder, 'send'> = {
@@ -37,7 +37,7 @@ async function asked(properties: Readonly<Record<string, string>>): Promise<unkn
   return sizes;
 }
 
-test('topics that are made on first use get the sizes of this broker, or the defaults of the controller', async () => {
+test("auto-created topics use this broker's partition and replica counts, or else the controller's defaults", async () => {
   assert.deepEqual(await asked({ 'num.partitions': '4', 'default.replication.factor': '2' }), [
     ['a', 4, 2],
     ['b', 4, 2],

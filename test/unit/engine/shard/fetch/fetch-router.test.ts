@@ -62,7 +62,7 @@ test('records that arrive while another partition is still being probed end the 
   }
 });
 
-test('more to read than 32 bits can count is no less than was asked for', async (t) => {
+test('a readable size that overflows 32 bits still satisfies min_bytes', async (t) => {
   const group = new ShardGroup(2, [topicOf(8)]);
   const client = group.connect(0);
   const partitions = Array.from({ length: 8 }, (_, partition) => partition);
@@ -153,7 +153,7 @@ test('the excess of a first batch reduces the other budgets, and a batch that do
   assert.deepEqual(await read([1, 2, 0], all, all), [2 * middling, 2 * large, 2 * small]);
 });
 
-test('a first batch that is larger than its partition may have counts in full towards min_bytes', async () => {
+test('a first batch over the partition limit counts in full towards min_bytes', async () => {
   const group = new ShardGroup(3, [topicOf(3)]);
   const client = group.connect(0);
   const sizes = await batchesOfThreeSizes(group, client);

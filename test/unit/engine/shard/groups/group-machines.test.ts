@@ -1,4 +1,4 @@
-/** Groups on several shards: calls find the shard that keeps the group, wait there, and are given up; partitions are read again. */
+/** Groups on several shards: routing calls to the owning shard, waiting, cancellation, and reloading partitions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compressionCodec } from '#engine/base/codec.ts';
@@ -37,8 +37,8 @@ import {
   topic,
 } from './sharded-groups.ts';
 
-test('the partition of a group is the one that every broker reckons', () => {
-  // What Apache Kafka 4.3.1 says, of 50 partitions.
+test('a group maps to the same partition as in Apache Kafka', () => {
+  // The results of Apache Kafka 4.3.1 with 50 partitions.
   const known = new Map([
     ['', 0],
     ['abc', 4],
@@ -53,7 +53,7 @@ test('the partition of a group is the one that every broker reckons', () => {
   for (const [id, partition] of known) assert.equal(partitionOfGroup(id, 50), partition, id);
 });
 
-test('members on every shard are in one group; a waiting member blocks no other', async () => {
+test('members on different shards form one group, and a waiting member blocks no other', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const clients = [0, 1, 2].map((shard) => group.connect(shard));
   for (const client of clients) client.send(await frame(apiKey.JoinGroup, 3, joining('g')));
@@ -83,7 +83,7 @@ test('members on every shard are in one group; a waiting member blocks no other'
   assert.equal(new Set(joined.map((one) => one?.memberId)).size, 3);
 });
 
-test('however many wait to join, other requests are served; a closed connection gives its wait up', async () => {
+test('pending joins do not block other requests, and closing a connection cancels its join', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const waiting = Array.from({ length: 1200 }, (_, index) => group.connect(index % shards));
   for (const client of waiting) client.send(await frame(apiKey.JoinGroup, 3, joining('g')));
@@ -105,7 +105,7 @@ test('however many wait to join, other requests are served; a closed connection 
   }
 });
 
-test('what no chunk holds crosses from shard to shard all the same', async () => {
+test('a message larger than any chunk still crosses shards', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const client = group.connect((owner + 1) % shards);
@@ -128,7 +128,7 @@ test('what no chunk holds crosses from shard to shard all the same', async () =>
   assert.ok(found.every((one) => one.committedOffset === BigInt(one.partitionIndex) && one.metadata === metadata));
 });
 
-test('commits of one connection are under way together, are written in their order, and are read by what comes after', async () => {
+test('pipelined commits are written in order, and are visible to later requests', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const client = group.connect((owner + 1) % shards);
@@ -193,7 +193,7 @@ test('a partition that is led again is loaded in slices; new calls learn that it
   assert.equal(found.find(({ partitionIndex }) => partitionIndex === 2099)?.metadata, '19');
 });
 
-test('records that make no sense are passed over, and the others are known; compressed ones too', async () => {
+test('invalid records are skipped, and the others are loaded, including compressed ones', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const client = group.connect(owner);
@@ -282,7 +282,7 @@ test('offsets that were committed in records of magic 0 and 1 are read, compress
   ]);
 });
 
-test('a directory that goes offline takes its groups along', async () => {
+test('groups become unavailable when their directory goes offline', async () => {
   const disk = new SimulatedDisk();
   const group = new ShardGroup(shards, [offsets, topic], disk);
   const owner = ownerOf(group, 'g');
@@ -348,7 +348,7 @@ test('offsets that are committed after the tombstone of their group are read (KA
   assert.deepEqual([fetched.groups[0]!.errorCode, found.at(-1)], [0, [2, 'after']]);
 });
 
-test('a topic that is deleted takes the offsets of all groups with it', async () => {
+test('deleting a topic deletes its offsets in all groups', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const client = group.connect(0);
   const ids = ['a', 'b', 'c', 'd', 'e'];
@@ -363,7 +363,7 @@ test('a topic that is deleted takes the offsets of all groups with it', async ()
   );
 });
 
-test('offsets of a topic that has the name of one that was deleted are kept', async () => {
+test('the offsets of a recreated topic are kept', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const client = group.connect(0);
   await call(group, client, apiKey.OffsetCommit, 8, commitOf('g', [1, 2], ''));
@@ -378,7 +378,7 @@ test('offsets of a topic that has the name of one that was deleted are kept', as
   );
 });
 
-test('a topic that is deleted while partitions of groups wait to be read takes its offsets with it', async () => {
+test("a topic's offsets are deleted even while the offsets partitions are waiting to load", async () => {
   const group = new ShardGroup(1, [offsets, topic]);
   const client = group.connect(0);
   const ids = Array.from({ length: 30 }, (_, index) => `g${index}`);
@@ -413,7 +413,7 @@ test('members are not evicted for heartbeats that a stalled process did not read
   await call(group, client, apiKey.SyncGroup, 2, { ...member, assignments: [] });
   const beat = async () => (await call<HeartbeatResponse>(group, client, apiKey.Heartbeat, 3, member)).errorCode;
   group.clock.stall(60_000);
-  // Timers come first.
+  // After a stall, timers fire before requests are read.
   group.clock.advance(0);
   assert.equal(await beat(), 0);
   group.clock.advance(9000);

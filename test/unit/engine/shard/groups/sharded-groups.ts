@@ -26,7 +26,7 @@ export async function responseOf<T>(client: FakeClient, key: number, version: nu
   return (await row.loadResponse()).decode(reader, version) as T;
 }
 
-/** @param change what is sent in place of a request */
+/** @param change rewrites the request before it is sent */
 export async function call<T>(
   group: ShardGroup,
   client: FakeClient,
@@ -64,7 +64,7 @@ export function ownerOf(group: ShardGroup, groupId: string): number {
   return group.shards.findIndex((shard) => shard.replicas.owns(row));
 }
 
-/** Has the partition read again, to its end. */
+/** Reloads the partition completely. */
 export async function readAgain(group: ShardGroup, owner: number, row: number): Promise<void> {
   group.shards[owner]!.apply(shardDelta({ follow: [row] }));
   await group.settle();

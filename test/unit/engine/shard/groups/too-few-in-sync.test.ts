@@ -1,4 +1,4 @@
-/** Groups whose partition is led by a node whose other replicas are away: the high watermark stays below what the log has. */
+/** Groups whose coordinator has lost its other replicas, so the high watermark stays below the log end offset. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { topicMachineLimits } from '#engine/base/coordinator-limits.ts';
@@ -54,13 +54,13 @@ class Replicated {
     return found;
   }
 
-  /** The other replica has all that there is. */
+  /** Lets the other replica catch up. */
   async copied(): Promise<void> {
     this.partition.replication.followerFetched(2, this.partition.log.logEndOffset, 0, -1);
     await this.group.settle();
   }
 
-  /** This node is elected once more, with these in sync. */
+  /** Re-elects this node with the given ISR. */
   async elect(isr: readonly number[]): Promise<void> {
     const { metadata, shards } = this.group;
     this.epoch += 2;
@@ -74,7 +74,7 @@ class Replicated {
     await this.pass(2000);
   }
 
-  /** The other replica is back, has all that there is, and is in sync. */
+  /** Lets the other replica catch up and rejoin the ISR. */
   async rejoined(): Promise<void> {
     const { metadata, shards } = this.group;
     const epochs = { leaderEpoch: this.epoch, partitionEpoch: this.epoch + 1 };
@@ -135,7 +135,7 @@ test('under min ISR members are served and get the committed offsets; the rest t
   assert.equal(await replicated.told(), 'after');
 });
 
-test('more that is not committed than is kept in memory is waited for', async () => {
+test('loading waits if the uncommitted tail is too large to keep in memory', async () => {
   const replicated = new Replicated();
   const { group } = replicated;
   const perBatch = 5000;

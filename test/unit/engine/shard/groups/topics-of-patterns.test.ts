@@ -5,7 +5,7 @@ import { topicsOfPatterns } from '#engine/shard/groups/topics-of-patterns.ts';
 import { tryPatterns } from '../../../../../workers/patterns.ts';
 import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
-test('all topics are compared with the expressions, part by part', async () => {
+test('all topics are matched against the patterns in slices', async () => {
   const broker = new FakeBroker();
   const { topics } = broker.metadata;
   const sizes: number[] = [];

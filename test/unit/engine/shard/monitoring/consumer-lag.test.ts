@@ -14,7 +14,7 @@ import {
 import type { UnreadResponse } from '#engine/shard/monitoring/local-unread.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
-/** Groups with so many partitions each, all at offset 3. */
+/** `sizes` has each group's partition count. All committed offsets are 3. */
 function finderOf(sizes: readonly number[], maxPositions: number, leaderOf: (partition: number) => number, name = 'g') {
   const clock = new SteppedClock();
   const asked: { leader: number; count: number; respond(each: UnreadResponse): void }[] = [];
@@ -35,7 +35,7 @@ function finderOf(sizes: readonly number[], maxPositions: number, leaderOf: (par
   return { clock, asked, reports, find: () => finder.find((report) => reports.push(report)) };
 }
 
-test('a silent leader, one that refuses and a partition without one leave only their own partitions unknown', () => {
+test("an unresponsive, failing or missing leader makes only its own partitions' lag unknown", () => {
   const { clock, asked, reports, find } = finderOf([4], 10, (partition) => partition - 1);
   find();
   asked[0].respond({ endOffset: 10, timestampMs: clock.wallMs() });
@@ -66,7 +66,7 @@ test('scrapes that arrive during a search or soon after share its result', () =>
   assert.deepEqual([asked.length, reports.length], [2, 3]);
 });
 
-test('a group that does not fit is left out as a whole, and a leader is asked in parts, one after the other', () => {
+test('a group over the limit is omitted entirely, and each leader is queried in sequential parts', () => {
   const { asked, reports, find } = finderOf([positionsPerRequest, 50, 5], positionsPerRequest + 10, () => 1);
   find();
   assert.equal(asked.length, 1);
@@ -101,7 +101,7 @@ test('lag is never negative, markers have no age, and finished records of a shar
   assert.deepEqual(lag(2, 500, 3), [5, 4.5]);
 });
 
-test('a scrape does not wait long for a shard: it has its last report until that is too old', async () => {
+test("a scrape uses a slow shard's last report until that is too old", async () => {
   const clock = new SteppedClock();
   const asked: number[] = [];
   const reports = new LagReports(clock, (shard) => asked.push(shard));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CleanerSlots } from '../../../../../engine/shard/partitions/cleaner-slots.ts';
 
-test('all shards together hold as many slots as there are threads, and those of a dead one are free again', () => {
+test("the shards share one slot per cleaner thread, and a dead shard's slots are freed", () => {
   const buffer = CleanerSlots.allocate();
   const [first, second] = [0, 1].map((shard) => new CleanerSlots(buffer, shard)) as [CleanerSlots, CleanerSlots];
   const taken = [first.take(3), second.take(3), first.take(3)];

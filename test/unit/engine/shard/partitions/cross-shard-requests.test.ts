@@ -8,7 +8,7 @@ interface Sent {
   readonly message: { readonly type: string; readonly id: number; readonly response?: unknown };
 }
 
-/** One thread's end, with what it sends; `fits` false: every message is too large. */
+/** One thread's endpoint and its sent messages. If `fits` is false, every message is too large. */
 function thread(responder: Responder, fits = true) {
   const sent: Sent[] = [];
   const links = new Map([1, 2].map((number) => [number, { isDead: false }]));

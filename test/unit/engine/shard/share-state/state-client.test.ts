@@ -54,7 +54,7 @@ function world(coordinator: number | null) {
   };
 }
 
-test('writes that wait together become one, and the calls of a share partition keep their order through retries', () => {
+test("queued writes are merged, and a share partition's calls keep their order across retries", () => {
   const { client, clock, state, ended, note, respond, sent } = world(here);
   client.write(keyOf(0), change(1), note('first'));
   clock.advance(0);
@@ -73,7 +73,7 @@ test('writes that wait together become one, and the calls of a share partition k
   assert.deepEqual(ended, ['first 0', 'second 74', 'third 74', 'of the next leader 0', 'deletion 0']);
 });
 
-test('another broker gets one request at a time for a group and an operation, with all that has gathered', () => {
+test('requests to another broker are batched, with one in flight per group and operation', () => {
   const { client, clock, note, respond, sent } = world(2);
   const partitionsOf = ({ steps }: (typeof sent)[number]) => steps.map(({ key }) => `${key.groupId}${key.partition}`);
   for (const key of [keyOf(0), keyOf(1), keyOf(2), keyOf(0, 'h')]) {
@@ -89,7 +89,7 @@ test('another broker gets one request at a time for a group and an operation, wi
   ]);
 });
 
-test('the state topic is created when it is needed, and a call ends if there is no coordinator for long', () => {
+test('the state topic is created on demand, and a call times out without a coordinator', () => {
   const { client, clock, state, ended, note, respond } = world(null);
   client.summary(keyOf(0), note('in vain'));
   clock.advance(29_000);

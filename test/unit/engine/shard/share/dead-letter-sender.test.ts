@@ -57,7 +57,7 @@ function batchOf(world: ShareWorld, values: readonly string[]): BatchBuilder {
   return builder;
 }
 
-test('rejected records and those without deliveries left become dead letters, on whichever shard', async () => {
+test('rejected records and records at the delivery limit become dead letters, on any shard', async () => {
   const world = await ShareWorld.start({ shards: 2, partitions: 2, configs: bare });
   world.createTopic(topic, enabled);
   const member = world.member('a');
@@ -81,7 +81,7 @@ test('rejected records and those without deliveries left become dead letters, on
   assert.equal((await world.stored()).startOffset, 3);
 });
 
-test('a dead letter goes to the leader of its topic on another broker, and counts only when that has taken it', async () => {
+test('a dead letter is sent to a remote leader, and counts only once it is acknowledged', async () => {
   const [here, there] = [await ShareWorld.start(), await ShareWorld.start()];
   for (const world of [here, there]) world.createTopic(topic, enabled);
   await here.lead(topic, 2, 1);
@@ -139,7 +139,7 @@ test('a dead letter copies its record, also from a compressed batch, unless it i
   assert.equal(letters[0]!['millrace.retry.place'], undefined, 'a producer chose the topic for a replay');
 });
 
-test('dead letters wait for their topic however long, through a change of leader and the loss of their records', async () => {
+test('dead letters wait indefinitely for their topic, across a leader change and the deletion of their records', async () => {
   const world = await ShareWorld.start({ configs: copying });
   await world.produce(batchOf(world, ['one', 'two']).build(checksum));
   const member = world.member('a');
@@ -163,7 +163,7 @@ test('dead letters wait for their topic however long, through a change of leader
   assert.equal((await world.stored()).startOffset, 2);
 });
 
-test('a topic that has not agreed gets no dead letters, and they are archived when the group names no topic', async () => {
+test('a topic that has not opted in gets no dead letters, and they are archived if the group has no dead-letter topic', async () => {
   const world = await ShareWorld.start();
   world.createTopic(topic, {});
   await world.produce(1);
@@ -183,7 +183,7 @@ test('a topic that has not agreed gets no dead letters, and they are archived wh
   assert.equal((await world.stored()).startOffset, 1);
 });
 
-test('a record that waits for its time between two that were given up is not locked, and gets no dead letter', async () => {
+test('a delayed record between two failed records is neither acquired nor dead-lettered', async () => {
   const world = await ShareWorld.start({ configs: copying, topicConfigs: { 'millrace.delayed.delivery': 'true' } });
   world.createTopic(topic, enabled);
   const records = [{ value: 'one' }, { value: 'early', afterMs: 3_600_000 }, { value: 'two' }];
@@ -201,7 +201,7 @@ test('a record that waits for its time between two that were given up is not loc
   );
 });
 
-test('a letter that is too large waits alone, and those before it are not written over and over', async () => {
+test('an oversized dead letter waits alone, and earlier ones are not rewritten', async () => {
   const world = await ShareWorld.start({ topicConfigs: { 'errors.deadletterqueue.topic.name': topic } });
   world.createTopic(topic, { ...enabled, 'max.message.bytes': '1000' });
   const large = incompressible();
@@ -219,7 +219,7 @@ test('a letter that is too large waits alone, and those before it are not writte
   assert.equal((await lettersIn(world)).at(-1)!.value, large);
 });
 
-test('dead-letter topics that name each other in a circle get no letters', async () => {
+test('dead-letter topics that form a cycle get no dead letters', async () => {
   const world = await ShareWorld.start({ configs: bare });
   world.createTopic(topic, { ...enabled, 'errors.deadletterqueue.topic.name': 'dlq.other' });
   world.createTopic('dlq.other', { ...enabled, 'errors.deadletterqueue.topic.name': topic });
@@ -231,7 +231,7 @@ test('dead-letter topics that name each other in a circle get no letters', async
   assert.match((await world.progress())!.deadLetterProblem!, /forms a cycle starting at dlq.jobs/);
 });
 
-test('dead letters that wait in a retry topic are delivered there when its key is removed', async () => {
+test('dead letters waiting in a retry topic are delivered there when its config is removed', async () => {
   const world = await ShareWorld.start({ topicConfigs: { 'errors.deadletterqueue.topic.name': topic } });
   await world.produce(delayedBatch([{ value: 'one' }, { value: 'two' }], world.group.clock.wallMs()));
   const visible = async () => seenIn(await world.read(queue.name), 0).records.map(({ value }) => value);
@@ -243,7 +243,7 @@ test('dead letters that wait in a retry topic are delivered there when its key i
   assert.equal(world.partition().delays!.deadCount, 0);
 });
 
-test('a group that reads its own dead-letter topic makes no new letters', async () => {
+test('a group that reads its own dead-letter topic creates no new dead letters', async () => {
   const world = await ShareWorld.start({ configs: { 'errors.deadletterqueue.topic.name': queue.name } });
   await world.produce(1);
   const member = world.member('a');

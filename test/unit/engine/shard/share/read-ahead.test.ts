@@ -13,7 +13,7 @@ import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 
 const mib = 1024 * 1024;
 
-/** With batches of two records at these offsets. */
+/** A page with two-record batches at these base offsets. */
 function pageOf(from: number, upTo: number, bases: readonly number[]): Page {
   const bytes = joinedBytes(bases.map((baseOffset) => testBatch({ baseOffset, count: 2 })));
   return { from, upTo, bytes, aborted: [], hidesControl: false };
@@ -47,7 +47,7 @@ test('a shard keeps 64 MB of pages, and drops the oldest first', () => {
   );
 });
 
-test('reads beyond 32 MB wait, and begin in their order', () => {
+test('reads beyond 32 MB are queued and start in order', () => {
   const all = new ReadAheads();
   const begun: number[] = [];
   const begin = (number: number): void => void (all.beginRead(8 * mib, () => begin(number)) && begun.push(number));

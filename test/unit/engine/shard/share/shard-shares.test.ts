@@ -78,7 +78,7 @@ test('the limits of a fetch hold for all shards together, and a waiting fetch is
   );
 });
 
-test('records that a second shard locks for a completed fetch come back without a delivery', async () => {
+test('records that a second shard acquires for a completed fetch are released without counting a delivery', async () => {
   const world = await ShareWorld.start({ shards: 2, partitions: 2 });
   const [first, second] = [world.member('a'), world.member('b')];
   await first.fetch();
@@ -91,7 +91,7 @@ test('records that a second shard locks for a completed fetch come back without 
   assert.deepEqual([Object.values(one), Object.values(other)], [['0-0x2'], ['0-0x2']]);
 });
 
-test('a fetch waits for min bytes, and takes what there is when its time is up', async () => {
+test('a fetch waits for min bytes, and returns the available records on timeout', async () => {
   const world = await ShareWorld.start();
   const member = world.member('a');
   await world.produce(1);
@@ -116,7 +116,7 @@ test('max bytes ends a response, except for its first batch, and long logs are r
   assert.equal(await member.take(), '3-11x1');
 });
 
-test('a lock runs out unless it is renewed', async () => {
+test('an acquisition lock expires unless it is renewed', async () => {
   const world = await ShareWorld.start();
   await world.produce(2);
   const [first, second] = [world.member('a'), world.member('b')];
@@ -130,7 +130,7 @@ test('a lock runs out unless it is renewed', async () => {
   assert.equal(await first.settle([0, 0, accept]), 'NONE');
 });
 
-test('the pause before a delivery doubles, outlasts the members, and does not hold up later records', async () => {
+test('the redelivery backoff doubles, survives member changes, and does not block later records', async () => {
   const configs = { 'millrace.share.retry.backoff.ms': '1000', 'share.partition.max.record.locks': '100' };
   const world = await ShareWorld.start({ configs });
   await world.produce(1);
@@ -153,7 +153,7 @@ test('the pause before a delivery doubles, outlasts the members, and does not ho
   assert.equal(await taken, '0-0x3');
 });
 
-test('a dropped connection releases its records, and those that it never got keep their attempt', async () => {
+test('a dropped connection releases its records, without counting a delivery for unsent ones', async () => {
   for (const shard of [0, 1]) {
     const world = await ShareWorld.start({ shards: 2 });
     const [served, stuck, idle] = ['a', 'b', 'c'].map((name) => world.member(name, shard));
@@ -222,7 +222,7 @@ test('partitions of unknown topics leave room for the sessions of other members'
   assert.equal(await world.member('c').take(waiting), '0-0x1');
 });
 
-test('a change of leader ends the locks and names the new leader; a new epoch of the same leader keeps them', async () => {
+test('a leader change releases the locks and reports the new leader, but an epoch bump keeps them', async () => {
   const world = await ShareWorld.start();
   await world.produce(3);
   const member = world.member('a');
@@ -240,7 +240,7 @@ test('a change of leader ends the locks and names the new leader; a new epoch of
   assert.equal(await member.take(waiting), '0-0x2 2-2x1');
 });
 
-test('while the share coordinator is away nothing is handed out, and its write is repeated', async () => {
+test('no records are delivered while the share coordinator is unavailable, and the write is retried', async () => {
   const world = await ShareWorld.start();
   await world.produce(2);
   const [first, second] = [world.member('a'), world.member('b')];
@@ -276,7 +276,7 @@ test('share.auto.offset.reset chooses the start, which is stored at once', async
   }
 });
 
-test('offsets that were reset count for the next member, and a session from before is fenced', async () => {
+test('reset offsets apply to the next member, and an older session is fenced', async () => {
   const world = await ShareWorld.start();
   await world.produce(5);
   const member = world.member('a');
@@ -322,7 +322,7 @@ test('a delayed record is handed out when it is due, and its first offset wakes 
   assert.equal((await world.stored()).startOffset, 2);
 });
 
-test('a member beyond its quota gets a smaller response, and is told to wait', async () => {
+test('a member over its quota gets a smaller response and a throttle time', async () => {
   const world = await ShareWorld.start();
   const entity = entityOf([{ entityType: 'client-id', entityName: null }]);
   await world.apply({ quotas: { all: true, set: [{ entity, key: 'consumer_byte_rate', value: 1000 }], removed: [] } });
@@ -343,7 +343,7 @@ test('a forgotten partition is not fetched any more, and its locks end with the 
   assert.equal(await world.member('b').take(waiting), '0-0x2 1-1x1');
 });
 
-test('records that wait for their time do not count as locks', async () => {
+test('delayed records do not count as locks', async () => {
   const world = await ShareWorld.start({ topicConfigs: { 'millrace.delayed.delivery': 'true' } });
   const nowMs = world.group.clock.wallMs();
   const [busy, idle] = [world.member('a'), world.member('b')];

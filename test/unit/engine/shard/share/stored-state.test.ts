@@ -36,7 +36,7 @@ const changes: readonly (readonly [string, (world: ShareWorld) => Promise<void>,
 ];
 
 for (const [name, change, expected] of changes) {
-  test(`${name} counts for a new member, and for the old one when it comes back`, async () => {
+  test(`${name} applies to a new member, and to the old one when it returns`, async () => {
     for (const isNew of [true, false]) {
       const { world, old } = await setUp();
       if (!isNew) await world.pass(45_000);

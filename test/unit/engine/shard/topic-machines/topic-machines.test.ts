@@ -59,7 +59,7 @@ test('batches that are larger than one read, and broken records, do not hide wha
   assert.equal(group.logger.lines.filter(({ message }) => message.startsWith('skipping a malformed record')).length, 1);
 });
 
-test('a segment that is cleaned while a partition is read does not end the reading', async () => {
+test('cleaning a segment does not abort the loading of its partition', async () => {
   const { fetched } = await readWithFailure(new LogError('gone', 'a cleaned segment has replaced it'));
   assert.deepEqual(await fetched(), ['kept']);
 });

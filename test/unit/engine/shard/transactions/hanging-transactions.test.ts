@@ -83,7 +83,7 @@ async function started(disk: SimulatedDisk) {
   return { group, open, pass };
 }
 
-test('a transaction that its coordinator does not know is aborted when none may be open for so long', async () => {
+test('a transaction unknown to its coordinator is aborted after the maximum transaction timeout', async () => {
   const disk = new SimulatedDisk();
   for (let partition = 0; partition < orders.partitions; partition++) await leaveOpen(disk, partition);
   await record(
@@ -107,7 +107,7 @@ test('a transaction that its coordinator does not know is aborted when none may 
   ]);
 });
 
-test('while a coordinator cannot be asked, nothing is aborted', async () => {
+test('nothing is aborted while the coordinator is unreachable', async () => {
   const disk = new SimulatedDisk();
   await leaveOpen(disk, 0);
   const group = new ShardGroup(2, [orders, { ...state, replicas: [2, 1], leader: 2 }], disk);

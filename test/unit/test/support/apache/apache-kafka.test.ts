@@ -5,14 +5,14 @@ import { requireApacheKafka, runTool } from '../../../../support/apache/apache-k
 import { requireKcat, runKcat } from '../../../../support/clients/kcat.ts';
 import { runCommand } from '../../../../support/nodes/run-command.ts';
 
-test('a tool of Apache Kafka runs', async (t) => {
+test('an Apache Kafka tool runs', async (t) => {
   if (!requireApacheKafka(t)) return;
   const made = await runTool('kafka.tools.StorageTool', ['random-uuid']);
   assert.equal(made.code, 0, made.stderr);
   assert.match(made.stdout, /^[\w-]{22}\n$/);
 });
 
-test('a node of Apache Kafka starts, serves kcat and stops', async (t) => {
+test('an Apache Kafka node starts, serves kcat and stops', async (t) => {
   if (!requireApacheKafka(t) || !requireKcat(t)) return;
   const kafka = await startApacheKafka();
   t.after(() => kafka.kill());
@@ -23,6 +23,6 @@ test('a node of Apache Kafka starts, serves kcat and stops', async (t) => {
   await kafka.stop();
 });
 
-test('a command that runs out of time is killed and says so', async () => {
+test('a command that times out is killed and reported', async () => {
   await assert.rejects(runCommand('sleep', ['30'], { timeoutMs: 50 }), /killed after 50 ms/);
 });

@@ -8,7 +8,7 @@ import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 const config = { segmentBytes: 700, indexIntervalBytes: 100 };
 const check = { isClosed: true, indexIntervalBytes: 100 };
 
-/** A log with producers, epochs and an aborted transaction, closed well. */
+/** A cleanly closed log with producers, epochs and an aborted transaction. */
 async function closedLog(): Promise<Map<string, Uint8Array>> {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });
@@ -63,7 +63,7 @@ const damages: readonly Damage[] = [
   ['a temporary file', /left over/, (files) => void files.set('leader-epoch-checkpoint.tmp', new Uint8Array(0))],
 ];
 
-test('files that agree pass, and each kind of damage is named', async () => {
+test('consistent files pass, and each kind of corruption is reported', async () => {
   const whole: PartitionFiles = await closedLog();
   const checked = checkPartitionFiles(whole, check);
   assert.equal(checked.endOffset, 22);

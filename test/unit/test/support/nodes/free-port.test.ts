@@ -9,7 +9,7 @@ import { dieWithUs } from '../../../../support/nodes/run-command.ts';
 
 const support = join(import.meta.dirname, '../../../../support/nodes/free-port.ts');
 
-/** The ports that another process has while it runs; it runs until the test is over. */
+/** The ports allocated by another process, which runs until the test ends. */
 async function portsOfAnother(t: TestContext): Promise<number[]> {
   const program = `import { freePorts } from ${JSON.stringify(support)};
     console.log(JSON.stringify([...await freePorts(100), ...await freePorts(100)]));
@@ -21,7 +21,7 @@ async function portsOfAnother(t: TestContext): Promise<number[]> {
   return JSON.parse(line);
 }
 
-test('processes that run at once never have a port in common, and no port comes twice', async (t) => {
+test('concurrent processes never share a port, and no port is returned twice', async (t) => {
   const [one, other, first, ...more] = await Promise.all([
     portsOfAnother(t),
     portsOfAnother(t),

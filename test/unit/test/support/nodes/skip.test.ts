@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { skipForWant } from '../../../../support/nodes/skip.ts';
 
-test('for want of a program a test is skipped, and fails where continuous integration runs it', (t) => {
+test('a missing program skips a test locally, and fails it in CI', (t) => {
   const before = process.env.MILLRACE_REQUIRE_PEERS;
   t.after(() => {
     if (before === undefined) delete process.env.MILLRACE_REQUIRE_PEERS;

@@ -23,7 +23,7 @@ function directoriesOf(env: Readonly<Record<string, string>>): { paths: string[]
   return { paths: stdout.trim().split(' '), stderr };
 }
 
-test('directories of tests are gone when the process has ended, and kept with MILLRACE_KEEP_DATA=1', (t) => {
+test('temporary directories are removed on exit, unless MILLRACE_KEEP_DATA=1', (t) => {
   for (const path of directoriesOf({ MILLRACE_KEEP_DATA: '' }).paths) assert.ok(!existsSync(path));
   const { paths, stderr } = directoriesOf({ MILLRACE_KEEP_DATA: '1' });
   t.after(() => {

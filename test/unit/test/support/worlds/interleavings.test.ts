@@ -19,12 +19,12 @@ function counting(steps: number, shared: boolean): () => Execution {
   };
 }
 
-test('without reduction every interleaving is run: n steps and n steps are (2n over n)', () => {
+test('without reduction, two threads of n steps give (2n choose n) interleavings', () => {
   assert.equal(explore(counting(3, true), { maxSteps: 20, reduce: false }).schedules, 20);
   assert.equal(explore(counting(4, false), { maxSteps: 20, reduce: false }).schedules, 70);
 });
 
-test('reduction leaves one of those that differ in nothing, and all of those that do', () => {
+test('reduction keeps one of each set of equivalent interleavings', () => {
   assert.equal(explore(counting(4, false), { maxSteps: 20 }).schedules, 1);
   assert.equal(explore(counting(3, true), { maxSteps: 20 }).schedules, 20);
 });

@@ -16,7 +16,7 @@ function shown(disk: SimulatedDisk): Record<string, string> {
   );
 }
 
-it('keeps over a crash what was synced: contents by the file, names by the directory', async () => {
+it('preserves synced file contents and synced directory entries across a crash', async () => {
   const disk = new SimulatedDisk({ files: { old: text('old') } });
   const calls = new DiskCalls(disk);
   const synced = disk.file('synced');
@@ -34,7 +34,7 @@ it('keeps over a crash what was synced: contents by the file, names by the direc
   assert.deepEqual(shown(disk.crash(nothingSurvives)), { renamed: 'abc' }, 'a rename syncs both names');
 });
 
-it('replaces a file wholly or not at all', async () => {
+it('replaces a file atomically', async () => {
   const disk = new SimulatedDisk({ files: { checkpoint: text('one') } });
   const recording = new RecordingDisk<never>(disk);
   await new DiskCalls(recording).replaceFile('checkpoint', text('second'));
@@ -71,7 +71,7 @@ it('may lose or keep what is in flight', async () => {
   assert.deepEqual(shown(disk), { f: 'new' });
 });
 
-it('fails as it is told: full, short, unsynced', async () => {
+it('injects full disks, short writes and sync failures', async () => {
   const full = new SimulatedDisk({ capacityBytes: 10 });
   const onFull = new DiskCalls(full);
   const file = full.file('f');
@@ -116,7 +116,7 @@ it('enumerates crash states with the marks that hold in them', async () => {
   assert.ok([...contents(true)].every((value) => value?.startsWith('ab')));
 });
 
-it('stalls again and again, and keeps the order', async () => {
+it('stalls periodically, and preserves order', async () => {
   const timers: { atMs: number; fire: () => void }[] = [];
   class Clock extends ManualClock {
     override schedule(delayMs?: number, fire?: () => void) {
@@ -145,7 +145,7 @@ it('stalls again and again, and keeps the order', async () => {
   assert.equal(disk.stalledOperations, 3);
 });
 
-it('keeps what was made in a directory with it, and not with one that has its name later', async () => {
+it('keeps files with their directory, not with a later directory of the same name', async () => {
   const disk = new SimulatedDisk();
   const calls = new DiskCalls(disk);
   const all = { survives: () => true };

@@ -61,8 +61,8 @@ const defaultMaxRecords = 500;
  *     await using reader = client.reader({ topics: ['orders'], group: 'billing' });
  *     for await (const record of reader) …
  *
- * What was read before counts as done with the next `read`: only then are offsets committed, and only then does a member
- * join its group again. A member that does not read for `rebalanceTimeoutMs` leaves the group until it does.
+ * Records count as processed at the next `read`, which is when offsets are committed and a member rejoins its group.
+ * A member that does not read for `rebalanceTimeoutMs` leaves the group until it does.
  */
 export class RecordReader implements AsyncDisposable {
   private readonly cluster: KnownCluster;

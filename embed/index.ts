@@ -1,10 +1,10 @@
 /**
- * A broker for the time of a test:
+ * A broker for the duration of a test:
  *
  *     await using broker = await startBroker({ topics: { orders: { partitions: 3 } } });
  *     new Kafka({ brokers: [broker.address] });
  *
- * It is gone with all that it wrote when the test is over, or when its process ends in any other way.
+ * The broker and its data are removed when the test ends or its process exits for any reason.
  */
 import './node-version.ts';
 import { checkNames, ofBroker, ofCluster } from './check-options.ts';

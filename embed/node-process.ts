@@ -8,7 +8,7 @@ import { nodeProgram } from './installation.ts';
 
 type Serving = Extract<EmbeddedReport, { kind: 'serving' }>;
 
-/** A node that did not come to serve. The message is the node's own sentence. */
+/** A node failed to start. The message comes from the node. */
 export class RefusedStart extends Error {
   override readonly name = 'RefusedStart';
   readonly isPortTaken: boolean;
@@ -19,14 +19,14 @@ export class RefusedStart extends Error {
   }
 }
 
-/** A node that does not end within this time is killed. It may have many logs to close. */
+/** A node that does not exit within this time is killed. It may have many logs to close. */
 const leaveTimeoutMs = 60_000;
 
-/** What test runners and coverage tools set for processes that run tests. */
+/** Variables that test runners and coverage tools set for test processes. */
 const ofTestRunners = ['NODE_OPTIONS', 'NODE_V8_COVERAGE', 'NODE_TEST_CONTEXT'];
-/** V8 collects garbage twice during a start otherwise, which takes a tenth of it. */
+/** Avoids two garbage collections that would take a tenth of the startup time. */
 const roomForStart = '--min-semi-space-size=16';
-/** Node's own for files, names and such, and some for the log's files. */
+/** The libuv pool size: Node's own threads for files and DNS, plus some for log I/O. */
 const poolThreads = '12';
 
 function environment(): NodeJS.ProcessEnv {
@@ -40,11 +40,11 @@ function environment(): NodeJS.ProcessEnv {
   return env;
 }
 
-/** The process of one node. It ends with this process, however that ends, and does not keep it running. */
+/** A node's process. It exits whenever this process does, and does not keep it alive. */
 export class NodeProcess {
   private readonly child: ChildProcess;
   private readonly exited: Promise<unknown>;
-  /** The node responds to one order at a time. */
+  /** The node handles one command at a time. */
   private lastOrder: Promise<unknown> = Promise.resolve();
   private isEnding = false;
 
@@ -53,7 +53,7 @@ export class NodeProcess {
       env: environment(),
       // Standard output belongs to the tests.
       stdio: ['ignore', 2, 2, 'ipc'],
-      // What kills this process with all its group, as Ctrl-C does, leaves the node alive to remove its home.
+      // The node must survive a signal to this process group, such as Ctrl-C, to remove its data directory.
       detached: true,
       windowsHide: true,
     });
@@ -65,7 +65,7 @@ export class NodeProcess {
     return (await this.order({ kind: 'hold' }, 'held')).port;
   }
 
-  /** Resolves when the node serves. Rejects with RefusedStart. */
+  /** Resolves when the node is ready. Rejects with RefusedStart. */
   async start(order: Extract<EmbeddedOrder, { kind: 'start' }>): Promise<Serving> {
     const serving = this.order(order, 'serving');
     this.lastOrder = Promise.allSettled([serving]);
@@ -75,7 +75,7 @@ export class NodeProcess {
     return report;
   }
 
-  /** Also resolves if the node ends meanwhile. */
+  /** Also resolves if the node exits first. */
   async refreshFaults(): Promise<void> {
     this.lastOrder = this.lastOrder.then(async () => {
       const { child } = this;
@@ -113,7 +113,7 @@ export class NodeProcess {
     return this.child.exitCode === null && this.child.signalCode === null;
   }
 
-  /** Closes the node's files properly. Rejects if that fails. */
+  /** Shuts the node down cleanly. Rejects if that fails. */
   async stop(): Promise<void> {
     if (!this.isRunning) return;
     this.expectEnd();
@@ -129,7 +129,7 @@ export class NodeProcess {
     await this.exited;
   }
 
-  /** The node notices that it is not needed any more: it removes its home and ends. */
+  /** Disconnects from the node, which then removes its temporary directory and exits. */
   async leave(): Promise<void> {
     this.expectEnd();
     if (this.child.connected) this.child.disconnect();
@@ -145,7 +145,7 @@ export class NodeProcess {
   }
 
   private send(order: EmbeddedOrder): void {
-    // A node that ended meanwhile is noticed by its exit.
+    // Send errors are ignored, because the exit event reports a dead node.
     this.child.send(order, () => {});
   }
 }

@@ -1,4 +1,6 @@
-/** Loaded before the rest of the package: a Node that is too old gets one sentence, and not some error of syntax. */
+/**
+ * Loaded before the rest of the package, so that an old Node release gets a clear message instead of a syntax error.
+ */
 import manifest from '#package.json' with { type: 'json' };
 import { nodeComplaint } from '../bin/node-complaint.js';
 

@@ -7,7 +7,7 @@ export interface NodePlace {
   readonly directory: string;
 }
 
-/** Their values are chosen here. */
+/** Configs that cannot be overridden, each with a hint. */
 const chosen: Readonly<Record<string, string>> = {
   'log.dirs': 'use the option directory',
   'log.dir': 'use the option directory',
@@ -34,7 +34,7 @@ const standsSoon = {
   'controller.quorum.election.backoff.max.ms': '200',
 };
 
-/** A small and quick node on this machine. */
+/** The properties of a small, fast-starting local node. */
 export function embeddedProperties(
   place: NodePlace,
   nodes: readonly NodePlace[],
@@ -54,15 +54,15 @@ export function embeddedProperties(
     'offsets.topic.num.partitions': '4',
     'transaction.state.log.replication.factor': copies,
     'transaction.state.log.min.isr': '1',
-    // A group of a test has few members, which need not wait for others.
+    // Test groups are small, so there is no need to wait for more members.
     'group.initial.rebalance.delay.ms': '0',
     'num.io.threads': '1',
-    // A transaction whose timeout a test has passed with its clock is aborted soon.
+    // Abort a transaction promptly once a test advances the clock past its timeout.
     'transaction.abort.timed.out.transaction.cleanup.interval.ms': '500',
     ...(place.id === firstCandidate ? standsSoon : {}),
     'millrace.http.listeners': '',
     'millrace.metrics.listener': '',
-    // A busy machine may keep a node from its heartbeats. One that ended is noticed at once.
+    // A busy machine may delay heartbeats. A node that exits is still detected immediately.
     'broker.session.timeout.ms': '30000',
   };
 }

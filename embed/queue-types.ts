@@ -1,16 +1,16 @@
-/** What programs see of `millrace/queue`. These types need no others, so that the package can hold them alone. */
+/** The public types of `millrace/queue`. They have no imports, so that the package can ship them on their own. */
 
 export interface QueueOptions {
-  /** `host:port`, or several with commas between them. */
+  /** A comma-separated list of `host:port`. */
   readonly brokers: string;
-  /** The share group. Its members share the records; each other group gets all of them again. */
+  /** The share group. Its members share the records, and every group receives all records. */
   readonly group: string;
   readonly topics: readonly string[];
-  /** How many records are locked at a time, 1 by default. All of them must be done before their lock ends. */
+  /** How many records are locked at a time, 1 by default. All must be acknowledged before their lock expires. */
   readonly maxRecords?: number;
   /** Properties of Apache Kafka's clients: `client.id`, `security.protocol`, `ssl.…`, `sasl.…`, timeouts. */
   readonly properties?: Readonly<Record<string, string>>;
-  /** Told when acknowledgements came too late, or their broker is gone. The records are delivered again. */
+  /** Called when acknowledgements arrive too late or their broker is unavailable. The records are redelivered. */
   readonly onLost?: (error: Error) => void;
 }
 
@@ -25,21 +25,21 @@ export interface QueueRecord {
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
   /** 1 at the first delivery. */
   readonly deliveryCount: number;
-  /** The record is done. */
+  /** Marks the record as processed. */
   accept(): void;
-  /** The record is to be delivered again, unless this was its last delivery. */
+  /** Makes the record available for redelivery, unless it has reached the delivery limit. */
   release(): void;
   /** The record is never delivered again, and becomes a dead letter if the group has a topic for them. */
   reject(): void;
-  /** The time of the lock restarts. */
+  /** Renews the acquisition lock. */
   renew(): void;
 }
 
-/** One member of a share group. `for await` gives one record after the other, until the queue is closed. */
+/** A share group member. `for await` yields records until the queue is closed. */
 export interface Queue extends AsyncIterable<QueueRecord>, AsyncDisposable {
-  /** Up to `maxRecords` records; none if none came within `maxWaitMs`, 1,000 by default. */
+  /** Returns up to `maxRecords` records, or none if none arrive within `maxWaitMs` (default 1,000). */
   read(options?: { readonly maxWaitMs?: number }): Promise<QueueRecord[]>;
-  /** Waits until brokers have stored all acknowledgements. Rejects if one since the last call did not count. */
+  /** Waits until the brokers have stored all acknowledgements. Rejects if any has failed since the last call. */
   commit(): Promise<void>;
   /** Sends the last acknowledgements, releases all other records and leaves the group. */
   close(): Promise<void>;

@@ -1,4 +1,4 @@
-/** What a test wants to know of a cluster and to tell it, over the public protocol. */
+/** Test helpers that query and modify a cluster over the Kafka protocol. */
 
 import { type AnyGroup, describeAnyGroup } from '../client/any-group.ts';
 import { type Client, connect } from '../client/client.ts';
@@ -27,7 +27,7 @@ export function connected(address: string): Promise<Client> {
   return connect({ bootstrap: address, clientId: helperClientId, retryBackoffMs: 10 });
 }
 
-/** Looks again and again. `what` says what is missing, or nothing when all is there. */
+/** Polls until `what` returns undefined. Until then, it returns a description of the unmet condition. */
 export async function waitUntil(
   what: () => Promise<string | undefined>,
   { timeoutMs = defaultTimeoutMs }: WaitOptions,
@@ -68,10 +68,10 @@ function running(nodes: readonly ClusterNode[]): ClusterNode[] {
   return nodes.filter(({ isRunning }) => isRunning);
 }
 
-/** Each node responds from its own copy of the metadata, so each is asked for all the others and the topics. */
+/** Waits until every node's own metadata lists all the other nodes and the topics. */
 export async function everyNodeKnows(nodes: readonly ClusterNode[], topics: readonly string[]): Promise<void> {
   const expected = running(nodes);
-  // A node that serves knows itself, and what it created.
+  // A single node already knows itself and the topics that it created.
   if (expected.length === 1) return;
   await Promise.all(
     expected.map(async ({ id, address }) => {
@@ -173,7 +173,7 @@ export async function groupIsStable(address: string, group: string, options: Gro
   await using client = await connected(address);
   await waitUntil(async () => {
     const found = await describeAnyGroup(client, group).catch((error: unknown) => {
-      // A group exists from its first member on.
+      // The group does not exist until its first member joins.
       if (error instanceof KafkaError && error.code === errorCode.GROUP_ID_NOT_FOUND) return undefined;
       throw error;
     });

@@ -1,4 +1,4 @@
-/** What `import … from 'millrace'` gives, in types that stand on their own. */
+/** The self-contained public types of `import … from 'millrace'`. */
 import type { BrokerClock, Faults } from './fault-types.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent';
@@ -16,13 +16,16 @@ export interface TopicOptions {
 export type Topics = readonly string[] | Readonly<Record<string, TopicOptions>>;
 
 export interface BrokerOptions {
-  /** Made before the promise resolves. */
+  /** Topics to create before the promise resolves. */
   readonly topics?: Topics;
   /** Any configuration keys of a broker, as in server.properties. */
   readonly properties?: Readonly<Record<string, string | number | boolean>>;
-  /** For clients; otherwise the system chooses a free one. */
+  /** The client port. Defaults to a free port. */
   readonly port?: number;
-  /** Where the data is and stays. Otherwise it is in memory, or in a temporary directory, and goes with the broker. */
+  /**
+   * A persistent data directory. By default, data is kept in memory or a temporary directory and deleted with the
+   * broker.
+   */
   readonly directory?: string;
   /** Log lines of this level and above go to standard error. Default `warn`. */
   readonly logLevel?: LogLevel;
@@ -31,7 +34,7 @@ export interface BrokerOptions {
 export interface ClusterOptions extends BrokerOptions {
   /** Default 3. Each node is a broker and a controller. */
   readonly nodes?: number;
-  /** Of the first node; the others have the ports that follow. Otherwise the system chooses free ones. */
+  /** The first node's port; the other nodes use the following ports. Defaults to free ports. */
   readonly port?: number;
 }
 
@@ -40,9 +43,9 @@ export interface NewRecord {
   readonly value: string | Uint8Array | null;
   readonly key?: string | Uint8Array | null;
   readonly headers?: Readonly<Record<string, string | Uint8Array | null>>;
-  /** Otherwise by the key, as with Apache Kafka's clients. */
+  /** Defaults to the key's partition, as in Apache Kafka's clients. */
   readonly partition?: number;
-  /** Milliseconds since 1970; otherwise now. */
+  /** Milliseconds since 1970. Defaults to the current time. */
   readonly timestampMs?: number;
 }
 
@@ -54,7 +57,7 @@ export interface StoredRecord<T = string> {
   readonly timestampMs: number;
   readonly key: T | null;
   readonly value: T | null;
-  /** Of several headers with one name it is the last. */
+  /** The last value wins if a header name is repeated. */
   readonly headers: Readonly<Record<string, T | null>>;
 }
 
@@ -64,7 +67,7 @@ export interface WaitOptions {
 }
 
 export interface ReadOptions extends WaitOptions {
-  /** Waits until the topic has so many records. Otherwise those that it has now are read. */
+  /** Waits until the topic has this many records. By default, reads the records that it has now. */
   readonly count?: number;
   /** Only this partition. */
   readonly partition?: number;
@@ -73,24 +76,24 @@ export interface ReadOptions extends WaitOptions {
 }
 
 export interface GroupOptions extends WaitOptions {
-  /** Waits for so many members. Default 1. */
+  /** Waits for this many members. Default 1. */
   readonly members?: number;
 }
 
-/** One node. Its port and its data stay the same over a stop and a start. */
+/** A cluster node. It keeps its port and data across restarts. */
 export interface ClusterNode {
   readonly id: number;
   readonly port: number;
   /** `host:port` */
   readonly address: string;
   readonly isRunning: boolean;
-  /** Of its process; undefined when it does not run. */
+  /** Undefined while the node is stopped. */
   readonly pid: number | undefined;
-  /** Closes its files properly, as `kafka-server-stop.sh` does. */
+  /** Shuts the node down cleanly, like `kafka-server-stop.sh`. */
   stop(): Promise<void>;
-  /** Ends it at once, as a crash does. */
+  /** Kills the node, to simulate a crash. */
   kill(): Promise<void>;
-  /** Starts it again after `stop` or `kill`; resolves when it serves. */
+  /** Restarts the node after `stop` or `kill`, and resolves when it is ready. */
   start(): Promise<void>;
 }
 
@@ -99,19 +102,19 @@ export interface Cluster extends AsyncDisposable, Disposable {
   readonly address: string;
   readonly clusterId: string;
   readonly nodes: readonly ClusterNode[];
-  /** Makes requests fail, and disturbs leaders, groups and producers. */
+  /** Injects faults into requests, leaders, groups and producers. */
   readonly faults: Faults;
   readonly clock: BrokerClock;
   /** Resolves when every running node knows the topics. */
   createTopics(topics: Topics): Promise<void>;
-  /** Resolves when all in-sync replicas have the records. Text alone is a record without a key. */
+  /** Resolves when all in-sync replicas have the records. A plain string is a record without a key. */
   produce(topic: string, records: readonly (NewRecord | string)[]): Promise<void>;
   /** All records of a topic, partition by partition. */
   read(topic: string, options?: ReadOptions & { readonly as?: 'text' }): Promise<StoredRecord[]>;
   read(topic: string, options: ReadOptions & { readonly as: 'bytes' }): Promise<StoredRecord<Uint8Array>[]>;
   /** Resolves when the consumer group has its members and each of them has its partitions. */
   groupIsStable(group: string, options?: GroupOptions): Promise<void>;
-  /** Ends all nodes, and removes their data unless `directory` was given. */
+  /** Stops all nodes, and removes their data unless `directory` was given. */
   stop(): Promise<void>;
 }
 
@@ -119,6 +122,6 @@ export interface Broker extends Cluster {
   /** `host:port` */
   readonly address: string;
   readonly port: number;
-  /** To stop, kill and start it without losing its data. */
+  /** Stops, kills and restarts the broker without losing its data. */
   readonly node: ClusterNode;
 }

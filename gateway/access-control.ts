@@ -15,7 +15,7 @@ import { errorOf } from './rest/errors.ts';
 /** Writes a line of the audit log. */
 export type Audit = (facts: object) => void;
 
-/** Anybody can cause a line, so it must be short. This leaves room for the names of a topic and a group. */
+/** Any caller can trigger an audit line, so its length is bounded. This leaves room for a topic and a group name. */
 const maxAuditedPathLength = 700;
 
 export interface AccessControlOptions {
@@ -25,7 +25,10 @@ export interface AccessControlOptions {
   readonly logger: Logger;
 }
 
-/** Decides who gets in, and who may change something. Brokers decide about everything else, in the caller's name. */
+/**
+ * Authenticates callers and decides who may make changes. Brokers authorize everything else against the caller's
+ * principal.
+ */
 export class GatewayAccessControl implements AccessControl {
   /** For browsers that log in at an OpenID provider. */
   readonly routes: readonly Route[];
@@ -55,7 +58,7 @@ export class GatewayAccessControl implements AccessControl {
           });
   }
 
-  /** With a token that brokers refuse, the console would send the browser to the provider again and again. */
+  /** Rejects a token that the brokers do not accept, which would otherwise cause a login redirect loop. */
   private async checkToken(token: string): Promise<void> {
     const caller = new Caller(`Bearer ${token}`, Caller.current?.address);
     try {
@@ -91,9 +94,7 @@ export class GatewayAccessControl implements AccessControl {
     await this.admit(route);
   }
 
-  /**
-   * A browser responds to `Basic` by asking for a name and a password. If there is a provider, the console goes there.
-   */
+  /** `Basic` makes a browser prompt for a password. With an OpenID provider, the console redirects there instead. */
   challenge({ headers }: Request): string {
     const isPage = headers.has('sec-fetch-site');
     return `${this.sessions !== null && isPage ? 'Bearer' : 'Basic'} realm="Kafka"`;
@@ -102,7 +103,7 @@ export class GatewayAccessControl implements AccessControl {
   onResponse({ route, request, status }: CompletedRequest): void {
     if (this.audit === undefined || !isChange(route) || route.isPublic === true) return;
     const { pathname, search } = new URL(request.url);
-    // A name that was refused is none.
+    // Do not log a name that failed authentication as the principal.
     const name = status === 401 ? null : this.identity.name;
     this.audit({
       principal: `User:${name ?? 'ANONYMOUS'}`,
@@ -125,7 +126,7 @@ export class GatewayAccessControl implements AccessControl {
     return this.editors.has(this.identity);
   }
 
-  /** How the current caller's session ends; null if there is none. */
+  /** The current caller's logout method, or null without a session. */
   get logsOut(): 'open-id' | 'basic' | null {
     if (this.identity.name === null) return null;
     // Browsers have tokens only from their session.

@@ -1,7 +1,7 @@
 import type { TokenClaims } from './identity.ts';
 import type { OpenIdSettings } from './open-id/provider.ts';
 
-/** Who may use the gateway, and what is written down about it. */
+/** The gateway's access control and audit settings. */
 export interface AccessSettings {
   readonly openId: OpenIdSettings | null;
   readonly claims: TokenClaims;
@@ -9,7 +9,7 @@ export interface AccessSettings {
   readonly editors: string;
   /** Where browsers reach the console, if a proxy in front changes the address; otherwise null. */
   readonly publicUrl: string | null;
-  /** A file that gets a line for each change; otherwise null. */
+  /** The audit log file, with a line per change, or null. */
   readonly auditLog: string | null;
 }
 

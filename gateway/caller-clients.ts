@@ -28,16 +28,13 @@ export interface SessionLimits {
   /** A session that no request uses for this long is closed. */
   readonly idleMs: number;
   readonly maxSessions: number;
-  /** After this time a caller authenticates again, because its password may be changed or its token revoked. */
+  /** Callers are re-authenticated after this time, in case a password was changed or a token revoked. */
   readonly checkMs: number;
 }
 
 const usualLimits: SessionLimits = { idleMs: 10 * 60_000, maxSessions: 200, checkMs: 60_000 };
 
-/**
- * Clients of the cluster in the names of callers, so that the brokers decide what each caller may do. A caller's client
- * is kept while it is used.
- */
+/** A Kafka client per caller, so that brokers authorize each caller's requests. Clients are cached while in use. */
 export class CallerClients implements AsyncDisposable {
   private readonly settings: CallerSettings;
   private readonly limits: SessionLimits;
@@ -56,7 +53,7 @@ export class CallerClients implements AsyncDisposable {
     return (await this.session().connection).client;
   }
 
-  /** A further client for the current caller, which outlives its session and its token. Throws HttpError. */
+  /** A separate client for the current caller, which outlives its session and token. Throws HttpError. */
   async lastingClient(): Promise<LastingClient> {
     const { settings, clientsOf } = await this.session().connection;
     let { authorization } = currentCaller();
@@ -126,7 +123,7 @@ export class CallerClients implements AsyncDisposable {
     return inUse(session);
   }
 
-  /** Requests at the same time share a check. If no broker responds, the session goes on. */
+  /** Concurrent requests share a check. The session stays valid if no broker responds. */
   private async checkAgain(session: Session): Promise<void> {
     session.check ??= connectCaller(this.settings, currentCaller())
       .then(
@@ -154,8 +151,8 @@ export class CallerClients implements AsyncDisposable {
   }
 
   /**
-   * Closes the oldest unused session if there are too many. Only callers that are authenticated count, so others push
-   * nobody out.
+   * Evicts the oldest idle session if there are too many. Only authenticated sessions count, so failed logins cannot
+   * evict others.
    */
   private closeOldest(): void {
     const all = [...this.sessions].filter(([, { isAuthenticated }]) => isAuthenticated);

@@ -1,4 +1,4 @@
-/** The ways in which the gateway can connect to the cluster for one caller. */
+/** Connects the gateway to the cluster on behalf of a caller. */
 import { type Client, connect } from '../client/client.ts';
 import { KafkaError } from '../client/errors.ts';
 import type { ConnectSettings } from '../client/settings.ts';
@@ -13,7 +13,7 @@ import { HttpError } from './http/http-error.ts';
 import { credentialsIn, nameAndPassword } from './identity.ts';
 
 export interface CallerListener extends ConnectSettings {
-  /** The SASL mechanisms with which callers can authenticate. Empty if the listener does not ask clients to. */
+  /** The SASL mechanisms available to callers. Empty if the listener does not use SASL. */
   readonly mechanisms: readonly string[];
   /** For GSSAPI: `name@host` of the broker on a host. */
   readonly kerberosService?: ((host: string) => string) | undefined;
@@ -22,21 +22,23 @@ export interface CallerListener extends ConnectSettings {
 export interface CallerSettings extends CallerListener {
   /** Further SASL listeners, for callers that the first one does not know. */
   readonly otherListeners?: readonly CallerListener[];
-  /** Names a caller's address to brokers. Only a node's own gateway can sign that. */
+  /** Signs a caller's address for forwarding to brokers. Only a node's built-in gateway can do this. */
   readonly forward?: (address: string) => Uint8Array;
-  /** Set if the cluster has no listener that callers can use: the reason. */
+  /** The reason why callers have no usable listener, if that is the case. */
   readonly error?: string;
 }
 
 export interface CallerConnection {
   readonly client: Client;
-  /** What the client was connected with. */
   readonly settings: ConnectSettings;
   /** Authenticates in the same way with another `Authorization` header. Undefined without SASL. */
   readonly clientsOf: ((header: string | null) => SaslClients) | undefined;
 }
 
-/** By credentials. A KDC locks an account after a few failures, so a wrong password is not tried for another broker. */
+/**
+ * KDC errors by credentials. A KDC locks an account after a few failures, so a wrong password is not retried for
+ * another broker.
+ */
 type KdcRejections = Map<string, KerberosError>;
 
 /** Mechanisms that never send the password come first. With GSSAPI the gateway gets a ticket for the caller. */

@@ -1,8 +1,8 @@
 import type { Identity } from './identity.ts';
 
 /**
- * The callers that may change something through the gateway, as `User:alice;Group:operators`. Brokers decide about what
- * these callers may do.
+ * The callers allowed to make changes through the gateway, as in `User:alice;Group:operators`. Brokers still authorize
+ * each change.
  */
 export class Editors {
   private readonly entries: ReadonlySet<string>;
@@ -11,7 +11,7 @@ export class Editors {
     this.entries = new Set(list.split(';').flatMap((entry) => entry.trim() || []));
   }
 
-  /** An empty list restricts nobody. */
+  /** An empty list allows everyone. */
   has({ name, groups }: Identity): boolean {
     if (this.entries.size === 0) return true;
     const own = [`User:${name ?? 'ANONYMOUS'}`, ...groups.map((group) => `Group:${group}`)];

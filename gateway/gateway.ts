@@ -44,16 +44,16 @@ import { Payloads } from './shared/payloads.ts';
 const unseenMs = 2000;
 
 export interface GatewayOptions {
-  /** The connection in the gateway's own name, by which it reads and writes schemas. */
+  /** The gateway's own connection, which it uses to read and write schemas. */
   readonly cluster: ConnectSettings;
-  /** The connections in the names of callers. */
+  /** The connections made on behalf of callers. */
   readonly callers: CallerSettings;
   readonly listeners: readonly HttpListener[];
   readonly hosts?: HostRules;
-  /** For listeners that are encrypted. */
+  /** For HTTPS listeners. */
   readonly certificates?: CertificateSource;
   readonly access?: AccessSettings;
-  /** Gets a line for each request that changes something. */
+  /** Receives an entry for each mutating request. */
   readonly audit?: Audit | undefined;
   readonly schemas: SchemaTopic;
   readonly version: string;
@@ -62,7 +62,7 @@ export interface GatewayOptions {
   readonly traffic?: readonly TrafficSample[];
   /** The backups that the console lists. */
   readonly backups?: BackupSettings;
-  /** How often topics are looked at for the charts of the last hours. */
+  /** The sampling interval of the history charts. */
   readonly historyEveryMs?: number;
   /** How often the schema topic is checked for expiry and lost records. */
   readonly schemaCheckIntervalMs?: number;
@@ -172,7 +172,7 @@ export class Gateway implements AsyncDisposable {
     await Promise.all([published, monitored, sampled]);
   }
 
-  /** Logs at startup what `millrace status` says about the registry's settings. */
+  /** Logs the same registry warnings as `millrace status` at startup. */
   async #warnOfSchemas(): Promise<void> {
     const { logger, schemas } = this.#options;
     try {
@@ -272,7 +272,7 @@ export class Gateway implements AsyncDisposable {
     ];
   }
 
-  /** The registry, after it has read everything that was written before. */
+  /** Returns the registry once it has caught up with all earlier writes. */
   async #whole(): Promise<Registry> {
     await this.#permitted('Read');
     return this.#registry;
@@ -300,7 +300,7 @@ export class Gateway implements AsyncDisposable {
   }
 }
 
-/** Clients of the registry repeat their requests after these errors. */
+/** Registry clients retry after these errors. */
 function storeFailure(error: unknown): HttpError | undefined {
   if (error instanceof NoResponse) return new HttpError(50002, error.message);
   return error instanceof KafkaError ? new HttpError(50001, error.message) : undefined;

@@ -51,8 +51,8 @@ const maxInt32 = 2 ** 31 - 1;
  *     await using consumer = client.shareConsumer({ topics: ['jobs'], group: 'workers' });
  *     for await (const record of consumer) record.accept();
  *
- * Records are fetched only while a read waits for them, because their locks run from then on. Acknowledgements ride on the
- * next fetch, or leave by themselves when none follows at once. A record without one comes again when its lock ends.
+ * Records are fetched only during a read, because fetching starts their locks. Acknowledgements are piggybacked on the
+ * next fetch, or sent alone if none follows. An unacknowledged record is redelivered when its lock expires.
  */
 export class ShareConsumer implements AsyncDisposable {
   private readonly cluster: KnownCluster;

@@ -10,7 +10,7 @@ test('orders arrive in the order in which they were sent', async () => {
   await producer.send({ topic, messages: [{ value: 'one book' }, { value: 'two books' }] });
   await producer.disconnect();
 
-  // Otherwise its last fetch, which it waits for at the end, takes 5 s.
+  // Disconnecting waits for the pending fetch, which takes 5 s by default.
   const consumer = kafka.consumer({ groupId: topic, maxWaitTimeInMs: 100 });
   await consumer.connect();
   await consumer.subscribe({ topic, fromBeginning: true });

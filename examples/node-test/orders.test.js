@@ -5,7 +5,7 @@ import { startBroker } from 'millrace';
 
 /** The code under test: it sends a bill for each order. */
 async function billOrders(kafka) {
-  // Otherwise its last fetch, which it waits for at the end, takes 5 s.
+  // Disconnecting waits for the pending fetch, which takes 5 s by default.
   const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100 });
   const producer = kafka.producer();
   await Promise.all([consumer.connect(), producer.connect()]);

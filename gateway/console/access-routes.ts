@@ -16,7 +16,7 @@ const listedTypes = new Map<string, ListedType>([
 /** Up to this version, a group that does not exist is described too. */
 const describesMissingGroups = 5;
 
-/** What the caller cannot see or do, so that pages can say so. */
+/** Reports what the caller cannot see or do, so that the console can explain it. */
 export function accessRoutes(services: ConsoleServices): Route[] {
   return [
     {
@@ -74,7 +74,7 @@ async function deniedOnTopic(client: Client, name: string): Promise<string[]> {
   );
 }
 
-/** Create does not imply Describe, so the authorized operations in Metadata cannot tell. */
+/** Create does not imply Describe, so the authorized operations in Metadata do not reveal it. */
 async function deniedOnNewTopic(client: Client, name: string): Promise<string[]> {
   const request = { topics: [{ name, numPartitions: 1, replicationFactor: 1 }], validateOnly: true };
   const [topic] = (await client.call(apiKey.CreateTopics, request, { controller: true })).topics;

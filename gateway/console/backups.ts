@@ -12,14 +12,14 @@ import type { Route } from '../http/route.ts';
 import { clientAllowedTo } from './cluster-access.ts';
 import type { ConsoleServices } from './services.ts';
 
-/** Of each destination, the newest. */
+/** The number of most recent backups listed per destination. */
 const maxListed = 30;
 const maxWarnings = 20;
-/** A manifest of a large cluster has megabytes. */
+/** A large cluster's manifest can be several megabytes. */
 const manifestsAtOnce = 4;
 
 export interface BackupSettings {
-  /** Directories and `s3://bucket/prefix`. Only the operator names them, never a request. */
+  /** Directories and `s3://bucket/prefix` URLs. They come only from the config, never from a request. */
   readonly addresses: readonly string[];
   /** May have the `rsm.config.storage.*` keys of a broker. */
   readonly properties: ReadonlyMap<string, string>;
@@ -30,7 +30,7 @@ export function backupSettings(properties: ReadonlyMap<string, string>): BackupS
   return { addresses, properties };
 }
 
-/** What `millrace backup list` shows. */
+/** The equivalent of `millrace backup list`. */
 export function backupRoutes(services: ConsoleServices): Route[] {
   const { addresses, properties } = services.backups;
   const lists = addresses.map((address) => new BackupList(address, properties));
@@ -50,7 +50,7 @@ export function backupRoutes(services: ConsoleServices): Route[] {
 class BackupList {
   private readonly address: string;
   private readonly properties: ReadonlyMap<string, string>;
-  /** By id. A manifest never changes. */
+  /** Cached by backup ID, since manifests are immutable. */
   private known = new Map<string, object>();
   private reading: Promise<object> | null = null;
 

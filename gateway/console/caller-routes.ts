@@ -1,7 +1,7 @@
 import { Reply, type Route } from '../http/route.ts';
 import type { ConsoleServices } from './services.ts';
 
-/** Who the caller is. */
+/** Reports the caller's identity. */
 export function callerRoutes({ caller }: ConsoleServices): Route[] {
   return [
     {

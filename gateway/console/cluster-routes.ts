@@ -9,7 +9,7 @@ import { clientAllowedTo } from './cluster-access.ts';
 import type { ConsoleServices } from './services.ts';
 import { replicaSizes } from './sizes.ts';
 
-/** Nodes and moves, in the form in which the console shows them. */
+/** The console's views of nodes and reassignments. */
 export function clusterRoutes({ client, traffic, version }: ConsoleServices): Route[] {
   return [
     {

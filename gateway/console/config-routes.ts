@@ -12,7 +12,10 @@ import { neededText } from './query.ts';
 import type { ConsoleServices } from './services.ts';
 
 const path = '/console/api/configs';
-/** They are in the query, so that the audit log has them. A broker's name is empty for the defaults of all brokers. */
+/**
+ * These are query parameters so that they appear in the audit log. An empty broker name means the cluster-wide
+ * defaults.
+ */
 const query = { type: 'string', name: 'string' } as const;
 const sourceNames = new Map<number, string>(Object.entries(configSource).map(([name, code]) => [code, name]));
 
@@ -86,7 +89,7 @@ async function described(client: Client, resource: ConfigResource): Promise<obje
       documentation,
     };
   });
-  // Brokers describe these only where they are set, for the sake of Apache Kafka's tools.
+  // For compatibility with Apache Kafka's tools, brokers describe Millrace's group configs only when they are set.
   const unset = [...(type === resourceType.group ? millraceGroupKeys.values() : [])]
     .filter((key) => !configs.some((each) => each.name === key.name))
     .map(({ name: key, defaultValue, documentation }) => {
@@ -124,7 +127,7 @@ async function setConfigs(
 async function setUpQueue(client: Client, name: string, set: ReadonlyMap<string, string>): Promise<void> {
   const group = { type: resourceType.group, name };
   const topic = set.get('errors.deadletterqueue.topic.name') ?? '';
-  // Invalid configs leave no topic behind.
+  // Validate first, so that invalid configs do not leave a topic behind.
   await setConfigs(client, group, set, true);
   if (topic !== '') await needDeadLetterTopic(client, topic);
   await setConfigs(client, group, set);

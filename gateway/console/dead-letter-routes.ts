@@ -27,7 +27,7 @@ const replay = object({
 });
 const purge = object({ onlyReplayed: flag });
 
-/** Dead letters of share groups and of retry topics. */
+/** Dead letters of share groups and retry topics. */
 export function deadLetterRoutes(services: ConsoleServices): Route[] {
   const { client } = services;
   const path = '/console/api/dead-letters/:topic';
@@ -81,7 +81,7 @@ export function deadLetterRoutes(services: ConsoleServices): Route[] {
   ];
 }
 
-/** A mistyped address must not empty an ordinary topic. Throws HttpError. */
+/** Guards against purging an ordinary topic through a mistyped URL. Throws HttpError. */
 async function inTopic<T>(
   services: ConsoleServices,
   call: Pick<Call, 'part'>,
@@ -121,7 +121,7 @@ function summaryOf(letter: DeadLetter): object {
   };
 }
 
-/** It is decoded as a record of the topic that it came from, which has its schema. */
+/** Decodes the record with its source topic's schema. */
 async function failedRecord({ payloads }: ConsoleServices, client: Client, topic: string, call: Call): Promise<object> {
   const { letter, record } = await readDeadLetter(client, topic, letterPlace(call));
   if (record === null) return { record };

@@ -9,7 +9,7 @@ export interface Match {
 }
 
 export interface EarlierSearch {
-  /** Null for a record that is not wanted. */
+  /** Returns null for a record that does not match. */
   readonly match: (record: ReadRecord) => Promise<Match | null>;
   readonly maxRecords: number;
   readonly maxBytes: number;
@@ -18,7 +18,7 @@ export interface EarlierSearch {
 export interface EarlierRecords {
   readonly matches: readonly Match[];
   readonly scannedCount: number;
-  /** What is left to search when the time is over; empty if the search has ended. */
+  /** The ranges left at the timeout; empty if the search completed. */
   readonly unsearched: readonly Stretch[];
 }
 

@@ -55,6 +55,6 @@ async function candidates(client: Client): Promise<object> {
         inSyncReplicas,
       })),
   );
-  // Offline partitions have the leader -1, so the limit leaves them in.
+  // Offline partitions have leader -1, so they sort first and survive the limit.
   return { count: found.length, partitions: found.sort((a, b) => a.leader - b.leader).slice(0, maxPartitions) };
 }

@@ -3,7 +3,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import { CommandError } from '../../operations/command-error.ts';
 import { HttpError } from '../http/http-error.ts';
 
-/** Adds the errors of operations to a translation of Kafka's errors. */
+/** Extends a Kafka error mapping with the errors of operations. */
 export function withOperationErrors(errorOf: (error: unknown) => HttpError | undefined): typeof errorOf {
   const translate: typeof errorOf = (error) => {
     if (error instanceof CommandError) return new HttpError(translate(error.cause)?.code ?? 409, error.message);

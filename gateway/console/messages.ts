@@ -14,10 +14,10 @@ import { withTransactionStates } from './transaction-states.ts';
 
 const maxRecords = 500;
 const defaultRecords = 50;
-/** Of keys and values in one response, which ends after the record that exceeds it. */
+/** The limit on key and value bytes per response. The record that exceeds it is the last one. */
 const maxBytes = 8 * 1024 * 1024;
 
-/** Records of a topic from any place, without those that do not match the filter. */
+/** Browses and filters a topic's records from any position. */
 export function messageRoutes(services: ConsoleServices): Route[] {
   return [
     {
@@ -95,8 +95,8 @@ async function wholePartitions({ admin }: Client, places: readonly TopicPartitio
 }
 
 /**
- * The partitions from there to their ends. `from` is `last`, `earliest`, an offset, a time, or `P:OFFSET,…` from the
- * field `next` or `before` of a response. Throws HttpError.
+ * The ranges from `from` to each partition's end. `from` is `last`, `earliest`, an offset, a time, or `P:OFFSET,…` from
+ * a response's `next` or `before`. Throws HttpError.
  */
 async function stretchesFrom(
   { admin }: Client,

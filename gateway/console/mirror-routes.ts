@@ -4,10 +4,10 @@ import type { Route } from '../http/route.ts';
 import { clientAllowedTo } from './cluster-access.ts';
 import type { ConsoleServices } from './services.ts';
 
-/** Of each mirror, those with problems first, then those with the highest lag. */
+/** The topics listed per mirror, sorted by problems and then by lag. */
 const maxTopics = 200;
 
-/** What `millrace mirror status` shows. */
+/** The equivalent of `millrace mirror status`. */
 export function mirrorRoutes(services: ConsoleServices): Route[] {
   return [
     {

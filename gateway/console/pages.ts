@@ -4,7 +4,7 @@ import { readFiles, type ServedFile } from '../http/files.ts';
 import { HttpError } from '../http/http-error.ts';
 import { type Call, Reply, type Route } from '../http/route.ts';
 
-/** The browser runs only files of this server, and requests data only from it. So it never runs text of users. */
+/** Restricts scripts and requests to this origin, so that user-supplied text can never be executed. */
 const policy =
   "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src data:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
@@ -27,7 +27,7 @@ export function pageRoutes(folder: string): Route[] {
     return new Reply(200, file.gzipped, {
       'Content-Type': file.contentType,
       'Content-Encoding': 'gzip',
-      // The names of other files change with their content.
+      // Other files have content-hashed names.
       'Cache-Control': isPage ? 'no-cache' : 'public, max-age=31536000, immutable',
       'Content-Security-Policy': policy,
       'X-Content-Type-Options': 'nosniff',

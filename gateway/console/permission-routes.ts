@@ -7,7 +7,7 @@ import type { Route } from '../http/route.ts';
 import { namedAcl } from '../shared/acl-names.ts';
 import type { ConsoleServices } from './services.ts';
 
-/** Permissions, and what decides where there are none. The REST proxy's routes change them. */
+/** Lists the ACLs and the default for resources without any. The REST proxy's routes modify them. */
 export function permissionRoutes({ client }: ConsoleServices): Route[] {
   return [
     {
@@ -25,7 +25,7 @@ export function permissionRoutes({ client }: ConsoleServices): Route[] {
 
 const openWithoutRule = 'allow.everyone.if.no.acl.found';
 
-/** Null if the caller may not know it, or if the broker hides the value, as Apache Kafka does. */
+/** Null if the caller may not read the config, or the broker hides it, as Apache Kafka does. */
 async function isOpenWithoutRule(client: Client): Promise<boolean | null> {
   const [node] = await client.admin.nodes();
   try {

@@ -11,11 +11,11 @@ export function timeIn(text: string): number | undefined {
   if (found === null) return undefined;
   const isWithoutZone = text.length > 10 && found[1] === undefined;
   const timeMs = Date.parse(isWithoutZone ? `${text}Z` : text);
-  // Negative times stand for places, such as the end.
+  // Negative timestamps have special meanings in ListOffsets.
   return Number.isNaN(timeMs) ? undefined : Math.max(0, timeMs);
 }
 
-/** A partition with an offset in it, between the partition's first offset and its end. */
+/** An offset within a partition's range. */
 export interface ChosenOffset extends TopicPartition {
   readonly offset: number;
   readonly start: number;
@@ -30,10 +30,7 @@ const ends: Readonly<Record<string, 'earliest' | 'latest'>> = {
   '-1': 'latest',
 };
 
-/**
- * Finds a place in each partition: `earliest`, `latest`, an offset, or the first record of a time. Throws HttpError for
- * any other text.
- */
+/** Resolves `earliest`, `latest`, an offset or a time in each partition. Throws HttpError for any other text. */
 export async function offsetsAt(
   client: Client,
   places: readonly TopicPartition[],

@@ -7,7 +7,7 @@ import type { ConsoleServices } from './services.ts';
 
 const path = '/console/api/quotas';
 
-/** Fractions too: a share of a thread's time may be 12.5 %. */
+/** Allows fractions, such as a request percentage of 12.5. */
 const limit: Shape<number> = {
   schema: { type: 'number' },
   read: (value, name) => {
@@ -20,10 +20,7 @@ const limit: Shape<number> = {
 
 const changedQuota = object({ entity: mapOf(nullable(text)), limits: mapOf(nullable(limit)) });
 
-/**
- * Quotas. An entity is an object such as `{"user": "alice", "client-id": null}`, where null stands for everybody without
- * a quota of their own.
- */
+/** Quotas. An entity is an object such as `{"user": "alice", "client-id": null}`, where null is the default entity. */
 export function quotaRoutes({ client }: ConsoleServices): Route[] {
   return [
     {

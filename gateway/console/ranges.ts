@@ -4,7 +4,7 @@ import type { TopicPartition } from '../../client/cluster.ts';
 import type { Place } from '../../client/list-offsets.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 
-/** Where a partition begins and ends. */
+/** A partition's start and end offsets. */
 export interface Range {
   readonly start: number;
   readonly end: number;
@@ -14,8 +14,8 @@ export interface Range {
 export type Ranges = ReadonlyMap<string, Range>;
 
 /**
- * The ranges of partitions. Those that are gone or have no leader are left out: a client would ask for them again and
- * again.
+ * Looks up partition ranges. Deleted and leaderless partitions are skipped, because the client would keep retrying
+ * them.
  */
 export async function rangesOf(client: Client, places: readonly TopicPartition[]): Promise<Ranges> {
   // Brokers refuse a partition that a request names twice.

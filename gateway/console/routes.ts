@@ -20,7 +20,7 @@ import { topicRoutes } from './topics/routes.ts';
 import { transactionRoutes } from './transaction-routes.ts';
 import { userRoutes } from './user-routes.ts';
 
-/** Routes for the console's pages that no public interface has. */
+/** The console's own routes, for data that no public API provides. */
 export function consoleRoutes(services: ConsoleServices): Route[] {
   return [
     ...callerRoutes(services),

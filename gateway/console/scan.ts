@@ -4,25 +4,25 @@ import type { TopicPartition } from '../../client/cluster.ts';
 import type { IsolationLevel } from '../../client/list-offsets.ts';
 import type { ReadRecord } from '../../client/read-records.ts';
 
-/** A part of a partition: from one offset to another one, which does not belong to it. */
+/** An offset range in a partition. `end` is exclusive. */
 export interface Stretch extends TopicPartition {
   readonly from: number;
   readonly end: number;
 }
 
 export interface Scanned {
-  /** The number of records that were looked at. */
+  /** The number of records scanned. */
   readonly count: number;
   /** Whether every stretch was read to its end. */
   readonly isWhole: boolean;
-  /** Where to go on, in the order of the stretches. */
+  /** The offsets to resume from, in the order of the stretches. */
   readonly next: readonly (TopicPartition & { readonly offset: number })[];
 }
 
 /** A search for rare records could take very long. After this time the caller continues from `next`. */
 export const maxScanMs = 3000;
 
-/** Reads records until the stretches end, `take` returns false, or the time is over. */
+/** Reads records until the stretches end, `take` returns false, or the scan times out. */
 export async function scan(
   client: Client,
   stretches: readonly Stretch[],
@@ -52,7 +52,7 @@ export async function scan(
       isFull = !(await take(record));
       if (isFull) break;
     }
-    // After the last record there may be markers of transactions.
+    // Transaction markers may follow the last record.
     if (!isFull) for (const { offset, ...place } of reader.positions) advance(place, offset);
   }
   const places = stretches.map(({ topic, partition }) => {

@@ -24,6 +24,6 @@ export interface CurrentCaller {
   readonly user: string | null;
   /** False: the gateway refuses every change of this caller. */
   readonly mayChange: boolean;
-  /** How its session ends; null if there is none. */
+  /** The logout method, or null without a session. */
   readonly logsOut: 'open-id' | 'basic' | null;
 }

@@ -1,7 +1,7 @@
 import { HttpError } from '../http/http-error.ts';
 import { listOf, object, type Shape, text, whole } from '../http/shapes.ts';
 
-/** A partition or a broker. */
+/** A partition number or broker ID. */
 export const index = whole(0, 2 ** 31 - 1);
 
 /** Partitions with an offset each, as a plan shows them before it is carried out. */

@@ -1,4 +1,4 @@
-/** The traffic of a broker in a few seconds, for charts. Rates are per second, times in milliseconds. */
+/** A broker's traffic over a few seconds, for charts. Rates are per second, and times are in milliseconds. */
 export interface TrafficSample {
   readonly atMs: number;
   readonly recordsIn: number;

@@ -17,7 +17,7 @@ const path = '/console/api/transactions';
 const minuteMs = 60_000;
 const timeouts = { requestTimeoutMs: 30_000, callTimeoutMs: 30_000 };
 
-/** What `kafka-transactions.sh` lists, finds and aborts. */
+/** Lists, finds and aborts transactions, like `kafka-transactions.sh`. */
 export function transactionRoutes({ client }: ConsoleServices): Route[] {
   return [
     {
@@ -86,7 +86,10 @@ async function hanging(client: Client, call: Call): Promise<object> {
   };
 }
 
-/** A marker for a transaction that its coordinator still knows would break its atomicity, so it is checked again. */
+/**
+ * Checks again that the transaction is hanging, because aborting one that its coordinator still tracks would break
+ * atomicity.
+ */
 async function abortHanging(client: Client, call: Call): Promise<Reply> {
   const place = { topic: neededText(call, 'topic'), partition: neededCount(call, 'partition') };
   const startOffset = BigInt(neededCount(call, 'startOffset'));

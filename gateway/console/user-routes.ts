@@ -10,7 +10,7 @@ import { filledText } from './shapes.ts';
 
 const path = '/console/api/users';
 
-/** A rejection does not repeat it. */
+/** Validation errors never echo the value. */
 const secret: Shape<string> = {
   schema: { type: 'string', minLength: 1 },
   read: (value) => {
@@ -27,8 +27,8 @@ const newUser = object({
 });
 
 /**
- * Users that authenticate with SCRAM. Names are not parts of paths, because a user may be called `..`. No response,
- * error or log line has a password.
+ * SCRAM users. Names are not path segments, because a user may be called `..`. Passwords never appear in responses,
+ * errors or logs.
  */
 export function userRoutes({ client }: ConsoleServices): Route[] {
   return [

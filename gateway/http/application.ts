@@ -12,21 +12,21 @@ export interface RouteGroup {
   readonly routes: readonly Route[];
   /** The content type of JSON responses. */
   readonly contentType: string;
-  /** Translates an error of a library; undefined if the caller cannot have caused it. */
+  /** Maps a library error to an HTTP error, or returns undefined for an internal error. */
   readonly errorOf?: (error: unknown) => HttpError | undefined;
 }
 
-/** Knows callers, and decides which of them may use a route. */
+/** Authenticates callers and authorizes their use of routes. */
 export interface AccessControl {
-  /** The `Authorization` header of the caller, or what stands for it; null without credentials. */
+  /** The caller's `Authorization` header or its equivalent; null without credentials. */
   authorizationOf(request: Request): Promise<string | null>;
   /** Rejects with an HttpError if the current caller may not use the route. */
   admit(route: Route): Promise<void>;
-  /** The same again, while a response is streamed. */
+  /** Repeats the `admit` check while a response is streamed. */
   readmit(route: Route, request: Request): Promise<void>;
-  /** How a caller without credentials learns the way to authenticate (`WWW-Authenticate`). */
+  /** The `WWW-Authenticate` challenge for callers without credentials. */
   challenge(request: Request): string;
-  /** Called in the name of the caller, after each request. */
+  /** Called after each request, in the caller's context. */
   onResponse(facts: CompletedRequest): void;
 }
 
@@ -40,11 +40,11 @@ export interface ApplicationOptions {
   readonly groups: readonly RouteGroup[];
   readonly maxBodyBytes: number;
   readonly accessControl?: AccessControl;
-  /** Gets errors that no caller has caused. */
+  /** Receives internal errors. */
   readonly failed: (error: unknown) => void;
 }
 
-/** What is needed of Node's own request. */
+/** The parts of Node's request that are used here. */
 type Incoming = AsyncIterable<Uint8Array> & { readonly socket?: { readonly remoteAddress?: string | undefined } };
 
 export type HttpHandler = (request: Request, incoming?: Incoming) => Response | Promise<Response>;
@@ -84,7 +84,7 @@ export function makeApplication({
           });
           const response = await caller.run(async () => {
             await accessControl.admit(route);
-            // No handler can forget it, and nothing is done for a body that is refused.
+            // Validate the body here, so that no handler can skip the check or run with an invalid body.
             if (route.body !== undefined && route.isStreamed !== true) await call.body();
             return route.handle(call);
           });
@@ -111,7 +111,7 @@ export function makeApplication({
   return (request, incoming) => application.fetch(request, { incoming });
 }
 
-/** Everybody gets in. */
+/** Admits all callers. */
 export const openAccess: AccessControl = {
   authorizationOf: async ({ headers }) => headers.get('authorization'),
   admit: async () => undefined,
@@ -120,10 +120,10 @@ export const openAccess: AccessControl = {
   onResponse: () => undefined,
 };
 
-/** A parsed value counts as this much of a body, until the response is sent. */
+/** The bytes charged per parsed value until the response is sent. */
 const valueBytes = 48;
 
-/** So many of the longest ones may arrive at the same time. */
+/** The number of maximum-size bodies that can be received concurrently. */
 const maxBodies = 8;
 
 function responseOf(response: unknown, contentType: string, acceptEncoding: string | null): Response {
@@ -164,7 +164,7 @@ function whileAdmitted(parts: Parts, readmit: () => Promise<void>): Parts {
 }
 
 /**
- * Makes each part when it is sent, in the name of the caller. An error ends the stream, because the status was already
+ * Produces each part on demand, in the caller's context. An error ends the stream, because the status has already been
  * sent.
  */
 function streamOf(parts: Parts, caller: Caller, failed: (error: unknown) => void): ReadableStream<Uint8Array> {

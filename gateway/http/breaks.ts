@@ -2,11 +2,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 
 const longestMs = 5;
 
-/** Breaks in long work, in which the thread sees to other requests. */
+/** Yields to the event loop during long work, so that other requests are served. */
 export class Breaks {
   #sinceMs = performance.now();
 
-  /** Resolves after a break, or at once if the last one was a moment ago. */
+  /** Yields, unless the last yield was very recent. */
   async take(): Promise<void> {
     if (performance.now() - this.#sinceMs < longestMs) return;
     await nextTurn();

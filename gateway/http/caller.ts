@@ -19,7 +19,9 @@ export class Caller {
     this.address = address;
   }
 
-  /** Whose share of the gateway's tables the request uses. One machine can have a whole /64 network of IPv6. */
+  /**
+   * The key for fair sharing of the gateway's resources. IPv6 addresses are grouped by /64, which one machine can own.
+   */
   get owner(): string {
     return this.user ?? (this.address ?? '').split(':').slice(0, 4).join(':');
   }
@@ -34,8 +36,8 @@ export class Caller {
   }
 
   /**
-   * Notes that the request uses `thing`, and returns whether that is new. `free` is called when the request gets a
-   * response.
+   * Registers that the request uses `thing`, and returns true the first time. `free` is called when the response is
+   * sent.
    */
   uses(thing: object, free: () => void): boolean {
     if (this.#used.has(thing)) return false;

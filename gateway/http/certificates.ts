@@ -18,7 +18,7 @@ export function certificateSource(settings: TlsSettings): CertificateSource {
   };
 }
 
-/** The time between two looks at the files. */
+/** The polling interval for the files. */
 const checkIntervalMs = 5000;
 
 export function httpsOptions(material: TlsMaterial): object {
@@ -30,7 +30,7 @@ export function httpsOptions(material: TlsMaterial): object {
   };
 }
 
-/** New connections use new certificates as soon as the files have changed. */
+/** Reloads the certificates for new connections when their files change. */
 export function followCertificates(
   server: Pick<Server, 'setSecureContext'>,
   source: CertificateSource,
@@ -42,7 +42,7 @@ export function followCertificates(
       const material = await source.load();
       if (!isClosed) server.setSecureContext(contextOptions(material));
     } catch (error) {
-      // The old certificates stay in use. A file may be half written, and its next change is seen again.
+      // Keep the old certificates. The file may be half written, and its next change triggers another reload.
       failed(error);
     }
   };

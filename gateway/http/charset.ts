@@ -7,18 +7,18 @@ const inHeader = /;\s*charset\s*=\s*"?([^";\s]+)/i;
 export class BodyDecoder {
   private readonly decoder: TextDecoder;
 
-  /** The header may name the charset. UTF-8 is the usual one, also in place of unknown names. */
+  /** Uses the header's charset, or UTF-8 if it is missing or unknown. */
   constructor(contentType: string | null) {
     const [, charset = 'utf-8'] = inHeader.exec(contentType ?? '') ?? [];
     this.decoder = decoderOf(charset) ?? decoderOf('utf-8')!;
   }
 
-  /** Throws HttpError for bytes that the charset does not have, because their letters would be lost. */
+  /** Throws HttpError for bytes that are invalid in the charset, instead of losing characters. */
   text(bytes: Uint8Array): string {
     return this.decode(bytes, { stream: true });
   }
 
-  /** The rest of the text. Throws HttpError if the last letter is not complete. */
+  /** Returns the remaining text. Throws HttpError if the last character is incomplete. */
   end(): string {
     return this.decode();
   }

@@ -1,7 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 import { Reply } from './route.ts';
 
-/** Files are kept compressed. Callers that do not ask for gzip, as `curl` by default, get them plain. */
+/** Files are stored gzipped, and are decompressed for callers that do not accept gzip, such as `curl` by default. */
 export function inAcceptedCoding(reply: Reply, acceptEncoding: string | null): Reply {
   const { 'Content-Encoding': coding, ...headers } = reply.headers;
   if (coding !== 'gzip' || !(reply.body instanceof Uint8Array)) return reply;

@@ -1,4 +1,4 @@
-/** Rules for tables that callers share, so that one of them cannot take the room of all others. */
+/** Fair-share limits that keep one caller from exhausting a shared resource. */
 
 /**
  * Whether an owner that holds `own` of the `used` units may take more. It may hold as much as is left free, so the first

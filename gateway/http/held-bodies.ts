@@ -2,10 +2,10 @@ import type { Caller } from './caller.ts';
 import { isWithinShare } from './fair-share.ts';
 import { HttpError } from './http-error.ts';
 
-/** Counts the bytes that one request holds of its body; a negative number gives some back. Throws HttpError. */
+/** Accounts for a request's buffered body bytes. A negative number releases them. Throws HttpError. */
 export type Hold = (bytes: number) => void;
 
-/** What all requests together hold of bodies that are still arriving has a limit, and so has each user's share. */
+/** Limits the buffered bytes of incoming bodies, in total and per user. */
 export class HeldBodies {
   readonly #maxBytes: number;
   #bytes = 0;

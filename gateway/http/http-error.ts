@@ -1,4 +1,4 @@
-/** A response other than the one that was asked for, as the registry's and the REST proxy's clients know it. */
+/** An error response in the format that schema registry and REST proxy clients expect. */
 export class HttpError extends Error {
   /** Its first three digits are the HTTP status. */
   readonly code: number;

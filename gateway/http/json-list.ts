@@ -3,7 +3,7 @@ import { writeJson } from './json-text.ts';
 
 const partLength = 64 * 1024;
 
-/** A list in JSON, in parts, because it may be long. */
+/** Streams a potentially long JSON array. */
 export async function* jsonList<Item>(
   items: readonly Item[],
   describe: (item: Item) => unknown,
@@ -22,8 +22,8 @@ export async function* jsonList<Item>(
 }
 
 /**
- * An object with a long list as its last field, in parts. `chunks` makes the items while others are already sent; an error
- * of the first one rejects.
+ * Streams an object whose last field is a long array. `chunks` produces the items on demand. Rejects if the first chunk
+ * fails.
  */
 export async function jsonWithList(
   head: object,

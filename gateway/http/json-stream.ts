@@ -4,8 +4,8 @@ import { HttpError } from './http-error.ts';
 import type { BodySource } from './route.ts';
 
 /**
- * The objects of a body with one JSON object after the other, as they arrive. Throws HttpError for an object longer
- * than `maxLength`, and for anything else between the objects. The texts are held until the caller gives them back.
+ * Yields the concatenated JSON objects of a body as they arrive. Throws HttpError for an object longer than
+ * `maxLength`, or other content between objects. The caller must release each text's bytes.
  */
 export async function* jsonObjects(
   { request, bytes, hold }: BodySource,

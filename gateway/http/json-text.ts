@@ -1,17 +1,17 @@
 import { randomUUID } from 'node:crypto';
 import { HttpError } from './http-error.ts';
 
-/** Code that works on values calls itself for each level. */
+/** Bounds the recursion of code that walks values. */
 const maxLevels = 1000;
-/** A value can take two bytes of text and fifty times as much memory, so the length of a text is no limit. */
+/** A two-byte value can use fifty times as much memory, so limiting the text length is not enough. */
 const usualMaxValues = 1_000_000;
 
 /** JavaScript has this function, but TypeScript's types lack it. */
 const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
 
 /**
- * A number that JavaScript would write in another way, such as 1.0, 1e400 or 0.12345678901234567890. In JSON it is written
- * as it came, and in calculations it is the nearest number that JavaScript has.
+ * A number that JavaScript would not round-trip, such as 1.0, 1e400 or 0.12345678901234567890. It serializes as its
+ * original text, and evaluates to the nearest double.
  */
 export class WrittenNumber {
   readonly text: string;
@@ -34,20 +34,20 @@ export class WrittenNumber {
 }
 
 /**
- * Finds numbers that need care: 16 signs and more, a last zero after the point, or an exponent. Texts may look the same,
- * which only costs time.
+ * Matches numbers that may not round-trip: 16 or more characters, a trailing fractional zero, or an exponent. False
+ * matches in strings only cost time.
  */
 const careful = /(?:^|[\s:,[])-?(?:[\d.]{16}|\d+\.\d*0(?!\d)|\d[\d.]*[eE])/;
 
 export interface ValueLimit {
   readonly maxValues?: number;
-  /** Gets the number of values in a long text before they take memory, and may throw. */
+  /** Receives the value count of a long text before it is parsed, and may throw. */
   readonly counted?: (valueCount: number) => void;
 }
 
 /**
- * Reads JSON without a change to any number. Whole numbers beyond 2^53 become bigints, and others that JavaScript would
- * write differently a `WrittenNumber`. `withPlainNumbers` is for code that only knows numbers. Throws HttpError.
+ * Parses JSON with lossless numbers. Integers beyond 2^53 become bigints, and other numbers that would not round-trip
+ * become `WrittenNumber`s. See `withPlainNumbers` for code that needs plain numbers. Throws HttpError.
  */
 export function readJsonText(
   text: string,
@@ -65,7 +65,7 @@ export function readJsonText(
   }
 }
 
-/** Begins the strings that stand for numbers while a text is parsed. No caller can know it. */
+/** The prefix of the placeholder strings for numbers during parsing. It is random, so callers cannot forge it. */
 const numberMark = randomUUID().slice(-12);
 const quoteOrNumber = /"|-?\d[\d.eE+-]*/g;
 
@@ -87,7 +87,7 @@ function parseKeepingNumbers(text: string): unknown {
   return from === 0 ? plain : withKeptNumbers(JSON.parse(parts.join('') + text.slice(from)));
 }
 
-/** Bigints with millions of digits take seconds, and no type of a schema has more digits than these. */
+/** Parsing a bigint with millions of digits takes seconds, and no schema type needs more digits than this. */
 const wholeNumber = /^-?\d{1,40}$/;
 
 /** Replaces the marked strings in place. */
@@ -107,7 +107,7 @@ export function writeJson(value: unknown, indent?: number): string {
   try {
     return JSON.stringify(value, undefined, indent);
   } catch (error) {
-    // Values with a bigint take the longer way.
+    // Values that contain a bigint take the slow path.
     if (!(error instanceof TypeError)) throw error;
     return JSON.stringify(value, (_, each) => (typeof each === 'bigint' ? rawJSON(String(each)) : each), indent);
   }
@@ -146,7 +146,7 @@ function countValues(text: string, what: string, maxValues: number): number {
   return count;
 }
 
-/** The place of the quote that ends the text which begins at `start`. */
+/** The index of the closing quote of the string that starts at `start`. */
 function endOfText(json: string, start: number): number {
   for (let end = json.indexOf('"', start + 1); end >= 0; end = json.indexOf('"', end + 1)) {
     let before = end;

@@ -1,9 +1,9 @@
 import type { Route } from './route.ts';
 
-/** Parts that a caller fills in; a colon within a part belongs to the name of the action, as in `records:batch`. */
+/** Matches path parameters. A colon inside a segment is part of an action name, as in `records:batch`. */
 const named = /(?<=\/):([a-z]+)/g;
 
-/** The parameters, bodies and responses of the routes, for tools that read OpenAPI. */
+/** Builds the OpenAPI document for the routes. */
 export function openApiOf(routes: readonly Route[], version: string): object {
   const paths = new Map<string, Record<string, object>>();
   for (const route of routes) {

@@ -3,26 +3,28 @@ import type { Shape } from './shapes.ts';
 
 interface RouteParts<Body> {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
-  /** `:name` stands for a part that the caller fills in. */
+  /** `:name` marks a path parameter. */
   readonly path: string;
   readonly summary: string;
-  /** Parameters after the question mark. */
+  /** The query parameters. */
   readonly query?: Readonly<Record<string, 'boolean' | 'integer' | 'string'>>;
-  /** Content types of the body, where JSON alone does not say enough. */
+  /** The body's content types, if more specific than JSON. */
   readonly bodyTypes?: readonly string[];
   /** Replaces the application's limit. */
   readonly maxBodyBytes?: number;
   /** Callers need no authentication. */
   readonly isPublic?: true;
-  /** It changes nothing, although its method is not GET. */
+  /** Marks a non-GET route as read-only. */
   readonly onlyReads?: true;
-  /** The handler reads the body itself, as it arrives. Its shape only describes it. */
+  /** The handler streams the body itself, so the shape is only documentation. */
   readonly isStreamed?: true;
   /** Returns the value to send as JSON, or a `Reply`. Throws HttpError. */
   handle(call: Call<Body>): unknown;
 }
 
-/** One row for each route. The application and its OpenAPI page are made from them. `withBody` makes those with a body. */
+/**
+ * A route definition, from which the application and its OpenAPI page are built. Use `withBody` for routes with a body.
+ */
 export interface Route extends RouteParts<unknown> {
   readonly body?: Shape<unknown>;
 }
@@ -40,19 +42,19 @@ export interface BodySource {
   readonly request: Request;
   /** The body in chunks, as they arrive. */
   readonly bytes: AsyncIterable<Uint8Array>;
-  /** Counts what a handler keeps of `bytes`. */
+  /** Accounts for the part of `bytes` that a handler retains. */
   readonly hold: Hold;
 }
 
 /** A request for a route's handler. Invalid values throw an HttpError. */
 export interface Call<Body = unknown> extends BodySource {
-  /** A part of the path. */
+  /** A path parameter. */
   part(name: string): string;
   text(name: string): string | undefined;
   texts(name: string): readonly string[];
   flag(name: string): boolean;
   count(name: string): number | undefined;
-  /** The JSON body, checked by the route's shape. For a route without a shape any JSON, or undefined. */
+  /** The JSON body, validated against the route's shape. Without a shape, it is any JSON value or undefined. */
   body(): Promise<Body>;
 }
 

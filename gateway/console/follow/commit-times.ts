@@ -12,9 +12,8 @@ import { Reader } from '../../../engine/protocol/reader.ts';
 import { readCoordinatorPrefix } from '../../../engine/protocol/record-frame.ts';
 import { scan } from '../scan.ts';
 
-/** Brokers keep the offsets of groups in this topic. */
 const offsetsTopic = '__consumer_offsets';
-/** Types of keys whose records hold an offset. */
+/** The key types of offset commit records. */
 const offsetKeys: ReadonlySet<number> = new Set([0, 1]);
 
 interface Commit extends TopicPartition {
@@ -26,7 +25,7 @@ interface Commit extends TopicPartition {
 /** A record, and a group that has committed an offset beyond it. */
 export interface GroupRecord extends TopicPartition {
   readonly group: string;
-  /** Of the record. */
+  /** The record's offset. */
   readonly offset: number;
 }
 
@@ -34,8 +33,8 @@ export const groupRecordName = (groupRecord: GroupRecord): string =>
   `${partitionName(groupRecord)} ${groupRecord.offset} ${groupRecord.group}`;
 
 /**
- * When groups first committed an offset beyond records, by `groupRecordName`, as far as the brokers still have the
- * commits. Null if the caller may not read them.
+ * When each group first committed past a record, by `groupRecordName`, as far as the commits are retained. Null if the
+ * caller may not read them.
  */
 export async function commitTimes(
   client: Client,
@@ -84,7 +83,7 @@ function commitIn({ key, value }: ReadRecord): Commit | undefined {
     const { offset, commitTimestamp } = decodeOffsetCommitValue(valueReader, readCoordinatorPrefix(valueReader));
     return { group, topic, partition, offset: Number(offset), atMs: Number(commitTimestamp) };
   } catch (error) {
-    // A later release may write what this one cannot read.
+    // Newer releases may write records that this one cannot decode.
     if (!(error instanceof ProtocolError)) throw error;
     return undefined;
   }

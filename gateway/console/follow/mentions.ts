@@ -2,8 +2,8 @@ import { WrittenNumber } from '../../http/json-text.ts';
 import type { DescribedRecord } from '../../shared/readable.ts';
 
 /**
- * Where a record has this text as a whole word: `key`, `value.order.id` or `headers.trace-id`. Null: nowhere. So 512 is
- * found in `512` and in `orders/512`, but not in `5123`.
+ * The field that contains the text as a whole word, such as `key`, `value.order.id` or `headers.trace-id`, or null. For
+ * example, 512 matches `512` and `orders/512`, but not `5123`.
  */
 export function mentionIn(record: DescribedRecord, text: string): string | null {
   const inHeader = record.headers.find(({ value }) => hasWord(Buffer.from(value ?? '', 'base64').toString(), text));
@@ -14,7 +14,7 @@ export function mentionIn(record: DescribedRecord, text: string): string | null 
   );
 }
 
-/** Values from records have a limited depth (`readJsonText` and the schemas' codecs). */
+/** The recursion is bounded, because `readJsonText` and the schema codecs limit the depth. */
 function placeIn(value: unknown, text: string, path: string): string | null {
   if (value === null || value === undefined) return null;
   if (typeof value !== 'object' || value instanceof WrittenNumber) return hasWord(String(value), text) ? path : null;

@@ -18,9 +18,9 @@ import { commitTimes, type GroupRecord, groupRecordName } from './commit-times.t
 import { mentionIn } from './mentions.ts';
 
 const maxFound = 100;
-/** A reader has a place in each. */
+/** The reader keeps a position for each partition. */
 const maxPartitions = 5000;
-/** Producers set the time of a record, brokers that of a commit. */
+/** The allowed skew between producer timestamps on records and broker timestamps on commits. */
 const clockErrorMs = 60_000;
 /** Ids and keys are short, and each record is searched for the whole text. */
 const longestText = 500;
@@ -28,7 +28,7 @@ const longestText = 500;
 const request = object({
   /** A key, or an id anywhere in the record. */
   text: filledText,
-  /** All but internal ones if there are none. */
+  /** Defaults to all non-internal topics. */
   topics: optional(listOf(text)),
   from: optional(filledText),
   next: optional(listOf(object({ topic: text, partition: whole(0), offset: whole(0) }))),
@@ -80,7 +80,7 @@ interface Searched {
   readonly unavailablePartitions: string[];
 }
 
-/** From a time to the end of each partition, or from where an earlier search ended. Throws HttpError. */
+/** The ranges to search, from a timestamp or an earlier search's cursor to each partition's end. Throws HttpError. */
 async function stretchesOf(
   client: Client,
   places: readonly TopicPartition[],
@@ -119,8 +119,8 @@ async function partitionsOf(client: Client, names: readonly string[], schemasTop
 }
 
 /**
- * Adds the groups that have read a record or will read it. `atMs` is when the group committed that; null if it has not,
- * or if the time is not known.
+ * Adds the groups that consume each record. `atMs` is when the group committed past it, or null if it has not or the
+ * time is unknown.
  */
 async function withReaders(client: Client, found: readonly Found[]): Promise<object[]> {
   if (found.length === 0) return [];

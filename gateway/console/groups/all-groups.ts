@@ -15,10 +15,10 @@ export interface KnownGroup {
   readonly state: string;
   readonly type: string;
   readonly protocol: string;
-  /** The partitions that each member reads. Null if the coordinator does not tell. */
+  /** Each member's assignment, or null if the coordinator does not report it. */
   readonly members: readonly (readonly TopicPartition[])[] | null;
   readonly committed: readonly CommittedOffset[];
-  /** The coordinator has refused to tell them, so `committed` or `queued` is empty without meaning so. */
+  /** Set if the offsets could not be fetched, so that an empty `committed` or `queued` means unknown. */
   readonly hasUnknownOffsets?: boolean;
   /** Only for share groups, which commit nothing. */
   readonly queued?: readonly ShareOffset[] | undefined;
@@ -26,14 +26,14 @@ export interface KnownGroup {
 
 /** Groups in one request. */
 const groupsAtOnce = 500;
-/** In these versions topics are still named, not numbered. */
+/** The last version that uses topic names instead of IDs. */
 const offsetsByName = 9;
 const memberless: ReadonlySet<string> = new Set(['Empty', 'Dead']);
 
 /**
- * All groups, with few requests: each coordinator is asked for all of its groups together. Throws KafkaError.
+ * Describes all groups, batching the requests by coordinator. Throws KafkaError.
  *
- * @param withMembers whether it is also asked what members read.
+ * @param withMembers whether to include the members' assignments.
  */
 export async function allGroups(client: Client, withMembers = true): Promise<KnownGroup[]> {
   const nodes = await client.admin.nodes();
@@ -102,7 +102,7 @@ async function classicMembers(client: Client, node: number, groups: string[]) {
     .map(({ groupId, members }) => [groupId, members.map((each) => assignedTo(each.memberAssignment))] as const);
 }
 
-/** Nobody checks what the leader of a group writes. */
+/** Brokers do not validate the group leader's assignments, so they may be malformed. */
 function assignedTo(bytes: Uint8Array): TopicPartition[] {
   try {
     return assignedPartitions(bytes);

@@ -9,7 +9,7 @@ export interface Progress extends TopicPartition {
   readonly offset: number | null;
   /** Null: the partition is gone or has no leader. */
   readonly end: number | null;
-  /** The records that the group has still to read; all of them while it has committed nothing. */
+  /** The lag, which is all records if nothing has been committed. */
   readonly behind: number | null;
 }
 
@@ -39,7 +39,7 @@ export function progressOf(group: Reading, ranges: Ranges): Progress[] {
   });
 }
 
-/** Null if the lag of a partition is not known: a sum of the others would look better than it is. */
+/** Null if any partition's lag is unknown, because a partial sum would understate it. */
 export function totalLag(progress: readonly Progress[]): number | null {
   return progress.some(({ behind }) => behind === null) ? null : progress.reduce((sum, { behind }) => sum + behind!, 0);
 }

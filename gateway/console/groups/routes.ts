@@ -14,7 +14,7 @@ import { allGroups } from './all-groups.ts';
 import { lagOf, partitionsOf, progressOf, totalLag } from './progress.ts';
 import { moveOffsets, newOffsets, plannedOffsets } from './set-offsets.ts';
 
-/** How routes name their group. */
+/** How a route identifies its group. */
 interface Naming {
   readonly path: string;
   readonly query: { readonly name?: 'string' };
@@ -22,7 +22,7 @@ interface Naming {
 }
 
 const byPath: Naming = { path: '/console/api/groups/:group', query: {}, of: (call) => call.part('group') };
-/** Browsers take a group named `..` for a step in a path. */
+/** Browsers would resolve a group named `..` as a path segment. */
 const byQuery: Naming = {
   path: '/console/api/group',
   query: { name: 'string' },
@@ -127,7 +127,7 @@ async function shareDetails(
   };
 }
 
-/** Null if the group has none; undefined if the caller may see the group and not its settings. */
+/** Null if the group has none; undefined if the caller may not describe its configs. */
 async function deadLetterTopicOf(client: Client, name: string): Promise<string | null | undefined> {
   try {
     const [configs] = await describeConfigs(client, [{ type: resourceType.group, name }]);

@@ -8,7 +8,7 @@ import { offsetsAt } from '../place-text.ts';
 import { neededText } from '../query.ts';
 import { filledText, offsetsByPartition } from '../shapes.ts';
 
-/** Either `offsets` for each partition, or the place `to` in one partition or all. */
+/** Either explicit `offsets`, or the position `to` in one or all partitions. */
 export const newOffsets = object({
   topic: filledText,
   offsets: optional(offsetsByPartition),
@@ -16,7 +16,7 @@ export const newOffsets = object({
   partition: optional(whole(0)),
 });
 
-/** What setting a group's offsets would change: a line for each partition. Throws HttpError. */
+/** Previews an offset reset, with a row per partition. Throws HttpError. */
 export async function plannedOffsets(client: Client, group: string, call: Call): Promise<object[]> {
   const topic = neededText(call, 'topic');
   const [offsets, committed] = await Promise.all([

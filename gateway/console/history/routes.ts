@@ -6,10 +6,10 @@ import type { Route } from '../../http/route.ts';
 import type { ConsoleServices } from '../services.ts';
 import type { TopicTimeline } from './topic-history.ts';
 
-/** The rebalances of so many groups are looked up. */
+/** The maximum number of groups whose rebalances are fetched. */
 const maxGroups = 20;
 
-/** What happened to a topic in the last hours. */
+/** A topic's history over the last few hours. */
 export function historyRoutes({ client, history }: ConsoleServices): Route[] {
   return [
     {
@@ -32,7 +32,9 @@ export function historyRoutes({ client, history }: ConsoleServices): Route[] {
   ];
 }
 
-/** Describe on the cluster lists all groups, also those that the caller may not describe. Any broker checks that first. */
+/**
+ * Describe on the cluster lists even the groups that the caller may not describe. Any broker can check that permission.
+ */
 async function deniedAmong(client: Client, groups: string[]): Promise<string[]> {
   if (groups.length === 0) return [];
   return (await client.call(apiKey.DescribeGroups, { groups })).groups
@@ -44,7 +46,7 @@ type Values = readonly (number | null)[];
 
 interface DescribedTimeline {
   readonly atMs: readonly number[];
-  /** Records per second since the moment before. */
+  /** Records per second since the previous sample. */
   readonly written: Values;
   readonly groups: readonly { readonly name: string; readonly behind: Values }[];
   /** Node -1 stands for partitions without a leader. */
@@ -68,7 +70,7 @@ export function describedTimeline(scenario: TopicTimeline | null, visible: Reado
     written: written.map((now, index) => {
       const before = written[index - 1] ?? null;
       if (now === null || before === null) return null;
-      // A topic that was deleted and created again begins at 0.
+      // A recreated topic restarts at offset 0.
       return (Math.max(0, now - before) * 1000) / Math.max(1, atMs[index]! - atMs[index - 1]!);
     }),
     groups: [...behind]
@@ -79,7 +81,7 @@ export function describedTimeline(scenario: TopicTimeline | null, visible: Reado
   };
 }
 
-/** Looks at one partition after the other, because a topic may have thousands. */
+/** Processes one partition at a time, because a topic may have thousands. */
 function leadership(
   atMs: readonly number[],
   leaders: TopicTimeline['leaders'],

@@ -1,12 +1,12 @@
 export interface Thinning {
-  /** Values that ended before this time are forgotten. */
+  /** Values that ended before this time are dropped. */
   readonly oldestMs: number;
   /** Before this time, one value is kept for each `stepMs`. */
   readonly recentMs: number;
   readonly stepMs: number;
 }
 
-/** A number that changes over time. It takes memory only when it changes. */
+/** A time series that stores only the changes. */
 export class Series {
   private atMs: number[] = [];
   private values: number[] = [];
@@ -15,14 +15,14 @@ export class Series {
     return this.atMs.length;
   }
 
-  /** NaN: from now on there is no value. */
+  /** NaN marks the start of a gap. */
   note(atMs: number, value: number): void {
     if (this.length > 0 && Object.is(this.values.at(-1), value)) return;
     this.atMs.push(atMs);
     this.values.push(value);
   }
 
-  /** The value at each of these moments, which rise; null where there was none. */
+  /** The values at these ascending times, with null in gaps. */
   at(moments: readonly number[]): (number | null)[] {
     let next = 0;
     return moments.map((moment) => {
@@ -40,7 +40,7 @@ export class Series {
   }
 }
 
-/** Which of these rising times stay: the last one of each step, and all recent ones. */
+/** Selects which of these ascending times to keep: the last of each step, and all recent ones. */
 export function keptOf(atMs: readonly number[], { oldestMs, recentMs, stepMs }: Thinning): number[] {
   const kept: number[] = [];
   for (let index = 0; index < atMs.length; index++) {

@@ -1,10 +1,10 @@
 import { keptOf, Series } from './series.ts';
 
-/** A topic at one moment. */
+/** One sample of a topic. */
 export interface TopicState {
-  /** The ends of its partitions, added up: all records that were ever written. */
+  /** The sum of the end offsets, which counts all records ever written. */
   readonly written: number;
-  /** Records that each group has still to read. */
+  /** The lag by group. */
   readonly behind: ReadonlyMap<string, number>;
   /** By partition: a node id, or -1 without a leader. */
   readonly leaders: readonly number[];
@@ -17,7 +17,7 @@ interface KnownTopic {
   readonly leaders: Series[];
 }
 
-/** Lists have a value for each moment of `atMs`. Null: not known, as before the topic was created. */
+/** Each list has a value per entry of `atMs`. Null means unknown, such as before the topic was created. */
 export interface TopicTimeline {
   readonly atMs: readonly number[];
   readonly written: readonly (number | null)[];
@@ -35,21 +35,21 @@ export interface HistoryLimits {
 }
 
 const usualLimits: HistoryLimits = { longestMs: 12 * 3_600_000, maxValues: 2_500_000, maxSeries: 30_000 };
-/** So long everything stays as fine as it was noted. */
+/** Samples keep their full resolution for this long. */
 const recentMs = 30 * 60_000;
 const firstStepMs = 60_000;
-/** How often old values are forgotten, in moments. */
+/** The number of samples between cleanups. */
 const tidiedEvery = 60;
 
 /**
- * The topics of a cluster in the last hours. A topic without traffic takes hardly any memory. With very many busy topics
- * older values get coarser, so the memory has a limit and the hours stay.
+ * The recent history of a cluster's topics. Idle topics use almost no memory. With many busy topics, older values are
+ * downsampled, which bounds the memory without shortening the time span.
  */
 export class TopicHistory {
   private readonly limits: HistoryLimits;
   private readonly topics = new Map<string, KnownTopic>();
   private moments: number[] = [];
-  /** All values are kept with 1. */
+  /** The downsampling step; 1 keeps all values. */
   private stepMs = 1;
   private seriesCount = 0;
   private untidied = 0;
@@ -106,8 +106,8 @@ export class TopicHistory {
   }
 
   /**
-   * Returns the number of values that are left. Moments are joined like the values, so a rate covers the time between two
-   * moments that are left.
+   * Downsamples, and returns the number of remaining values. The sample times are thinned too, so a rate spans two
+   * remaining samples.
    */
   private thin(atMs: number): number {
     const { stepMs } = this;

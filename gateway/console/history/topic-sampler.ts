@@ -8,31 +8,31 @@ import { progressOf } from '../groups/progress.ts';
 import type { Range } from '../ranges.ts';
 import type { TopicHistory, TopicState } from './topic-history.ts';
 
-/** The topics with the first names are looked at, until they have so many partitions. */
+/** Topics are sampled in name order, up to this many partitions in total. */
 const maxPartitions = 10_000;
-/** So that a broker responds to others in between. */
+/** Keeps requests small, so that brokers can serve other clients in between. */
 const partitionsAtOnce = 1000;
-/** After a look that takes long, the pause is so many times as long, but at most so many usual pauses. */
+/** After a slow sample, the pause is this multiple of its duration, capped at this many normal intervals. */
 const pauseFactor = 10;
-/** While a node is away, the others are looked at all the same. */
+/** Short timeouts keep an unavailable node from blocking the sampling of the others. */
 const shortTimeouts = { connectTimeoutMs: 3000, requestTimeoutMs: 5000, callTimeoutMs: 5000 };
 
 export interface SamplerOptions {
-  /** In the gateway's own name. What callers may see is decided when they ask. */
+  /** The gateway's own credentials. Results are filtered by each caller's permissions at query time. */
   readonly cluster: ConnectSettings;
   readonly history: TopicHistory;
   readonly everyMs?: number;
-  /** Gets an error that the cluster has not caused. No further look follows. */
+  /** Called with an internal error, after which sampling stops. */
   readonly failed: (error: unknown) => void;
 }
 
 const usualEveryMs = 30_000;
 
-/** Looks at topics and groups again and again, as a client, so that the console can show the last hours. */
+/** Periodically samples topics and groups as a Kafka client, for the console's history charts. */
 export class TopicSampler implements AsyncDisposable {
   private readonly options: SamplerOptions;
   private readonly everyMs: number;
-  /** The last known ends. A partition may have no leader for a while. */
+  /** The last known end offsets, used while a partition has no leader. */
   private readonly ends = new Map<string, number>();
   private groups: readonly KnownGroup[] = [];
   private client: Client | undefined;
@@ -50,7 +50,7 @@ export class TopicSampler implements AsyncDisposable {
     this.isClosed = true;
     clearTimeout(this.timer);
     const { client } = this;
-    // This ends the look that is in progress, unless that is still connecting.
+    // Closing the client aborts the current sample, unless it is still connecting.
     await client?.close();
     await this.running;
     if (this.client !== client) await this.client?.close();
@@ -71,7 +71,7 @@ export class TopicSampler implements AsyncDisposable {
       const topics = await this.sample(this.client);
       this.options.history.note(Date.now(), topics);
     } catch (error) {
-      // The cluster does not respond, or not yet. The next look comes anyway, and the charts show the gap.
+      // If the cluster is unavailable, sampling continues and the charts show a gap.
       if (!isOfCluster(error)) {
         this.options.failed(error);
         return;
@@ -109,7 +109,7 @@ export class TopicSampler implements AsyncDisposable {
     );
   }
 
-  /** By topic and group. While a coordinator is away, the last offsets count. */
+  /** Lag by topic and group. The last known offsets are used while a coordinator is unavailable. */
   private async lags(client: Client): Promise<Map<string, Map<string, number>>> {
     const ranges = new Map([...this.ends].map(([name, end]): [string, Range] => [name, { start: 0, end }]));
     const topics = new Map<string, Map<string, number>>();

@@ -1,4 +1,4 @@
-/** What an operation would do, for the confirmation before it. */
+/** Previews operations for the confirmation dialog. */
 import type { Client } from '../../../client/client.ts';
 import { listReassignments } from '../../../client/reassignments.ts';
 import { moveSentence, planJson, shrinkWarnings } from '../../../operations/balance/explain.ts';
@@ -9,7 +9,7 @@ import { type MoveFlags, runSettings } from '../../../operations/balance/session
 import { refuseHiddenTopics } from '../../../operations/node/drain.ts';
 import { HttpError } from '../../http/http-error.ts';
 
-/** A response lists so many reassignments of a plan. */
+/** The maximum number of reassignments listed in a response. */
 const maxListed = 1000;
 
 async function idleCluster(client: Client, signal: AbortSignal): Promise<LiveCluster> {

@@ -19,7 +19,7 @@ import type { ConsoleServices } from '../services.ts';
 import { filledText, index } from '../shapes.ts';
 import { balancePlan, requestedPlan } from './plans.ts';
 
-/** The limits of the commands' flags. A plan's request waits for the sample, so that is shorter here. */
+/** The same limits as the commands' flags, except for a shorter sample, because the HTTP request waits for it. */
 const moving = { throttle: whole(1e3, 1e12), sample: whole(0, 60) };
 const tolerance = whole(1, 100);
 const brokerIds = listOf(index, 1, 100);

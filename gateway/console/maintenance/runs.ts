@@ -1,4 +1,4 @@
-/** Operations that outlast their request. They hold the cluster's lease, and act with the rights of their caller. */
+/** Operations that outlast their request. They hold the cluster's lease, and run with their caller's permissions. */
 import { randomUUID } from 'node:crypto';
 import { isError } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
@@ -11,7 +11,7 @@ import { pause } from '../../../operations/pause.ts';
 import { HttpError } from '../../http/http-error.ts';
 
 const maxLines = 500;
-/** How long a gateway that stops waits for its run to cancel its reassignments. The next run finishes what is left. */
+/** How long shutdown waits for a run to cancel its reassignments. The next run cleans up the rest. */
 const tidyUpMs = 5000;
 
 export interface RunReport {
@@ -26,10 +26,10 @@ export interface RunReport {
   problem: string | null;
 }
 
-/** A connection in the caller's name. */
+/** A connection with the caller's credentials. */
 export interface RunClient {
   readonly client: Client;
-  /** From now on it authenticates with the credentials of the current request. */
+  /** Switches to the current request's credentials. */
   renew(): void;
 }
 
@@ -51,7 +51,7 @@ export class MaintenanceRuns implements AsyncDisposable {
     this.failed = failed;
   }
 
-  /** A run may outlast the token with which it began, so its user's requests renew that. */
+  /** A run may outlast its initial token, so each request by its user renews the token. */
   reportFor(user: string | null): RunReport | null {
     if (this.run?.report.user === user) for (const each of this.run.clients) each.renew();
     return this.run?.report ?? null;
@@ -77,7 +77,9 @@ export class MaintenanceRuns implements AsyncDisposable {
     return report;
   }
 
-  /** As Ctrl-C does in a command. The id keeps a late request from stopping the next run. Throws HttpError. */
+  /**
+   * Stops a run, like Ctrl-C in a command. The ID keeps a late request from stopping the next run. Throws HttpError.
+   */
   stop(id: string): void {
     if (this.run?.report.id !== id) throw new HttpError(404, 'This gateway has no such operation.');
     if (this.run.report.state === 'running') this.run.report.state = 'stopping';

@@ -8,7 +8,7 @@ import { offsetsByPartition } from '../shapes.ts';
 
 export const deletions = object({ offsets: offsetsByPartition });
 
-/** A line for each partition: its records from `from` to `to` would go, without `to` itself. Throws HttpError. */
+/** Previews a deletion, with a row per partition for the offsets in [`from`, `to`). Throws HttpError. */
 export async function plannedDeletions(client: Client, call: Call): Promise<object[]> {
   const topic = call.part('topic');
   const before = neededText(call, 'before');

@@ -90,7 +90,7 @@ async function listed(client: Client, withSizes: boolean, isInternal: (name: str
   }));
 }
 
-/** Of topics with very many partitions, so that one request keeps no broker busy for long. */
+/** Splits very large topics, so that no single request keeps a broker busy for long. */
 const partitionsAtOnce = 5000;
 
 async function contents(client: Client): Promise<object> {
@@ -129,7 +129,7 @@ async function contents(client: Client): Promise<object> {
 
 const offsetKinds = ['earliest', 'latest', 'earliest-local'] as const;
 
-/** The records before the local log start offset take no disk space. Brokers without tiering may refuse to tell it. */
+/** Records below the local log start offset use no disk space. Brokers without tiering may not report that offset. */
 function onlyInTier(start: FoundOffset, localStart: Outcome<FoundOffset>): number {
   return 'offset' in localStart ? Math.max(0, localStart.offset - start.offset) : 0;
 }
